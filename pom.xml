@@ -5,7 +5,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>Quorate</name>
   <description>A message broker cluster that speaks AMQP to its clients and keeps every queue in Raft</description>
@@ -539,6 +539,7 @@
                       <directory>${project.basedir}</directory>
                       <includes>
                         <include>.ci/*</include>
+                        <include>chaos-tests/prove</include>
                         <include>chaos-tests/run</include>
                         <include>chaos-tests/outside-suites/run</include>
                         <include>deploy/docker/build</include>
