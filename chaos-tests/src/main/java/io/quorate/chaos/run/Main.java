@@ -79,7 +79,9 @@ public final class Main implements Callable<Integer> {
       description = "the directory for the folders of runs; default: chaos-tests/target/runs")
   private @Nullable Path output;
 
-  @Option(names = "--suite", description = "short or long: runs of many workloads and faults")
+  @Option(
+      names = "--suite",
+      description = "runs of many workloads and faults: short, long, or its parts long-1 to long-10")
   private @Nullable String suite;
 
   @Option(

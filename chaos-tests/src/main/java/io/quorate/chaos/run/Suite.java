@@ -29,26 +29,36 @@ record Suite(Workloads workload, String faults, Duration time) {
           new Suite(Workloads.LIFECYCLE, "transfer-leaders,kill-leader,partition-leader", SHORT));
 
   /**
-   * The suite with a name.
+   * The suite with a name: {@code short}, {@code long}, or a part of the long one from {@code
+   * long-1} on.
    *
    * @throws IllegalArgumentException if there is none
    */
   static List<Suite> named(String name) {
-    return switch (name) {
-      case "short" -> SHORT_SUITE;
-      case "long" -> longSuite();
-      default ->
-          throw new IllegalArgumentException("no suite '" + name + "'; expected short or long");
-    };
+    int parts = Fault.Group.values().length;
+    List<Suite> entries = new ArrayList<>(name.equals("short") ? SHORT_SUITE : List.of());
+    for (int part = 1; part <= parts; part++) {
+      if (name.equals("long") || name.equals("long-" + part)) {
+        entries.addAll(longPart(part));
+      }
+    }
+    if (entries.isEmpty()) {
+      throw new IllegalArgumentException(
+          "no suite '%s'; expected short, long, or long-1 to long-%d".formatted(name, parts));
+    }
+    return entries;
   }
 
-  /** Every workload under every group of faults. */
-  private static List<Suite> longSuite() {
+  /**
+   * Every workload once, and every group of faults at least once. All parts together have every
+   * workload under every group.
+   */
+  private static List<Suite> longPart(int part) {
+    Fault.Group[] groups = Fault.Group.values();
     List<Suite> entries = new ArrayList<>();
-    for (Fault.Group faults : Fault.Group.values()) {
-      for (Workloads workload : Workloads.values()) {
-        entries.add(new Suite(workload, faults.text(), LONG));
-      }
+    for (Workloads workload : Workloads.values()) {
+      Fault.Group faults = groups[(workload.ordinal() + part - 1) % groups.length];
+      entries.add(new Suite(workload, faults.text(), LONG));
     }
     return entries;
   }
