@@ -4,6 +4,9 @@
 # shellcheck source=node/src/main/dist/bin/find-java.sh
 . "$root/node/src/main/dist/bin/find-java.sh"
 
+# The product's code: all that the distribution is built from.
+product_sources=(pom.xml {raft-queue,amqp-frontend,admin-api,node}/{pom.xml,src/main})
+
 # Prints the newest archive of a build, or nothing.
 newest_archive() {
   local newest='' archive
@@ -23,7 +26,7 @@ build_if_needed() {
   flock 8 2>/dev/null || true
   archive=$(newest_archive)
   if [ -n "$archive" ]; then
-    newer=$(cd "$root" && find pom.xml {raft-queue,amqp-frontend,admin-api,node}/{pom.xml,src/main} -newer "$archive" -print -quit)
+    newer=$(cd "$root" && find "${product_sources[@]}" -newer "$archive" -print -quit)
   fi
   if [ -z "$archive" ]; then
     say "No distribution found: building one."
