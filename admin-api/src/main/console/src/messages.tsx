@@ -217,7 +217,7 @@ function Row({ vhost, queue, listed, queueSteps, read }: { vhost: string; queue:
             <dd>{message.exchange || 'the default exchange'}, routing key <code>{message.routing_key}</code></dd>
             {message.node && <Holder vhost={vhost} queue={queue} message={message} />}
             {message.delivery_count > 0 && <><dt>Requeued</dt><dd>{plural(message.delivery_count, 'time')}</dd></>}
-            {message.redelivered && <><dt>Redelivered</dt><dd>yes</dd></>}
+            {message.redelivered && !message.node && <><dt>Next delivery</dt><dd>flagged redelivered: a consumer may have had the message</dd></>}
             <Properties message={others} />
           </dl>
           <Payload message={message} onWhole={readWhole} actions={<button type="button" aria-expanded={isTrying} onClick={() => setTrying(!isTrying)}>Transform</button>} />

@@ -67,7 +67,8 @@ class DefinitionsCommandTest {
     assertThat(cluster.catalog.queues()).isEmpty();
 
     assertThat(quorate("definitions", "import", EXPORT.toString()).out())
-        .doesNotContain("Nothing has changed");
+        .doesNotContain("Nothing has changed")
+        .endsWith("Imported.\n");
     assertThat(cluster.catalog.queues()).hasSize(5);
 
     Path file = directory.resolve("export.json");

@@ -201,10 +201,8 @@ final class DefinitionsCommand extends CommandGroup {
     print("Changed:", report.getChangedList(), out);
     print("Warnings:", report.getWarningsList(), out);
     print("Refused:", report.getRefusedList(), out);
-    if (!report.getApplied()) {
-      out.println();
-      out.println("Nothing has changed: this is only a plan.");
-    }
+    out.println();
+    out.println(report.getApplied() ? "Imported." : "Nothing has changed: this is only a plan.");
   }
 
   private static void print(String title, List<String> texts, PrintWriter out) {

@@ -28,7 +28,7 @@ final class MessageText {
   private MessageText() {}
 
   static void print(List<Message> messages, PrintWriter out) {
-    print(messages.stream().map(one -> List.of(flags(one))).toList(), messages, out);
+    print(messages.stream().map(one -> List.of(flags(one, "redelivered"))).toList(), messages, out);
   }
 
   static void printPeeked(List<PeekedMessage> messages, PrintWriter out) {
@@ -39,16 +39,21 @@ final class MessageText {
                     List.of(
                         ProtoJson.enumName(one.getState().getValueDescriptor()).replace('_', ' ')
                             + (one.hasConsumerNode() ? " at node " + one.getConsumerNode() : ""),
-                        flags(one.getMessage())))
+                        flags(
+                            one.getMessage(),
+                            one.hasConsumerNode() ? "" : "may have been delivered")))
             .toList(),
         messages.stream().map(PeekedMessage::getMessage).toList(),
         out);
   }
 
-  private static String flags(Message message) {
+  /**
+   * @param redelivered what to say of the flag; of a peeked message it is that of the next delivery
+   */
+  private static String flags(Message message, String redelivered) {
     return message.getDeliveryCount() > 0
         ? "requeued " + QueueCommand.count(message.getDeliveryCount(), "time")
-        : message.getRedelivered() ? "redelivered" : "";
+        : message.getRedelivered() ? redelivered : "";
   }
 
   /**

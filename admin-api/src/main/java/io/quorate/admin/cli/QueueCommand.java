@@ -399,11 +399,11 @@ final class QueueCommand extends CommandGroup {
     }
     if (stats.getDeadLettered() > 0) {
       out.println(
-          "Dead:      %d of these and of rejected ones became dead letters%s"
+          "Dead:      %s%s"
               .formatted(
-                  stats.getDeadLettered(),
+                  count(stats.getDeadLettered(), "dead letter"),
                   stats.getDeadLetters() > 0
-                      ? ", " + stats.getDeadLetters() + " are on their way"
+                      ? ", " + stats.getDeadLetters() + " not forwarded yet"
                       : ""));
     }
   }

@@ -32,14 +32,14 @@ public final class QueueProblem {
     String waiting = stats.ready() > 0 ? " %s.".formatted(waiting(stats.ready())) : "";
     if (stats.ready() > 0 && stats.consumers() == 0) {
       problems.add("No consumer reads the queue." + waiting);
-    } else if (returnsAll(stats)) {
+    } else if (requeuesAll(stats)) {
       problems.add(
-          "The consumers return what they get: %s are requeued, %s acknowledged.%s"
+          "The consumers requeue what they get: %s are requeued, %s acknowledged.%s"
               .formatted(
                   perSecond(stats.requeued()), perSecond(stats.acked().perSecond()), waiting));
     } else if (isStuck(stats)) {
       problems.add(
-          "A consumer has not acknowledged a message for %s.%s"
+          "A consumer has not acknowledged a message for at least %s.%s"
               .formatted(duration(stats.idleMs()), waiting));
     } else if (stats.messages() > LONG_QUEUE && stats.messagesPerSecond() > 1) {
       problems.add(
@@ -64,7 +64,7 @@ public final class QueueProblem {
     return String.join(" ", problems);
   }
 
-  private static boolean returnsAll(QueueStats stats) {
+  private static boolean requeuesAll(QueueStats stats) {
     return stats.requeued() >= 1 && stats.requeued() > 10 * stats.acked().perSecond();
   }
 

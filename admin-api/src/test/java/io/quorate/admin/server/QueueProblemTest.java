@@ -72,17 +72,18 @@ class QueueProblemTest {
   @Test
   void aConsumerIsStuck() {
     assertThat(of(390, 20, 1, 6, 0, 0, 21_000))
-        .isEqualTo("A consumer has not acknowledged a message for 21 s. 390 messages wait.");
+        .isEqualTo(
+            "A consumer has not acknowledged a message for at least 21 s. 390 messages wait.");
     assertThat(of(0, 20, 3, 50, 50, 0, 150_000))
         .as("one of several")
-        .isEqualTo("A consumer has not acknowledged a message for 2 min.");
+        .isEqualTo("A consumer has not acknowledged a message for at least 2 min.");
   }
 
   @Test
   void consumersReturnWhatTheyGet() {
     assertThat(of(551, 50, 1, 17, 0, 48, 300))
         .isEqualTo(
-            "The consumers return what they get: 48/s are requeued, 0/s acknowledged."
+            "The consumers requeue what they get: 48/s are requeued, 0/s acknowledged."
                 + " 551 messages wait.");
   }
 
