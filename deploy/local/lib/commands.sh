@@ -156,6 +156,9 @@ stop_nodes() {
     rm -f "$(node_dir "$n")/pid"
   done
   say "Stopped node ${running[*]}."
+  if [ -d "$data/dist/cache/making" ]; then
+    say "A background process still makes the AOT cache for faster starts. It ends by itself, after a minute on an idle machine."
+  fi
 }
 
 command_start() {
