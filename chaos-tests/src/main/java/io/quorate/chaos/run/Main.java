@@ -81,7 +81,8 @@ public final class Main implements Callable<Integer> {
 
   @Option(
       names = "--suite",
-      description = "runs of many workloads and faults: short, long, or its parts long-1 to long-10")
+      description =
+          "runs of many workloads and faults: short, long, or its parts long-1 to long-10")
   private @Nullable String suite;
 
   @Option(
