@@ -11,17 +11,19 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Methods that wait for the broker are bounded in number and in bytes. */
+/** Methods that wait for the broker are bounded in number and in bytes, as is unread output. */
 class QueuedBytesTest {
 
   private static final int BYTES = 10_000;
   private static final int METHODS = 100;
+  private static final long UNSENT_BYTES = 1 << 20;
 
   private final CompletableFuture<Void> answer = new CompletableFuture<>();
   private final StubbedConnection connection =
       new StubbedConnection(
           SettingValues.DEFAULTS
               .with(AmqpSettings.QUEUED_BYTES, (long) (BYTES))
+              .with(AmqpSettings.UNSENT_BYTES, UNSENT_BYTES)
               .with(AmqpSettings.QUEUED_METHODS, METHODS),
           (proxy, method, arguments) ->
               switch (method.getName()) {
@@ -64,5 +66,16 @@ class QueuedBytesTest {
     assertThat(connection.reading).isTrue();
     connection.send(1, unbind(1));
     assertThat(connection.reading).isFalse();
+  }
+
+  @Test
+  void outputThatTheClientHasNotReadStopsTheReading() {
+    connection.completeRead(UNSENT_BYTES);
+    assertThat(connection.reading).isTrue();
+    connection.completeRead(UNSENT_BYTES + 1);
+    assertThat(connection.reading).isFalse();
+
+    connection.drainOutput();
+    assertThat(connection.reading).isTrue();
   }
 }

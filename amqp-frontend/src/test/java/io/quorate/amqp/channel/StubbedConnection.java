@@ -53,6 +53,7 @@ final class StubbedConnection {
   final List<Scheduled> scheduled = new ArrayList<>();
   boolean reading = true;
   int contents;
+  private long unsentBytes;
 
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final Connection connection;
@@ -119,6 +120,9 @@ final class StubbedConnection {
       case "setReading" -> reading = (boolean) arguments[0];
       case "writeMethod" -> written.add((Method) arguments[1]);
       case "writeContent" -> contents++;
+      case "unsentBytes" -> {
+        return unsentBytes;
+      }
       default -> {
         // of no interest to any test
       }
@@ -156,6 +160,18 @@ final class StubbedConnection {
         ByteBuffer.allocate(14).putShort((short) ProtocolConstants.CLASS_BASIC).rewind();
     connection.onFrame(ProtocolConstants.FRAME_HEADER, channel, header);
     runTasks();
+  }
+
+  /** Ends a read from the socket, while the client has not read {@code bytes} of the output. */
+  void completeRead(long bytes) {
+    unsentBytes = bytes;
+    connection.endpoint().onReadComplete();
+  }
+
+  /** The client has read all output. */
+  void drainOutput() {
+    unsentBytes = 0;
+    connection.endpoint().onWritable();
   }
 
   /** Runs the tasks of the connection's thread. */

@@ -247,6 +247,25 @@ class DeadLettersTest {
   }
 
   @Test
+  void a_floor_closes_the_gaps_below_it() throws Exception {
+    assertThat(publishNumber(1, 0)).isTrue();
+    Map<String, Object> headers =
+        Map.of("x-producer", "shop", "x-sequence", 6, "x-sequence-floor", 4);
+    assertThat(publish(dead, "m6", new BasicProperties.Builder().headers(headers).build()))
+        .isTrue();
+    for (long number = 2; number <= 5; number++) {
+      assertThat(publishNumber(number, 0)).as("confirmed").isTrue();
+    }
+
+    List<String> bodies = new ArrayList<>();
+    for (GetResponse got; (got = channel.basicGet(dead, true)) != null; ) {
+      bodies.add(text(got));
+      assertThat(got.getProps().getHeaders()).isNullOrEmpty();
+    }
+    assertThat(bodies).containsExactly("m1", "m6", "m4", "m5");
+  }
+
+  @Test
   void a_consumer_can_publish_a_numbered_message_again() throws Exception {
     publishNumber(1, 0);
     BasicProperties received = await(dead).getProps();

@@ -282,6 +282,21 @@ class MqttProtocolTest {
   }
 
   @Test
+  void the_queue_of_retained_messages_keeps_a_million_topics() throws Exception {
+    try (RawMqttClient client = client(false)) {
+      client.connect(name, true, 0);
+      client.publish(3, name, 1, ""); // QoS 1, retained; empty, so no other test receives it
+      assertThat(client.next()).isEqualTo("PUBACK 0001");
+    }
+
+    QueueDefinition retained = broker.queues().catalog().queue("/", "mqtt.retained");
+    assertThat(retained.arguments())
+        .containsEntry("x-last-value", true)
+        .containsEntry("x-max-length", 1_000_000)
+        .doesNotContainKey("x-overflow");
+  }
+
+  @Test
   void a_shared_subscription_gets_messages_of_its_own_client() throws Exception {
     try (RawMqttClient client = client(true)) {
       client.connect(name, true, 0);

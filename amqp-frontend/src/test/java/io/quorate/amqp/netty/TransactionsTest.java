@@ -170,6 +170,25 @@ class TransactionsTest {
   }
 
   @Test
+  void more_than_a_raft_entry_is_refused_and_has_no_effect() throws Exception {
+    publish(channel, 1, 1);
+    channel.txCommit();
+    channel.basicAck(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
+    publish(channel, 17, 1 << 20); // above 17 MiB with their properties
+
+    assertThatThrownBy(channel::txCommit)
+        .hasStackTraceContaining("reply-code=406")
+        .hasStackTraceContaining(
+            "PRECONDITION_FAILED - the transaction is too large: expected at most 17825792 bytes");
+
+    assertThat(channel.isOpen()).isFalse();
+    assertThat(other.messageCount(queue)).isEqualTo(1);
+    GetResponse requeued = other.basicGet(queue, true);
+    assertThat(requeued.getBody()).hasSize(1);
+    assertThat(requeued.getEnvelope().isRedeliver()).isTrue();
+  }
+
+  @Test
   void messages_and_acks_in_several_shards_are_committed_together() throws Exception {
     try (TestBroker sharded = TestBroker.withShards(3);
         Connection client = sharded.connect()) {

@@ -168,6 +168,18 @@ class TransformationTest {
   }
 
   @Test
+  void stepsAndCharactersAreBounded() {
+    String step = "remove headers.a;";
+    assertThat(Transformation.problem(step.repeat(16))).isNull();
+    assertThat(Transformation.problem(step.repeat(17))).isEqualTo("expected 1 to 16 steps, got 17");
+
+    String longest = step + " ".repeat(4_096 - step.length());
+    assertThat(Transformation.problem(longest)).isNull();
+    assertThat(Transformation.problem(longest + " "))
+        .isEqualTo("too long: expected at most 4096 characters, got 4097");
+  }
+
+  @Test
   void aFailingStepTellsWhy() {
     assertThatThrownBy(() -> apply("set headers.a = body.missing"))
         .isInstanceOf(FailedException.class)

@@ -14,6 +14,7 @@ import io.quorate.raftqueue.api.CatalogChange.BindQueue;
 import io.quorate.raftqueue.api.CatalogChange.DeclareExchange;
 import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.CatalogChange.DeleteExchange;
+import io.quorate.raftqueue.api.CatalogChange.PutPolicy;
 import io.quorate.raftqueue.api.CatalogChange.PutUser;
 import io.quorate.raftqueue.api.CatalogChange.PutVhost;
 import io.quorate.raftqueue.api.CatalogChange.UnbindExchange;
@@ -21,6 +22,7 @@ import io.quorate.raftqueue.api.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.NamePattern;
 import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -450,6 +452,26 @@ class RefusalTextTest {
           .hasMessageMatching(text);
       assertThat(full.check(List.of(added)).get(0).refusal()).hasMessageMatching(text);
     }
+  }
+
+  /** Java's own patterns allow all of these. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          (?=a)  | invalid or unsupported Perl syntax: (?=
+          (?!a)  | invalid or unsupported Perl syntax: (?!
+          (a)\\1 | invalid escape sequence: \\1
+          """)
+  void patternsOfPoliciesBeyondRe2(String pattern, String problem) {
+    done(policy("^(?:a|b)+$"));
+    refused(policy(pattern), PRECONDITION_FAILED, "invalid policy 'p': its pattern: " + problem);
+  }
+
+  private static PutPolicy policy(String pattern) {
+    return new PutPolicy(
+        new PolicyDefinition("/", "p", false, pattern, "queues", 0, Map.of("max-length", 1L)));
   }
 
   private static void refusedAtOnce(CatalogChange change, String text) {

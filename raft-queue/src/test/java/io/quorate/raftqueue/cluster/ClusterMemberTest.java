@@ -8,6 +8,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
@@ -90,6 +91,30 @@ class ClusterMemberTest {
         assertThat(cluster.broker(node).catalog().queue("/", "q" + i)).isNotNull();
       }
     }
+  }
+
+  @Test
+  void aReplyToTheAdministrationOfAnotherNodeHasAtMost8MiB() throws Exception {
+    int max = 8 << 20;
+    cluster
+        .member(2)
+        .status()
+        .onAsked(
+            size ->
+                CompletableFuture.completedFuture(
+                    ByteString.copyFrom(new byte[Integer.parseInt(size.toStringUtf8())])));
+    ClusterStatus asking = cluster.member(1).status();
+    TestCluster.await(() -> asking.isReachable(2));
+
+    assertThat(asking.ask(2, ByteString.copyFromUtf8(Integer.toString(max + 1))))
+        .failsWithin(Duration.ofSeconds(20))
+        .withThrowableThat()
+        .withCauseInstanceOf(RefusedException.class)
+        .withMessageContaining(
+            "the reply is too large: expected at most 8388608 bytes, got 8388609");
+    ByteString largest =
+        asking.ask(2, ByteString.copyFromUtf8(Integer.toString(max))).get(20, TimeUnit.SECONDS);
+    assertThat(largest.size()).isEqualTo(max);
   }
 
   @Test

@@ -8,6 +8,8 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RemovedException;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +52,19 @@ class LostNodesTest {
         .get(20, TimeUnit.SECONDS);
     TestCluster.await(() -> collector.deliveries.size() >= expected.size());
     assertThat(collector.texts()).isEqualTo(expected);
+  }
+
+  /** The directories with the files of the replicas that a recovery has replaced. */
+  private static List<Path> listReplaced(TestCluster cluster, List<Integer> nodes)
+      throws IOException {
+    List<Path> found = new ArrayList<>();
+    for (int node : nodes) {
+      try (DirectoryStream<Path> replaced =
+          Files.newDirectoryStream(cluster.directory(node).resolve("raft"), "replaced-*")) {
+        replaced.forEach(found::add);
+      }
+    }
+    return found;
   }
 
   private static Membership membership(TestCluster cluster, int node) {
@@ -145,6 +160,11 @@ class LostNodesTest {
       for (int node : remaining) {
         assertThat(cluster.member(node).failed()).isNotDone();
       }
+      // Both had a replica of the catalog, and only one of them continued.
+      assertThat(listReplaced(cluster, remaining))
+          .isNotEmpty()
+          .allSatisfy(
+              replaced -> assertThat(replaced).isDirectoryRecursivelyContaining("glob:**/log_*"));
     }
   }
 }

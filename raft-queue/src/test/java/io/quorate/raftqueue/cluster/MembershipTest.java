@@ -126,6 +126,31 @@ class MembershipTest {
     }
   }
 
+  @Test
+  void replicasMoveFromANodeThatStaysUnreachable() throws Exception {
+    Duration replaceAfter = Duration.ofSeconds(5); // the minimum
+    try (TestCluster cluster = new TestCluster(directory, 3).replaceAfter(replaceAfter)) {
+      cluster.startAll();
+      QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
+      List<String> sent = new ArrayList<>();
+      publish(cluster, 1, queue, sent, new ConcurrentLinkedQueue<>());
+      assertThat(membership(cluster, 1).shardsOf(3)).hasSize(2);
+
+      long stopped = System.nanoTime();
+      cluster.stop(3);
+      cluster.join();
+      TestCluster.await(LIMIT, () -> membership(cluster, 1).shardsOf(3).isEmpty());
+      assertThat(Duration.ofNanos(System.nanoTime() - stopped)).isGreaterThan(replaceAfter);
+
+      awaitRest(cluster, 1);
+      assertThat(membership(cluster, 1).shards().values())
+          .allSatisfy(replicas -> assertThat(replicas).containsExactlyInAnyOrder(1, 2, 4));
+      assertThat(membership(cluster, 1).nodes().get(3).state()).isEqualTo(State.ACTIVE);
+      assertThat(cluster.broker(4).stats(queue).get(20, TimeUnit.SECONDS).ready())
+          .isEqualTo(sent.size());
+    }
+  }
+
   /** A follower, and then a node that joined, return at other addresses. */
   @Test
   void nodesChangeTheirAddresses() throws Exception {

@@ -35,6 +35,7 @@ final class TestCluster implements AutoCloseable {
   private String keyFile = "";
   private int requestTimeoutMs = 20_000;
   private long scrubRate;
+  private Duration replaceAfter = SettingValues.DEFAULTS.get(ClusterSettings.REPLACE_AFTER);
   private long pageOutBytes = 64L << 20;
   private final Map<Integer, AtomicLong> freeSpace = new ConcurrentHashMap<>();
   private final Map<Integer, SimpleMeterRegistry> registries = new HashMap<>();
@@ -147,6 +148,12 @@ final class TestCluster implements AutoCloseable {
     return this;
   }
 
+  /** Sets {@code cluster.replace-after}. */
+  TestCluster replaceAfter(Duration time) {
+    replaceAfter = time;
+    return this;
+  }
+
   TestCluster requestTimeoutMs(int timeoutMs) {
     requestTimeoutMs = timeoutMs;
     return this;
@@ -170,6 +177,7 @@ final class TestCluster implements AutoCloseable {
             .with(
                 ClusterSettings.RESTORE, backups.containsKey(id) ? backups.get(id).toString() : "")
             .with(ClusterSettings.LOST, lost)
+            .with(ClusterSettings.REPLACE_AFTER, replaceAfter)
             .with(ShardSettings.SNAPSHOT_BYTES, snapshotBytes)
             .with(ClusterSettings.ELECTION_TIMEOUT_MIN, Duration.ofMillis(300))
             .with(ClusterSettings.ELECTION_TIMEOUT_MAX, Duration.ofMillis(600))

@@ -10,6 +10,7 @@ import io.quorate.log.v1.DeleteQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.Run;
 import io.quorate.message.v1.Message;
@@ -200,6 +201,33 @@ class DiskPagesTest {
     assertThat(files(pages)).isEmpty();
     assertThat(store.fileCount()).isZero();
     assertThat(state.store().residentBytes()).isZero();
+  }
+
+  @Test
+  void countsEightResidentBytesForEachTimeOfAPagedMessage() {
+    long plain = pageOutBacklog(Placement.newBuilder());
+    long times = 8L * 4 * CHUNK;
+
+    assertThat(pageOutBacklog(Placement.newBuilder().setExpiresAtMs(2))).isEqualTo(plain + times);
+    assertThat(pageOutBacklog(Placement.newBuilder().setReadyAtMs(1))).isEqualTo(plain + times);
+    assertThat(pageOutBacklog(Placement.newBuilder().setReadyAtMs(1).setExpiresAtMs(2)))
+        .isEqualTo(plain + 2 * times);
+  }
+
+  /** Publishes four chunks and pages them out. Returns the resident bytes that they add. */
+  private long pageOutBacklog(Placement.Builder placement) {
+    long before = state.store().residentBytes();
+    for (int i = 1; i <= 4 * CHUNK; i++) {
+      apply(
+          Operation.newBuilder()
+              .setEnqueue(
+                  Enqueue.newBuilder()
+                      .addQueueIds(1)
+                      .addPlacements(placement)
+                      .setMessage(stored(i))));
+    }
+    pageEverything();
+    return state.store().residentBytes() - before;
   }
 
   @Test

@@ -1,0 +1,126 @@
+package io.quorate.raftqueue.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.queue.storage.PagingSettings;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.disk.DiskPages;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The bytes in flight to and from page files. The disk works only when a test runs its tasks. */
+class ShardPagingTest {
+
+  private static final int MESSAGES = 8_000;
+  private static final long LIMIT = 1 << 20;
+
+  /** A limit is checked before each chunk, so the last one may exceed it. */
+  private static final long CHUNK_BYTES = 384 << 10;
+
+  @TempDir private Path folder;
+  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private DiskPages pages;
+  private MessageStore store;
+  private QueueMessages queue;
+
+  @BeforeEach
+  void fillQueue() {
+    pages = new DiskPages(folder.resolve("pages"), null, tasks::add, tasks::add);
+    store = new MessageStore(pages);
+    queue = store.createQueue(1, 1);
+    Message message = Message.newBuilder().setBody(ByteString.copyFrom(new byte[1_000])).build();
+    for (int i = 0; i < MESSAGES; i++) {
+      queue.append(MessageStore.content(message, 1));
+    }
+  }
+
+  @AfterEach
+  void close() {
+    pages.close();
+    runTasks();
+  }
+
+  private void runTasks() {
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+    }
+  }
+
+  private ShardPaging createPaging(SettingValues settings) {
+    EventLoop loop =
+        new EventLoop() {
+          @Override
+          public void execute(Runnable task) {
+            tasks.add(task);
+          }
+
+          @Override
+          public void schedule(Runnable task, long delayMs) {
+            throw new UnsupportedOperationException();
+          }
+
+          @Override
+          public long nanoTime() {
+            return 0;
+          }
+
+          @Override
+          public void afterBurst(Runnable hook) {
+            throw new UnsupportedOperationException();
+          }
+        };
+    return new ShardPaging(loop, new PageBudget(settings, () -> 1));
+  }
+
+  @Test
+  void messagesBeyondTheWritingBytesStayInMemory() {
+    ShardPaging paging =
+        createPaging(
+            SettingValues.DEFAULTS
+                .with(PagingSettings.PAGE_OUT_BYTES, 1L)
+                .with(PagingSettings.WRITING_BYTES, LIMIT));
+
+    paging.endBurst(store);
+    paging.endBurst(store);
+    assertThat(store.writingBytes()).isBetween(LIMIT, LIMIT + CHUNK_BYTES);
+    assertThat(store.pagedMessages()).isZero();
+
+    runTasks();
+    assertThat(store.writingBytes()).isZero();
+    assertThat(store.pagedMessages()).isBetween(1L, MESSAGES / 4L);
+    paging.endBurst(store);
+    assertThat(store.writingBytes()).as("the next ones").isBetween(LIMIT, LIMIT + CHUNK_BYTES);
+  }
+
+  @Test
+  void messagesBeyondTheReadingBytesStayOnDiskUnlessAConsumerWaits() {
+    while (store.pageOut(0)) {
+      runTasks();
+    }
+    assertThat(store.pagedMessages()).isEqualTo(MESSAGES);
+    createPaging(
+            SettingValues.DEFAULTS
+                .with(PagingSettings.PAGE_OUT_BYTES, 64 * LIMIT)
+                .with(PagingSettings.READ_AHEAD_BYTES, 16 * LIMIT)
+                .with(PagingSettings.READING_BYTES, LIMIT))
+        .endBurst(store);
+
+    store.readAhead(queue, 1);
+    assertThat(store.readingBytes()).isBetween(LIMIT, LIMIT + CHUNK_BYTES);
+    store.load(queue, MESSAGES, () -> {});
+
+    runTasks();
+    assertThat(store.readingBytes()).isZero();
+    assertThat(queue.get(300)).as("read ahead").isNotNull();
+    assertThat(queue.get(MESSAGES / 2)).as("beyond the limit").isNull();
+    assertThat(queue.get(MESSAGES)).as("a consumer waits for it").isNotNull();
+  }
+}
