@@ -130,7 +130,7 @@ public final class Configuration {
   }
 
   private static boolean isLoopback(String host) {
-    return host.equals("localhost") || host.equals("::1") || host.startsWith("127.");
+    return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.\\d+)+");
   }
 
   /** Collects the values and the problems of all sources. */

@@ -192,6 +192,34 @@ class ConfigurationTest {
         .contains("remove raft.port");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"cluster.nodes|1@a:1,2@b:2", "cluster.address|a:1"})
+  void aRaftPortBeyondLoopbackNeedsAClusterKey(String name, String value) throws Exception {
+    assertThat(problems(null, Map.of(), Map.of(name, value, "bind.host", "0.0.0.0")))
+        .singleElement()
+        .asString()
+        .startsWith("cluster.key is not set, but other machines reach the Raft port");
+    load(Map.of(), Map.of(name, value, "bind.host", "0.0.0.0", "cluster.key", "cluster.pem"));
+    load(Map.of(), Map.of(name, value, "bind.host", "0.0.0.0", "cluster.insecure", "true"));
+    load(Map.of(), Map.of(name, value, "bind.host", "127.0.0.1"));
+  }
+
+  @Test
+  void aHostNameThatBeginsLikeALoopbackAddressNeedsAClusterKey() {
+    Map<String, String> settings = Map.of("cluster.address", "a:1", "bind.host", "127.example");
+    assertThat(problems(null, Map.of(), settings))
+        .singleElement()
+        .asString()
+        .startsWith("cluster.key is not set");
+  }
+
+  @Test
+  void aNodeWithoutOthersKeepsItsRaftPortOnLoopback() throws Exception {
+    assertThat(load(Map.of(), Map.of("bind.host", "0.0.0.0")).raftHost()).isEqualTo("127.0.0.1");
+  }
+
   private Path file(String... lines) throws Exception {
     return Files.write(directory.resolve("test.conf"), List.of(lines));
   }
