@@ -26,6 +26,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.Cookie;
+import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
@@ -490,6 +491,8 @@ public final class HttpApi implements AutoCloseable {
       fail(context, new HttpError(413, "bad_request", "the body is too large"));
     } else if (status >= 400 && status < 500) {
       fail(context, new HttpError(status, "bad_request", "invalid request"));
+    } else if (failure instanceof HttpClosedException || failure instanceof IOException) {
+      LOG.debug("the client of HTTP call {} has left", context.request().path());
     } else {
       LOG.error("HTTP call {} failed unexpectedly", context.request().path(), failure);
       fail(
