@@ -1,10 +1,20 @@
 package io.quorate.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.rabbitmq.client.AuthenticationFailureException;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.quorate.admin.cli.Quorate;
 import io.quorate.node.lifecycle.ExitCode;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -115,6 +126,95 @@ class NodeProcessTest {
     Process help = start("--help-config");
     assertThat(rest(help.inputReader())).contains("amqp.port = 5672");
     assertThat(exitCode(help)).isZero();
+  }
+
+  @Test
+  void namesOfClientsCannotForgeLinesOfTheLog() throws Exception {
+    String amqpPort = freePort();
+    Process node =
+        start(
+            "--data-dir", directory.toString(), "--raft-port", freePort(), "--amqp-port", amqpPort);
+    BufferedReader reader = node.inputReader(StandardCharsets.UTF_8);
+    StringBuilder output = new StringBuilder();
+    readUntil(reader, " is ready: ", output);
+
+    assertThatThrownBy(() -> connect(amqpPort, "eve\nFORGED\rFORGED\u001b[2K", "wrong"))
+        .isInstanceOf(AuthenticationFailureException.class);
+    readUntil(reader, "\"event\":\"login\"", output); // without audit.file it is in the log
+    assertThat(output.toString())
+        .contains("login of user 'eve?FORGED?FORGED?[2K' refused")
+        .doesNotContain("\nFORGED", "\u001b");
+  }
+
+  @Test
+  void theAuditFileHasRefusalsAndChangesButNoSecrets() throws Exception {
+    Path audit = directory.resolve("audit.log");
+    String amqpPort = freePort();
+    String adminPort = freePort();
+    String apiPort = freePort();
+    Process node =
+        start(
+            "--data-dir",
+            directory.resolve("data").toString(),
+            "--raft-port",
+            freePort(),
+            "--amqp-port",
+            amqpPort,
+            "--admin-port",
+            adminPort,
+            "--api-port",
+            apiPort,
+            "--audit-file",
+            audit.toString());
+    readUntil(node.inputReader(StandardCharsets.UTF_8), " is ready: ", new StringBuilder());
+
+    int api = Integer.parseInt(apiPort);
+    NodeTest.callApi(api, "PUT", "users/shop", "{\"password\":\"hunter-1\",\"tags\":\"\"}");
+    Path password = Files.writeString(directory.resolve("password"), "hunter-2");
+    StringWriter printed = new StringWriter();
+    PrintWriter writer = new PrintWriter(printed);
+    String[] add = {"user", "add", "billing", "--password-file", password.toString()};
+    Quorate.run(
+        add, writer, writer, Map.of(Quorate.ENVIRONMENT_VARIABLE, "127.0.0.1:" + adminPort));
+    assertThatThrownBy(() -> connect(amqpPort, "shop", "hunter-1")).isInstanceOf(IOException.class);
+    try (Connection connection = connect(amqpPort, "guest", "guest")) {
+      assertThatThrownBy(
+              () ->
+                  connection.createChannel().queueDeclare("amq.reserved", true, false, false, null))
+          .isInstanceOf(IOException.class);
+    }
+    assertThatThrownBy(() -> connect(amqpPort, "eve\"\n{", "hunter-3"))
+        .isInstanceOf(AuthenticationFailureException.class);
+
+    NodeTest.awaitAsserted(
+        () ->
+            assertThat(Files.readAllLines(audit))
+                .as("quorate has printed: %s", printed)
+                .extracting(line -> JsonParser.parseString(line).getAsJsonObject())
+                .extracting(
+                    event -> text(event, "event"),
+                    event -> text(event, "outcome"),
+                    event -> text(event, "user"))
+                .contains(
+                    tuple("PUT /users/:user", "done", "guest"),
+                    tuple("PutUser", "done", "guest"),
+                    tuple("open", "refused", "shop"),
+                    tuple("access", "refused", "guest"),
+                    tuple("login", "refused", "eve\"\n{")));
+    assertThat(Files.readString(audit))
+        .contains("/api/users/shop", "billing", "127.0.0.1")
+        .doesNotContain("hunter", "password");
+  }
+
+  private static String text(JsonObject event, String field) {
+    return event.get(field).getAsString();
+  }
+
+  private static Connection connect(String port, String user, String password) throws Exception {
+    ConnectionFactory factory = NodeTest.factory(Integer.parseInt(port));
+    factory.setUsername(user);
+    factory.setPassword(password);
+    return factory.newConnection();
   }
 
   /** Any free ports, unless the arguments name others. */

@@ -1,21 +1,47 @@
 package io.quorate.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonParser;
 import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.CancelCallback;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
+import com.rabbitmq.client.ShutdownSignalException;
+import com.rabbitmq.client.impl.CredentialsProvider;
+import com.rabbitmq.client.impl.CredentialsRefreshService;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.admin.v1.GetMessagesRequest;
+import io.quorate.admin.v1.MessageServiceGrpc;
+import io.quorate.admin.v1.ReleaseMode;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
+import io.quorate.raftqueue.api.ClusterKey;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.ConnectException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,21 +49,43 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.jose4j.jwk.JsonWebKey;
+import org.jose4j.jwk.JsonWebKeySet;
+import org.jose4j.jwk.RsaJsonWebKey;
+import org.jose4j.jwk.RsaJwkGenerator;
+import org.jose4j.jws.AlgorithmIdentifiers;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.jwt.JwtClaims;
+import org.jose4j.jwt.NumericDate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** One node in this process, used over its sockets. */
 @Timeout(120)
@@ -46,6 +94,9 @@ class NodeTest {
   private static final int MESSAGES = 100;
 
   private static final Path DOCUMENTATION = Path.of("..", "docs", "metrics.md");
+
+  private static final HttpClient API =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @TempDir Path directory;
 
@@ -269,6 +320,343 @@ class NodeTest {
     assertThat(failure).hasMessageContaining("in use by process");
   }
 
+  // ---- who gets in
+
+  @ParameterizedTest
+  @ValueSource(strings = {"bind.host", "amqp.host"})
+  void guestIsNotCreatedIfAPortListensBeyondTheMachine(String host) throws Exception {
+    settings.put(host, "0.0.0.0");
+    start();
+    assertThatThrownBy(this::connect).isInstanceOf(AuthenticationFailureException.class);
+  }
+
+  @Test
+  void aNodeWithoutOthersClosesItsRaftPortWithAKeyOfItsOwn() throws Exception {
+    start();
+    List<X509Certificate> shown = new ArrayList<>();
+    X509TrustManager acceptsAll =
+        new X509TrustManager() {
+          @Override
+          public void checkClientTrusted(X509Certificate[] chain, String type) {}
+
+          @Override
+          public void checkServerTrusted(X509Certificate[] chain, String type) {
+            shown.addAll(List.of(chain));
+          }
+
+          @Override
+          public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+          }
+        };
+    SSLContext stranger = SSLContext.getInstance("TLS");
+    stranger.init(
+        new KeyManager[] {ClusterKey.random().keyManager()}, new TrustManager[] {acceptsAll}, null);
+    try (Socket socket = stranger.getSocketFactory().createSocket("127.0.0.1", raftPort())) {
+      socket.setSoTimeout(20_000);
+      assertThatThrownBy(() -> socket.getInputStream().read())
+          .isInstanceOf(IOException.class)
+          .isNotInstanceOf(SocketTimeoutException.class);
+    }
+    assertThat(shown).as("certificates of the node").isNotEmpty();
+  }
+
+  /** A client on loopback with another address of this machine seems to be on another machine. */
+  @Test
+  void loopbackUsersCannotAdministerFromOtherMachines() throws Exception {
+    Optional<InetAddress> other =
+        NetworkInterface.networkInterfaces()
+            .flatMap(NetworkInterface::inetAddresses)
+            .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
+            .findFirst();
+    assumeTrue(other.isPresent(), "this machine has only loopback addresses");
+    settings.put("admin.loopback-users", "guest,local");
+    start();
+    for (String user : List.of("local", "remote")) {
+      callApi("PUT", "users/" + user, "{\"password\":\"secret\",\"tags\":\"administrator\"}");
+    }
+    assertThat(statusOfLogin("local:secret", InetAddress.getByName("127.0.0.1"))).contains(" 200 ");
+    assertThat(statusOfLogin("local:secret", other.orElseThrow())).contains(" 401 ");
+    assertThat(statusOfLogin("remote:secret", other.orElseThrow())).contains(" 200 ");
+  }
+
+  private String statusOfLogin(String login, InetAddress from) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", node.apiPort(), from, 0)) {
+      return sendHead(socket, "GET /api/whoami", "authorization: " + basic(login)).readLine();
+    }
+  }
+
+  @Test
+  void aConnectionIsClosedWhenItsTokenExpiresUnlessItIsRenewed() throws Exception {
+    RsaJsonWebKey key = RsaJwkGenerator.generateJwk(2048);
+    key.setKeyId("one");
+    Path keys = directory.resolve("keys.json");
+    Files.writeString(
+        keys, new JsonWebKeySet(key).toJson(JsonWebKey.OutputControlLevel.PUBLIC_ONLY));
+    settings.put("oauth.issuer", "https://issuer");
+    settings.put("oauth.keys", keys.toString());
+    start();
+    String lasting = token(key, Instant.now().getEpochSecond() + 600);
+    try (Connection connection = new TokenClient(lasting).connect(node.amqpPort())) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("orders", true, false, false, null);
+      assertThatThrownBy(() -> channel.queueDeclare("other", true, false, false, null))
+          .rootCause()
+          .hasMessageContaining("ACCESS_REFUSED")
+          .hasMessageContaining("alice");
+    }
+
+    long expiry = Instant.now().getEpochSecond() + 3;
+    TokenClient renewing = new TokenClient(token(key, expiry));
+    try (Connection renewed = renewing.connect(node.amqpPort())) {
+      renewing.updateSecret(lasting);
+      // It expires a second later, so its end shows that the first token has expired too.
+      Connection expiring = new TokenClient(token(key, expiry + 1)).connect(node.amqpPort());
+      CompletableFuture<ShutdownSignalException> closed = new CompletableFuture<>();
+      expiring.addShutdownListener(closed::complete);
+      assertThat(closed.get(30, TimeUnit.SECONDS))
+          .hasMessageContaining("CONNECTION_FORCED - credential expired");
+      assertThat(Instant.now()).isAfter(Instant.ofEpochSecond(expiry));
+      renewed.createChannel().queueDeclare("orders", true, false, false, null);
+    }
+  }
+
+  private static String token(RsaJsonWebKey key, long expirySeconds) throws Exception {
+    JwtClaims claims = new JwtClaims();
+    claims.setIssuer("https://issuer");
+    claims.setAudience("quorate");
+    claims.setSubject("alice");
+    claims.setExpirationTime(NumericDate.fromSeconds(expirySeconds));
+    claims.setStringListClaim("scope", "quorate.configure:%2F/orders");
+    JsonWebSignature token = new JsonWebSignature();
+    token.setPayload(claims.toJson());
+    token.setKey(key.getPrivateKey());
+    token.setKeyIdHeaderValue(key.getKeyId());
+    token.setAlgorithmHeaderValue(AlgorithmIdentifiers.RSA_USING_SHA256);
+    return token.getCompactSerialization();
+  }
+
+  /** Makes RabbitMQ's client log in with a token, and send a new one when the test asks for it. */
+  private static final class TokenClient implements CredentialsProvider, CredentialsRefreshService {
+
+    private String token;
+    private Callable<Boolean> sendToken = () -> false;
+
+    TokenClient(String token) {
+      this.token = token;
+    }
+
+    Connection connect(int port) throws Exception {
+      ConnectionFactory factory = factory(port);
+      factory.setCredentialsProvider(this);
+      factory.setCredentialsRefreshService(this);
+      return factory.newConnection();
+    }
+
+    void updateSecret(String newToken) throws Exception {
+      token = newToken;
+      assertThat(sendToken.call()).isTrue();
+    }
+
+    @Override
+    public String getUsername() {
+      return "";
+    }
+
+    @Override
+    public String getPassword() {
+      return token;
+    }
+
+    @Override
+    public Duration getTimeBeforeExpiration() {
+      return Duration.ofHours(1); // with any time, the client registers
+    }
+
+    @Override
+    public String register(CredentialsProvider provider, Callable<Boolean> action) {
+      sendToken = action;
+      return "one";
+    }
+
+    @Override
+    public void unregister(CredentialsProvider provider, String registration) {}
+
+    @Override
+    public boolean isApproachingExpiration(Duration left) {
+      return false;
+    }
+  }
+
+  // ---- limits
+
+  @Test
+  void onlyTheLongestQueuesHaveMetricsOfTheirOwn() throws Exception {
+    settings.put("metrics.interval", "100ms");
+    settings.put("metrics.queues", "2");
+    start();
+    fill("short", 1, 1);
+    fill("long", 3, 1);
+    fill("medium", 2, 1);
+    metricsWith("rabbitmq_queue_messages_ready 6.0");
+    for (String path : List.of("/metrics", "/metrics/per-object")) {
+      awaitAsserted(
+          () ->
+              assertThat(names("queue=\"(\\w+)\"", get(path).body()))
+                  .as(path)
+                  .containsExactly("long", "medium"));
+    }
+  }
+
+  @Test
+  void queuesBeyondTheLimitHaveNoHistory() throws Exception {
+    settings.put("api.history-queues", "1");
+    start();
+    fill("one", 1, 1);
+    fill("two", 1, 1);
+    awaitAsserted(
+        () -> assertThat(samples("overview", "queue_totals").toString()).contains("\"sample\":2"));
+    assertThat(List.of(samples("queues/%2F/one"), samples("queues/%2F/two")))
+        .extracting(JsonArray::isEmpty)
+        .containsExactlyInAnyOrder(true, false);
+  }
+
+  /** The history of the number of messages, in the object to which the fields lead. */
+  private JsonArray samples(String path, String... fields) throws Exception {
+    String reply = callApi("GET", path + "?lengths_age=60&lengths_incr=5", "").body();
+    var object = JsonParser.parseString(reply).getAsJsonObject();
+    for (String field : fields) {
+      object = object.getAsJsonObject(field);
+    }
+    return object.getAsJsonObject("messages_details").getAsJsonArray("samples");
+  }
+
+  @Test
+  void messagesBeyondTheBytesOfAGetStayInTheQueue() throws Exception {
+    settings.put("admin.get-bytes", "1KiB");
+    start();
+    fill("large", 7, 600); // the second message of a call exceeds the limit, and is its last
+    String reply =
+        callApi("POST", "queues/%2F/large/get", "{\"count\":7,\"ackmode\":\"ack_requeue_false\"}")
+            .body();
+    assertThat(JsonParser.parseString(reply).getAsJsonArray()).hasSize(2);
+
+    Metadata login = new Metadata();
+    login.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), basic("guest:guest"));
+    ManagedChannel admin =
+        ManagedChannelBuilder.forAddress("127.0.0.1", node.adminPort())
+            .usePlaintext()
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(login))
+            .build();
+    try {
+      GetMessagesRequest request =
+          GetMessagesRequest.newBuilder()
+              .setQueue("large")
+              .setMaxMessages(7)
+              .setRelease(ReleaseMode.RELEASE_MODE_ACK)
+              .build();
+      assertThat(MessageServiceGrpc.newBlockingStub(admin).getMessages(request).getMessagesCount())
+          .isEqualTo(2);
+    } finally {
+      admin.shutdownNow();
+    }
+    try (Connection connection = connect()) {
+      Channel channel = connection.createChannel();
+      awaitAsserted(() -> assertThat(channel.messageCount("large")).isEqualTo(3));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theHttpApiRefusesCallsBeyondItsLimit(boolean leavesWithReset) throws Exception {
+    settings.put("admin.max-calls", "1");
+    start();
+    Logger logger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    try (Socket slow = new Socket("127.0.0.1", node.apiPort())) {
+      slow.setSoLinger(leavesWithReset, 0);
+      BufferedReader reply =
+          sendHead(
+              slow,
+              "PUT /api/queues/%2F/slow",
+              "authorization: " + basic("guest:guest"),
+              "content-length: 2",
+              "expect: 100-continue");
+      assertThat(reply.readLine()).as("the call has begun").contains(" 100 ");
+      HttpResponse<String> refused = callApi("GET", "whoami", "");
+      assertThat(refused.statusCode()).isEqualTo(503);
+      assertThat(refused.body()).contains("too many concurrent calls: expected at most 1");
+    }
+    // The call of a client that has left must no longer count.
+    awaitAsserted(() -> assertThat(callApi("GET", "whoami", "").statusCode()).isEqualTo(200));
+    logger.detachAppender(log);
+    assertThat(List.copyOf(log.list))
+        .filteredOn(line -> line.getLoggerName().matches("io\\.(vertx|quorate\\.admin)\\..*"))
+        .noneMatch(line -> line.getLevel() == Level.ERROR || line.getThrowableProxy() != null);
+  }
+
+  // ---- the node and its clients
+
+  private void fill(String queue, int messages, int bodyBytes) throws Exception {
+    try (Connection connection = connect();
+        Channel channel = connection.createChannel()) {
+      channel.queueDeclare(queue, true, false, false, null);
+      channel.confirmSelect();
+      for (int i = 0; i < messages; i++) {
+        channel.basicPublish("", queue, null, new byte[bodyBytes]);
+      }
+      channel.waitForConfirmsOrDie(30_000);
+    }
+  }
+
+  private HttpResponse<String> callApi(String method, String path, String json) throws Exception {
+    return callApi(node.apiPort(), method, path, json);
+  }
+
+  /** A call of the HTTP API as {@code guest}. */
+  static HttpResponse<String> callApi(int port, String method, String path, String json)
+      throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/" + path))
+            .method(method, HttpRequest.BodyPublishers.ofString(json))
+            .header("authorization", basic("guest:guest"))
+            .build();
+    return API.send(request, HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Sends a request of HTTP without its body, and returns the reader of the reply. */
+  private static BufferedReader sendHead(Socket socket, String request, String... headers)
+      throws IOException {
+    socket.setSoTimeout(30_000);
+    String head = request + " HTTP/1.1\r\nhost: localhost\r\n" + String.join("\r\n", headers);
+    socket.getOutputStream().write(body(head + "\r\n\r\n"));
+    return new BufferedReader(
+        new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+  }
+
+  private static String basic(String login) {
+    return "Basic " + Base64.getEncoder().encodeToString(body(login));
+  }
+
+  /** Repeats assertions until they hold, for at most 30 seconds. */
+  static void awaitAsserted(Callable<?> assertions) throws Exception {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (true) {
+      try {
+        assertions.call();
+        return;
+      } catch (AssertionError e) {
+        if (System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        Thread.sleep(50);
+      }
+    }
+  }
+
   private void start() throws Exception {
     node = NodeAssembly.start(configuration(), new CompletableFuture<>());
   }
@@ -308,11 +696,15 @@ class NodeTest {
   }
 
   private static Connection connect(Map<String, String> where) throws Exception {
+    return factory(Integer.parseInt(where.get("amqp.port"))).newConnection();
+  }
+
+  static ConnectionFactory factory(int port) {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setHost("127.0.0.1");
-    factory.setPort(Integer.parseInt(where.get("amqp.port")));
+    factory.setPort(port);
     factory.setAutomaticRecoveryEnabled(false);
-    return factory.newConnection();
+    return factory;
   }
 
   private HttpResponse<String> get(String path) throws Exception {

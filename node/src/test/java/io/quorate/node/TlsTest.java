@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,7 @@ class TlsTest {
   private static final char[] SECRET = "secret".toCharArray();
 
   @TempDir Path directory;
+  private final int raftPort = NodeTest.freePort();
   private final int amqpPort = NodeTest.freePort();
   private final int mqttPort = NodeTest.freePort();
   private final int mqttTlsPort = NodeTest.freePort();
@@ -57,16 +59,21 @@ class TlsTest {
     guest = newIdentity("guest");
     writePem(identity, "node");
     writePem(guest, "guest");
+    startNode(Map.of());
+  }
+
+  private void startNode(Map<String, String> variables) throws Exception {
+    Map<String, String> environment = new HashMap<>(variables);
+    environment.put("QUORATE_MQTT_PORT", Integer.toString(mqttPort));
+    environment.put("QUORATE_MQTT_TLS_PORT", Integer.toString(mqttTlsPort));
     node =
         NodeAssembly.start(
             Configuration.load(
                 null,
-                Map.of(
-                    "QUORATE_MQTT_PORT", Integer.toString(mqttPort),
-                    "QUORATE_MQTT_TLS_PORT", Integer.toString(mqttTlsPort)),
+                environment,
                 Map.of(
                     "data.dir", file("data").toString(),
-                    "raft.port", Integer.toString(NodeTest.freePort()),
+                    "raft.port", Integer.toString(raftPort),
                     "amqp.port", "0",
                     "amqp.tls-port", Integer.toString(amqpPort),
                     "admin.port", "0",
@@ -233,6 +240,24 @@ class TlsTest {
     assertThat(quorate("--user", "alice", "user", "list")).contains("invalid user or password");
     assertThat(expiration("1/weeks")).isEqualTo("{\"status\":\"ok\"}");
     assertThat(expiration("10/years")).contains("the certificate expires on", "\"amqp/ssl\"");
+  }
+
+  @Test
+  void healthIsEncryptedOnlyWithHttpTls() throws Exception {
+    assertThat(liveness("http")).isEqualTo("live\n");
+    node.close();
+    startNode(Map.of("QUORATE_HTTP_TLS", "true"));
+    assertThat(liveness("https")).isEqualTo("live\n");
+    assertThatThrownBy(() -> liveness("http")).isInstanceOf(IOException.class);
+  }
+
+  private String liveness(String scheme) throws Exception {
+    URI page = URI.create("%s://localhost:%d/health/live".formatted(scheme, node.httpPort()));
+    return HttpClient.newBuilder()
+        .sslContext(context(null))
+        .build()
+        .send(HttpRequest.newBuilder(page).build(), HttpResponse.BodyHandlers.ofString())
+        .body();
   }
 
   /** Of the HTTP API, with the certificate of {@code guest}. */

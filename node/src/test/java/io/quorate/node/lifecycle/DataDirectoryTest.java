@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,6 +45,20 @@ class DataDirectoryTest {
   void aFileInsteadOfADirectoryIsRefused() throws Exception {
     Path file = Files.writeString(directory.resolve("file"), "x");
     assertThat(refused(file, "c", 1)).hasMessageContaining("cannot be used");
+  }
+
+  @Test
+  void onlyTheUserAndTheGroupCanReadADirectory() throws Exception {
+    Path created = directory.resolve("new");
+    DataDirectory.open(created, "c", 1).close();
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(created)))
+        .endsWith("---");
+
+    Path existing = Files.createDirectory(directory.resolve("existing"));
+    Files.setPosixFilePermissions(existing, PosixFilePermissions.fromString("rwxr-xrwx"));
+    DataDirectory.open(existing, "c", 1).close();
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(existing)))
+        .isEqualTo("rwxr-x---");
   }
 
   private static StartException refused(Path path, String cluster, int node) {
