@@ -486,6 +486,16 @@
 
   <profiles>
     <profile>
+      <!-- No version of the formatter runs on both Java 17 and Java 25. -->
+      <id>java-25</id>
+      <activation>
+        <jdk>[25,)</jdk>
+      </activation>
+      <properties>
+        <google-java-format.version>1.30.0</google-java-format.version>
+      </properties>
+    </profile>
+    <profile>
       <!-- The end-to-end tests that "mvn verify" leaves out, always or for want of tools. -->
       <id>long</id>
       <properties>
