@@ -39,6 +39,9 @@ public final class Cluster implements AutoCloseable {
   /** What a node returns whose disk can no longer be used. */
   public static final int EXIT_DISK_FAILED = 6;
 
+  /** The exit code of a node that cannot use its data directory when it starts. */
+  public static final int EXIT_DATA_DIRECTORY = 4;
+
   private static final Duration READY_LIMIT = Duration.ofMinutes(3);
 
   /** The cluster looks every second whether there is something to change. */

@@ -72,9 +72,10 @@ final class DiskFaults {
   /** The node has to end with the exit code for this. */
   static void failDisk(InjectedFault fault) {
     int node = beginAtNode(fault);
+    boolean wasReady = fault.cluster().isReady(node);
     fault.cluster().disk(node).fail();
     if (endsWithin(fault.cluster(), node, NOTICE_LIMIT)) {
-      checkExitCode(fault, node);
+      checkExitCode(fault, node, wasReady);
     } else {
       fault.reportMisbehaviour(
           "node %d still runs %d s after its disk failed"
@@ -87,6 +88,7 @@ final class DiskFaults {
   static void fillDisk(InjectedFault fault) {
     int node = beginAtNode(fault);
     Cluster cluster = fault.cluster();
+    boolean wasReady = cluster.isReady(node);
     cluster.disk(node).fillUp();
     if (!endsWithin(cluster, node, NOTICE_LIMIT.dividedBy(4))) {
       LogFiller.fill(cluster, cluster.nodesExcept(node).get(0));
@@ -94,7 +96,7 @@ final class DiskFaults {
         throw new FaultNotApplicable("node " + node + " goes on with the space that it has");
       }
     }
-    checkExitCode(fault, node);
+    checkExitCode(fault, node, wasReady);
     fault.hold();
   }
 
@@ -102,9 +104,10 @@ final class DiskFaults {
     return Await.isTrueWithin(limit, () -> !cluster.isRunning(node));
   }
 
-  private static void checkExitCode(InjectedFault fault, int node) {
+  /** A node that is still starting may find its data directory unusable instead. */
+  private static void checkExitCode(InjectedFault fault, int node, boolean wasReady) {
     int code = fault.cluster().exitCode(node).orElseThrow();
-    if (code != Cluster.EXIT_DISK_FAILED) {
+    if (code != Cluster.EXIT_DISK_FAILED && (wasReady || code != Cluster.EXIT_DATA_DIRECTORY)) {
       fault.reportMisbehaviour(
           "exit code of node %d with a failed or full disk: expected %d, got %d"
               .formatted(node, Cluster.EXIT_DISK_FAILED, code));
