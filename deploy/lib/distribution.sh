@@ -49,6 +49,7 @@ build() {
   fi
   archive=$(newest_archive)
   [ -n "$archive" ] || fail "the build succeeded without a distribution; see $log"
+  touch "$archive" # Maven leaves an archive alone that would not change.
 }
 
 # Installs Maven and a JDK if there are none.
