@@ -3,21 +3,29 @@ package io.quorate.raftqueue.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs simulations. {@code -Dquorate.simulation.seeds=10000} sets their number, {@code
- * -Dquorate.simulation.seed=N} runs one and prints its trace.
+ * -Dquorate.simulation.seed=N} runs one and prints its trace. A seed that fails does not end the
+ * run.
  */
 class ShardSimulationTest {
 
   private static final int SEEDS = Integer.getInteger("quorate.simulation.seeds", 300);
   private static final int FIRST = Integer.getInteger("quorate.simulation.first", 1);
 
+  /** The failure of the first seed that has failed. */
+  private static @Nullable AssertionError firstFailure;
+
   @Test
   void allChecksPass() {
+    if (firstFailure != null) {
+      throw firstFailure; // Maven repeats a failed test, and the same seeds would fail again
+    }
     Long one = Long.getLong("quorate.simulation.seed");
     if (one != null) {
       System.out.println(trace(one));
@@ -40,8 +48,15 @@ class ShardSimulationTest {
         diskFailures += simulation.diskFailures();
         digests += simulation.digestsChecked();
       } catch (RuntimeException | AssertionError e) {
-        fail("seed " + seed + ": " + e.getMessage() + "\n" + trace(seed), e);
+        String finding = "seed " + seed + ": " + e.getMessage();
+        System.out.println("failed: " + finding);
+        if (firstFailure == null) {
+          firstFailure = new AssertionError(finding + "\n" + trace(seed), e);
+        }
       }
+    }
+    if (firstFailure != null) {
+      throw firstFailure;
     }
     assertThat(confirms).isGreaterThan(100 * SEEDS);
     assertThat(deliveries).isGreaterThan(100 * SEEDS);
