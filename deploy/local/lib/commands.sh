@@ -211,6 +211,7 @@ command_add() {
     [ "$SECONDS" -lt "$timeout_s" ] || fail "node $nodes is not ready after $timeout_s s: $(health "$nodes")"
     sleep 0.2
   done
+  say "Clients connect to amqp://guest:guest@$reach_host:$(amqp_port "$nodes")/%2f"
   say "It gets its replicas in the background: $data/dist/bin/quorate node list"
 }
 
