@@ -138,11 +138,12 @@ def _warm_up(context, options):
         context.nats_load("warm-up", ONE_BY_ONE, queue, options.broker_warm_up)
         return
     kind = ["-qq"] if context.broker.nodes > 1 else []
+    placement = BALANCED if context.broker.nodes > 1 else ""  # RabbitMQ's classic queues refuse it
     shared = ["-H", context.uris(True), *kind, "-ad", "false", "-f", "persistent", "-i", 1, "-z", options.broker_warm_up // 2]
     # Runtimes that compile code compile it for the paths in use: one queue, then clients and leaders on all nodes.
     loads = (["-u", queue, *ONE_BY_ONE.split()],
              ["--queue-pattern", f"{queue}-%d", "--queue-pattern-from", 1, "--queue-pattern-to", 8,
-              *f"-x 8 -y 8 -s 1024 -c 200 -q 200 {BALANCED}".split()])
+              *f"-x 8 -y 8 -s 1024 -c 200 -q 200 {placement}".split()])
     try:
         for load in loads:
             context.perf_test("warm-up", [*shared, *load], options.broker_warm_up + 60)
