@@ -10,7 +10,7 @@ import java.util.Locale;
 public enum DropReason {
   /** No queue takes it, and its publisher did not ask to get it back. */
   UNROUTABLE,
-  /** A queue has refused it, and its publisher uses no confirms. */
+  /** A queue has refused it, and no publisher waits for a confirm of it. */
   QUEUE_REFUSED,
   /** It is invalid or not permitted, or its channel, link or connection ended before its turn. */
   PUBLISH_FAILED,

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.quorate.raftqueue.api.Outcome;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -234,6 +235,15 @@ public final class FrontendMetrics {
 
   public void dropped(DropReason reason) {
     dropped(reason, 1);
+  }
+
+  /** Counts a message that no queue took, or that a queue refused, when no client is told so. */
+  public void publishedUnconfirmed(Outcome outcome) {
+    if (outcome == Outcome.UNROUTED) {
+      dropped(DropReason.UNROUTABLE);
+    } else if (outcome == Outcome.REJECTED) {
+      dropped(DropReason.QUEUE_REFUSED);
+    }
   }
 
   public void dropped(DropReason reason, int count) {

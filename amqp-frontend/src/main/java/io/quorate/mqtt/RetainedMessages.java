@@ -1,5 +1,7 @@
 package io.quorate.mqtt;
 
+import io.quorate.amqp.DropReason;
+import io.quorate.amqp.FrontendMetrics;
 import io.quorate.amqp.message.Addresses;
 import io.quorate.amqp.message.MqttFormat;
 import io.quorate.message.v1.Message;
@@ -7,14 +9,11 @@ import io.quorate.message.v1.PeekedMessage;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RetainedExchange;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,10 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class RetainedMessages {
 
   /** The exchange and the queue. */
-  static final String NAME = InternalQueues.MQTT_RETAINED;
-
-  /** The least recent ones are dropped. */
-  private static final int MAX_TOPICS = 1_000_000;
+  static final String NAME = RetainedExchange.NAME;
 
   private static final int PAGE = 1_000;
 
@@ -46,10 +42,12 @@ final class RetainedMessages {
   private static final long MAX_AGE_NANOS = TimeUnit.HOURS.toNanos(12);
 
   private final Broker broker;
+  private final FrontendMetrics metrics;
   private final Map<String, Index> indexes = new ConcurrentHashMap<>();
 
-  RetainedMessages(Broker broker) {
+  RetainedMessages(Broker broker, FrontendMetrics metrics) {
     this.broker = broker;
+    this.metrics = metrics;
   }
 
   // ---- publishing
@@ -64,46 +62,11 @@ final class RetainedMessages {
     if (!isRetained) {
       return CompletableFuture.completedFuture(Addresses.TOPIC_EXCHANGE);
     }
-    if (isPrepared(vhost)) {
-      return CompletableFuture.completedFuture(NAME);
-    }
-    return change(
-            new CatalogChange.DeclareExchange(
-                new ExchangeDefinition(vhost, NAME, "fanout", true, false, true, Map.of())))
-        .thenCompose(
-            done ->
-                change(
-                    new CatalogChange.DeclareQueue(
-                        vhost,
-                        NAME,
-                        true,
-                        false,
-                        false,
-                        null,
-                        broker.placeQueue(true),
-                        Map.of(
-                            MqttNode.QUEUE_TYPE,
-                            MqttNode.CLASSIC,
-                            "x-last-value",
-                            true,
-                            "x-max-length",
-                            MAX_TOPICS))))
-        .thenCompose(
-            done ->
-                CompletableFuture.allOf(
-                    InternalQueues.retainedBindings(vhost).stream()
-                        .map(binding -> change(binding.toBind()))
-                        .toArray(CompletableFuture[]::new)))
-        .thenApply(done -> NAME);
+    return RetainedExchange.declare(broker, vhost).thenApply(done -> NAME);
   }
 
-  private CompletableFuture<CatalogResult> change(CatalogChange change) {
-    return broker.changeCatalog(change);
-  }
-
-  /** An operator can delete each part by its name. A binding exists only with both of its ends. */
   boolean isPrepared(String vhost) {
-    return InternalQueues.retainedBindings(vhost).stream().allMatch(broker.catalog()::isBound);
+    return RetainedExchange.isDeclared(broker.catalog(), vhost);
   }
 
   // ---- subscribing
@@ -158,7 +121,7 @@ final class RetainedMessages {
     private synchronized CompletableFuture<Boolean> begin() {
       waiting = null;
       long now = System.nanoTime();
-      if (now - readNanos > MAX_AGE_NANOS || positions.size() > 2 * MAX_TOPICS) {
+      if (now - readNanos > MAX_AGE_NANOS || positions.size() > 2 * RetainedExchange.MAX_TOPICS) {
         positions.clear();
         next = PeekOptions.FRONT;
       }
@@ -251,6 +214,7 @@ final class RetainedMessages {
     long now = System.currentTimeMillis();
     Publish read = MqttFormat.read(retained, now);
     if (read == null) {
+      metrics.dropped(DropReason.INVALID_TOPIC);
       return CompletableFuture.completedFuture(false);
     }
     CompletableFuture<Boolean> published = new CompletableFuture<>();
@@ -258,7 +222,10 @@ final class RetainedMessages {
         MqttFormat.forNewSubscription(retained, read, now),
         PublishOptions.NONE,
         List.of(target),
-        outcome -> published.complete(true));
+        outcome -> {
+          metrics.publishedUnconfirmed(outcome);
+          published.complete(true);
+        });
     return published;
   }
 }

@@ -1,5 +1,7 @@
 package io.quorate.mqtt;
 
+import io.quorate.amqp.DropReason;
+import io.quorate.amqp.FrontendMetrics;
 import io.quorate.amqp.QueueDeclarations;
 import io.quorate.amqp.connection.EventQueue;
 import io.quorate.amqp.message.Addresses;
@@ -88,24 +90,41 @@ final class Will {
             ? CompletableFuture.completedFuture(true)
             : broker
                 .peek(delayed.ref(), new PeekOptions(PeekOptions.FRONT, false, 1, MAX_BODY))
-                .thenAccept(
+                .thenCompose(
                     page ->
-                        page.messages()
-                            .forEach(
-                                one -> publish(broker, delayed, one.getDelivery().getMessage())));
+                        page.messages().isEmpty()
+                            ? CompletableFuture.completedFuture(true)
+                            : publish(
+                                connection,
+                                delayed,
+                                page.messages().get(0).getDelivery().getMessage()));
     return published
         .thenCompose(done -> broker.delete(delayed.ref(), DeleteCondition.NONE))
         .thenApply(ready -> true);
   }
 
-  private static void publish(Broker broker, QueueDefinition delayed, Message will) {
-    String exchange = String.valueOf(delayed.arguments().get(EXCHANGE));
-    List<QueueRef> queues =
-        broker.catalog().route(delayed.vhost(), exchange, will.getRoutingKey(), Map::of);
-    if (queues != null && !queues.isEmpty()) {
-      Message published = MqttFormat.publishWill(will, System.currentTimeMillis());
-      broker.publish(published, PublishOptions.NONE, queues, outcome -> {});
-    }
+  private static CompletableFuture<Boolean> publish(
+      MqttConnection connection, QueueDefinition delayed, Message will) {
+    Broker broker = connection.context().broker();
+    FrontendMetrics metrics = connection.context().metrics();
+    boolean isRetained = RetainedMessages.NAME.equals(delayed.arguments().get(EXCHANGE));
+    return connection
+        .node()
+        .retained()
+        .prepare(delayed.vhost(), isRetained)
+        .thenApply(
+            exchange -> {
+              List<QueueRef> queues =
+                  broker.catalog().route(delayed.vhost(), exchange, will.getRoutingKey(), Map::of);
+              if (queues == null || queues.isEmpty()) {
+                metrics.dropped(DropReason.UNROUTABLE);
+              } else {
+                Message published = MqttFormat.publishWill(will, System.currentTimeMillis());
+                broker.publish(
+                    published, PublishOptions.NONE, queues, metrics::publishedUnconfirmed);
+              }
+              return true;
+            });
   }
 
   /** Stores the will. Completes when it is going to be published. */
@@ -144,6 +163,7 @@ final class Will {
       return true;
     } catch (RefusedException | ProtocolException e) {
       connection.log("will not published: " + e.getMessage());
+      connection.context().metrics().dropped(DropReason.PUBLISH_FAILED);
       return false;
     }
   }

@@ -13,7 +13,10 @@ import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Detach;
 import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Transfer;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.settings.SettingValues;
 import jakarta.jms.MessageConsumer;
@@ -260,6 +263,68 @@ class DroppedMessagesTest {
               1L,
               DropReason.INVALID_TOPIC,
               1L));
+    }
+  }
+
+  @Test
+  void delayed_wills_that_no_queue_takes() throws Exception {
+    publishDelayedWill();
+    awaitDropped(Map.of(DropReason.UNROUTABLE, 1L));
+
+    channel.queueDeclare(
+        name, true, false, false, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+    channel.queueBind(name, "amq.topic", name);
+    publishDelayedWill();
+    awaitDropped(Map.of(DropReason.UNROUTABLE, 1L, DropReason.QUEUE_REFUSED, 1L));
+  }
+
+  /** A client that returns with a new session ends the delay of its will. */
+  private void publishDelayedWill() throws Exception {
+    try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      assertThat(client.connectWithWill(name, "guest", name, false, 100))
+          .startsWith("CONNACK 0000");
+    }
+    try (RawMqttClient returned = new RawMqttClient(broker.port(), true)) {
+      assertThat(returned.connect(name, true, 0)).startsWith("CONNACK 0000");
+    }
+  }
+
+  @Test
+  void the_will_of_a_user_that_is_deleted() throws Exception {
+    broker.putUser(name, Set.of(), Map.of("/", Permissions.ALL));
+    try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      assertThat(client.connectWithWill(name, name, name, false, 0)).startsWith("CONNACK 0000");
+      broker.changeCatalog(new CatalogChange.DeleteUser(name));
+    }
+    awaitDropped(Map.of(DropReason.PUBLISH_FAILED, 1L));
+  }
+
+  @Test
+  void retained_messages_that_a_new_subscriber_does_not_get() throws Exception {
+    Map<String, Object> refusing = Map.of("max-length", 0L, "overflow", "reject-publish");
+    broker.changeCatalog(
+        new CatalogChange.PutPolicy(
+            new PolicyDefinition("/", name, false, name, "queues", 0, refusing)));
+    try (RawMqttClient client = new RawMqttClient(broker.port(), false)) {
+      client.connect(name, true, 0);
+      client.publish(3, name + "/refused", 1, "kept"); // QoS 1, retained
+      assertThat(client.next()).isEqualTo("PUBACK 0001");
+      channel.queueBind("mqtt.retained", "amq.direct", name + ".\0");
+      fill("amq.direct", name + ".\0", 1);
+      client.subscribe(name + "-delayed", 0);
+      assertThat(client.next()).startsWith("SUBACK");
+      // The queue has room for as many messages as its consumer has credit. Delayed ones use it up.
+      BasicProperties delayed =
+          new BasicProperties.Builder().headers(Map.of("x-delay", 3_600_000)).build();
+      do {
+        for (int i = 0; i < 500; i++) {
+          channel.basicPublish("amq.topic", name + "-delayed", delayed, new byte[1]);
+        }
+      } while (channel.waitForConfirms(20_000));
+
+      client.subscribe(name + "/#", 0);
+
+      awaitDropped(Map.of(DropReason.QUEUE_REFUSED, 1L, DropReason.INVALID_TOPIC, 1L));
     }
   }
 

@@ -328,6 +328,46 @@ class MqttProtocolTest {
   }
 
   @Test
+  void a_retained_will_restores_the_exchange_and_the_bindings_that_it_needs() throws Exception {
+    String own = "mqtt.retained";
+    try (TestBroker alone = new TestBroker(config -> config);
+        RawMqttClient subscriber = new RawMqttClient(alone.port(), false)) {
+      subscriber.connect("subscriber", true, 0);
+      subscriber.subscribe("wills/+", 0);
+      assertThat(subscriber.next()).startsWith("SUBACK");
+      int clients = 0;
+      // The queue's leader publishes a will without a delay. A will with a delay is published by
+      // the node to which its client returns with a new session.
+      for (int delaySeconds : new int[] {0, 100}) {
+        for (CatalogChange damage :
+            List.of(
+                new CatalogChange.UnbindExchange("/", own, "amq.topic", "", Map.of()),
+                new CatalogChange.UnbindQueue("/", own, own, "", Map.of()),
+                new CatalogChange.DeleteExchange("/", own, false))) {
+          String id = "client" + ++clients;
+          try (RawMqttClient client = new RawMqttClient(alone.port(), true)) {
+            assertThat(client.connectWithWill(id, "guest", "wills/" + id, true, delaySeconds))
+                .startsWith("CONNACK 0000");
+            alone.queues().changeCatalog(damage).join();
+          }
+          if (delaySeconds > 0) {
+            try (RawMqttClient returned = new RawMqttClient(alone.port(), true)) {
+              assertThat(returned.connect(id, true, 0)).startsWith("CONNACK 0000");
+            }
+          }
+
+          assertThat(subscriber.next())
+              .as("after %s", damage)
+              .isEqualTo("PUBLISH 0 wills/%s 0 gone", id);
+          QueueDefinition retained = alone.queues().catalog().queue("/", own);
+          assertThat(alone.queues().catalog().route("/", own, "wills." + id, Map::of))
+              .contains(retained.ref());
+        }
+      }
+    }
+  }
+
+  @Test
   void a_shared_subscription_gets_messages_of_its_own_client() throws Exception {
     try (RawMqttClient client = client(true)) {
       client.connect(name, true, 0);

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class RawMqttClient implements AutoCloseable, PacketReader.Handler {
 
   private static final int CLEAN = 0x02;
+  private static final int WILL = 0x04;
+  private static final int WILL_RETAIN = 0x20;
 
   private final Socket socket;
   private final boolean isVersion5;
@@ -54,14 +56,41 @@ final class RawMqttClient implements AutoCloseable, PacketReader.Handler {
     out.putByte(0xc0 | (isClean ? CLEAN : 0));
     out.putShort(keepAliveSeconds);
     if (isVersion5) {
-      byte[] expiry = HexFormat.of().parseHex(isClean ? "00" : "051100000064");
-      out.putBytes(expiry, 0, expiry.length);
+      putHex(out, isClean ? "00" : "051100000064");
     }
     text(out, clientId);
     text(out, user);
     text(out, user);
     send(0x10, out);
     return next();
+  }
+
+  /**
+   * Logs in with MQTT 5 and a will, as a user whose password is its name. The session is kept for
+   * 100 s.
+   */
+  @Nullable String connectWithWill(
+      String clientId, String user, String topic, boolean isRetained, int delaySeconds)
+      throws IOException {
+    ByteArrayWriter out = new ByteArrayWriter();
+    text(out, "MQTT");
+    out.putByte(5);
+    out.putByte(0xc0 | WILL | (isRetained ? WILL_RETAIN : 0));
+    out.putShort(0);
+    putHex(out, "051100000064");
+    text(out, clientId);
+    putHex(out, "0518%08x".formatted(delaySeconds));
+    text(out, topic);
+    text(out, "gone");
+    text(out, user);
+    text(out, user);
+    send(0x10, out);
+    return next();
+  }
+
+  private static void putHex(ByteArrayWriter out, String hex) {
+    byte[] bytes = HexFormat.of().parseHex(hex);
+    out.putBytes(bytes, 0, bytes.length);
   }
 
   private static void text(ByteArrayWriter out, String text) {

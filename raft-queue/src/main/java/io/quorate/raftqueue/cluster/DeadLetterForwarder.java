@@ -9,6 +9,8 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
@@ -46,7 +48,26 @@ final class DeadLetterForwarder {
 
   /** As {@link io.quorate.raftqueue.shard.ReplicaServices#forward}. */
   void forward(DeadLetter letter, Consumer<Fate> done) {
-    forward(letter, done, false);
+    QueueDefinition source = catalog.queue(letter.queueId());
+    if (source == null || !isRetainedWill(source)) {
+      forward(letter, done, false);
+      return;
+    }
+    // The node of the will's client may be gone, so only this node can declare what was deleted.
+    RetainedExchange.declare(broker.get(), source.vhost())
+        .whenComplete(
+            (declared, failure) -> {
+              if (RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE)) {
+                done.accept(Fate.UNSETTLED);
+              } else {
+                forward(letter, done, false);
+              }
+            });
+  }
+
+  private boolean isRetainedWill(QueueDefinition source) {
+    return source.isInternal()
+        && RetainedExchange.NAME.equals(catalog.settings(source).deadLetterExchange());
   }
 
   /**

@@ -1,0 +1,57 @@
+package io.quorate.raftqueue.api;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The exchange that routes a retained MQTT message to {@code amq.topic} and to the queue of
+ * retained messages. An operator can delete the exchange, the queue and the bindings by name, so
+ * whoever publishes a retained message declares what is missing first.
+ */
+public final class RetainedExchange {
+
+  /** The name of the exchange and of the queue. */
+  public static final String NAME = InternalQueues.MQTT_RETAINED;
+
+  /** The queue drops the oldest retained message beyond this number of topics. */
+  public static final int MAX_TOPICS = 1_000_000;
+
+  private static final Map<String, Object> QUEUE_ARGUMENTS =
+      Map.of("x-queue-type", "classic", "x-last-value", true, "x-max-length", MAX_TOPICS);
+
+  private RetainedExchange() {}
+
+  /** Checks only the bindings, because a binding exists only with both of its ends. */
+  public static boolean isDeclared(Catalog catalog, String vhost) {
+    return InternalQueues.retainedBindings(vhost).stream().allMatch(catalog::isBound);
+  }
+
+  /** Declares the exchange, the queue and the bindings, unless this node knows them all. */
+  public static CompletableFuture<?> declare(Broker broker, String vhost) {
+    if (isDeclared(broker.catalog(), vhost)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return broker
+        .changeCatalog(
+            new CatalogChange.DeclareExchange(
+                new ExchangeDefinition(vhost, NAME, "fanout", true, false, true, Map.of())))
+        .thenCompose(
+            done ->
+                broker.changeCatalog(
+                    new CatalogChange.DeclareQueue(
+                        vhost,
+                        NAME,
+                        true,
+                        false,
+                        false,
+                        null,
+                        broker.placeQueue(true),
+                        QUEUE_ARGUMENTS)))
+        .thenCompose(
+            done ->
+                CompletableFuture.allOf(
+                    InternalQueues.retainedBindings(vhost).stream()
+                        .map(binding -> broker.changeCatalog(binding.toBind()))
+                        .toArray(CompletableFuture[]::new)));
+  }
+}
