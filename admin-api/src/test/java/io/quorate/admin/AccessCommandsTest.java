@@ -97,6 +97,36 @@ class AccessCommandsTest {
   }
 
   @Test
+  void topicPermissionsAreListed() {
+    done("user", "add", "alice");
+    done("user", "grant", "alice", "/");
+    assertThat(done("user", "list")).doesNotContain("Topic permissions");
+    String row =
+        "Topic permissions:\nNAME +VHOST +EXCHANGE +WRITE +READ\nalice +/ +amq.topic +out +in\n";
+
+    assertThat(
+            done(
+                "user",
+                "grant",
+                "alice",
+                "/",
+                "--topic",
+                "amq.topic",
+                "--write",
+                "out",
+                "--read",
+                "in"))
+        .isEqualTo("user alice has topic permissions for exchange amq.topic in vhost /\n");
+    assertThat(done("user", "list")).containsPattern(row);
+    cluster.state.users.put("alice", cluster.state.users.get("alice").withPermissions("/", null));
+    assertThat(done("user", "list")).as("without other permissions").containsPattern(row);
+
+    assertThat(done("user", "revoke", "alice", "/", "--topics"))
+        .isEqualTo("topic permissions of user alice in vhost / are revoked\n");
+    assertThat(done("user", "list")).doesNotContain("Topic permissions");
+  }
+
+  @Test
   void virtualHostsAreAddedAndDeleted() {
     done("vhost", "add", "shop", "--limit", "max-queues=10");
     assertThat(done("vhost", "list")).contains("shop");

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -74,13 +75,24 @@ final class UserCommand extends CommandGroup {
     private Map<String, Long> limits = Map.of();
   }
 
-  @Command(name = "list", description = "List the users with their permissions.")
+  @Command(
+      name = "list",
+      description = "List the users with their permissions and topic permissions.")
   void list() {
     root.print(
         channel ->
             AccessServiceGrpc.newBlockingStub(channel)
                 .listUsers(ListUsersRequest.getDefaultInstance()),
-        reply -> out -> table(reply.getUsersList()).print(out));
+        reply ->
+            out -> {
+              table(reply.getUsersList()).print(out);
+              Table topics = topicTable(reply.getUsersList());
+              if (topics.size() > 0) {
+                out.println();
+                out.println("Topic permissions:");
+                topics.print(out);
+              }
+            });
   }
 
   @Command(
@@ -233,12 +245,13 @@ final class UserCommand extends CommandGroup {
               .setWrite(write == null ? other : write)
               .setRead(read == null ? other : read));
     }
+    String granted = topic == null ? "permissions" : "topic permissions for exchange " + topic;
     root.print(
         channel -> AccessServiceGrpc.newBlockingStub(channel).setPermissions(request.build()),
         reply ->
             out ->
                 out.println(
-                    Table.printable("user " + name + " has permissions in vhost " + vhost)
+                    Table.printable("user " + name + " has " + granted + " in vhost " + vhost)
                         + Quorate.onlyPlanned(plan)));
   }
 
@@ -266,7 +279,12 @@ final class UserCommand extends CommandGroup {
             out ->
                 out.println(
                     Table.printable(
-                            "permissions of user " + name + " in vhost " + vhost + " are revoked")
+                            (topics ? "topic " : "")
+                                + "permissions of user "
+                                + name
+                                + " in vhost "
+                                + vhost
+                                + " are revoked")
                         + Quorate.onlyPlanned(plan)));
   }
 
@@ -295,6 +313,27 @@ final class UserCommand extends CommandGroup {
             granted.getWrite(),
             granted.getRead(),
             limits);
+      }
+    }
+    return table;
+  }
+
+  /** Includes the topic permissions in virtual hosts in which a user has no other permissions. */
+  private static Table topicTable(List<User> users) {
+    Table table =
+        new Table().left("NAME").left("VHOST").left("EXCHANGE").left("WRITE").left("READ");
+    for (User user : users) {
+      List<Permissions> vhosts = new ArrayList<>(user.getPermissionsList());
+      vhosts.addAll(user.getDormantPermissionsList());
+      for (Permissions granted : vhosts) {
+        for (TopicPermissions topic : granted.getTopicsList()) {
+          table.row(
+              user.getName(),
+              granted.getVhost(),
+              topic.getExchange(),
+              topic.getWrite(),
+              topic.getRead());
+        }
       }
     }
     return table;
