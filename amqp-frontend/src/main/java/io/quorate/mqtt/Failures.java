@@ -28,7 +28,7 @@ final class Failures {
       case PRECONDITION_FAILED -> ReasonCode.QUOTA_EXCEEDED; // the catalog is full
       case UNAVAILABLE -> ReasonCode.SERVER_BUSY;
       case RESOURCE_LOCKED -> ReasonCode.SESSION_TAKEN_OVER;
-      case NOT_FOUND, COMMAND_INVALID -> ReasonCode.UNSPECIFIED_ERROR;
+      case NOT_FOUND, COMMAND_INVALID, PROTECTED -> ReasonCode.UNSPECIFIED_ERROR;
     };
   }
 

@@ -926,7 +926,10 @@ class HttpApiTest {
     assertThat(reply.statusCode()).isEqualTo(204);
     assertThat(reply.headers().firstValue("Quorate-Warnings").orElseThrow())
         .startsWith("1; section 'a??b' is left out");
-    assertThat(send("DELETE", "vhosts/safe").statusCode()).isEqualTo(412);
+    var refused = send("DELETE", "vhosts/safe");
+    assertThat(refused.statusCode()).isEqualTo(412);
+    assertThat(refused.body())
+        .contains("precondition_failed", "vhost 'safe' is protected from deletion");
     send("PUT", "vhosts/safe", "{\"protected_from_deletion\": false}");
     assertThat(send("DELETE", "vhosts/safe").statusCode()).isEqualTo(204);
   }

@@ -154,16 +154,7 @@ final class AccessResource {
   CompletableFuture<Reply> deleteVhost(Call call) {
     return call.find(() -> call.catalog().vhost(call.path("name")), "vhost_not_found")
         .thenCompose(
-            vhost -> {
-              // The catalog refuses it too, but clients of RabbitMQ expect this status.
-              if (vhost.isProtected()) {
-                throw new HttpError(
-                    412,
-                    "precondition_failed",
-                    "vhost '%s' is protected from deletion".formatted(vhost.name()));
-              }
-              return services.broker().changeCatalog(new CatalogChange.DeleteVhost(vhost.name()));
-            })
+            vhost -> services.broker().changeCatalog(new CatalogChange.DeleteVhost(vhost.name())))
         .thenApply(done -> Reply.NO_CONTENT);
   }
 

@@ -154,7 +154,7 @@ public final class Replies {
   private static Status code(RefusedException.Reason reason) {
     return switch (reason) {
       case NOT_FOUND -> Status.NOT_FOUND;
-      case PRECONDITION_FAILED, RESOURCE_LOCKED -> Status.FAILED_PRECONDITION;
+      case PRECONDITION_FAILED, PROTECTED, RESOURCE_LOCKED -> Status.FAILED_PRECONDITION;
       case ACCESS_REFUSED -> Status.PERMISSION_DENIED;
       case COMMAND_INVALID -> Status.INVALID_ARGUMENT;
       case UNAVAILABLE -> Status.UNAVAILABLE;

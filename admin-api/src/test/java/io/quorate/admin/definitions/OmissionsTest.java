@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.RefusedException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -181,7 +182,8 @@ class OmissionsTest {
     assertThat(cluster.catalog.user("u").permissions().get("v").topics())
         .containsOnlyKeys("amq.topic");
     assertThatThrownBy(() -> cluster.change(new CatalogChange.DeleteVhost("v")).join())
-        .hasMessageContaining("is protected from deletion");
+        .hasMessageContaining("is protected from deletion")
+        .matches(failure -> RefusedException.is(failure, RefusedException.Reason.PROTECTED));
   }
 
   @Test

@@ -12,6 +12,8 @@ public final class RefusedException extends RuntimeException {
     NOT_FOUND,
     /** A definition exists with other properties, or a condition (if-unused) does not hold. */
     PRECONDITION_FAILED,
+    /** An administrator has protected the virtual host from deletion. */
+    PROTECTED,
     /** Exclusive to another connection. */
     RESOURCE_LOCKED,
     /** A reserved name, an exclusive consumer or a missing permission. */

@@ -4,6 +4,7 @@ import static io.quorate.raftqueue.api.RefusedException.Reason.ACCESS_REFUSED;
 import static io.quorate.raftqueue.api.RefusedException.Reason.COMMAND_INVALID;
 import static io.quorate.raftqueue.api.RefusedException.Reason.NOT_FOUND;
 import static io.quorate.raftqueue.api.RefusedException.Reason.PRECONDITION_FAILED;
+import static io.quorate.raftqueue.api.RefusedException.Reason.PROTECTED;
 import static io.quorate.raftqueue.api.RefusedException.Reason.RESOURCE_LOCKED;
 
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
@@ -78,7 +79,7 @@ final class Refusals {
   }
 
   static Refused protectedVhost(String vhost) {
-    return precondition("vhost '" + vhost + "' is protected from deletion");
+    return new Refused(PROTECTED, "vhost '" + vhost + "' is protected from deletion");
   }
 
   static Refused precondition(String text) {
