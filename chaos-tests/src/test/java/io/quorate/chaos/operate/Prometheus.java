@@ -3,8 +3,6 @@ package io.quorate.chaos.operate;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonParser;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -46,10 +44,7 @@ final class Prometheus implements AutoCloseable {
             "static_configs",
             List.of(Map.of("targets", targets)));
     Files.writeString(configuration, new Yaml().dump(Map.of("scrape_configs", List.of(job))));
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+    int port = ReservedPort.next();
     Path log = directory.resolve("log");
     Process process =
         new ProcessBuilder(

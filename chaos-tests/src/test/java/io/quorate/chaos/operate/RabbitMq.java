@@ -5,7 +5,6 @@ import io.quorate.chaos.cluster.Command;
 import io.quorate.chaos.cluster.Machine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,12 +32,12 @@ final class RabbitMq implements AutoCloseable {
       "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));
 
   private final Path home;
-  private final int distributionPort = freePort();
-  private final int epmdPort = freePort();
+  private final int distributionPort = ReservedPort.next();
+  private final int epmdPort = ReservedPort.next();
   private final Deque<Process> processes = new ArrayDeque<>();
   private final HttpClient client = HttpClient.newHttpClient();
-  final int amqpPort = freePort();
-  private final int httpPort = freePort();
+  final int amqpPort = ReservedPort.next();
+  private final int httpPort = ReservedPort.next();
 
   private RabbitMq(Path home) {
     this.home = home;
@@ -157,14 +156,6 @@ final class RabbitMq implements AutoCloseable {
   /** The address of its HTTP API. */
   URI api() {
     return URI.create("http://127.0.0.1:" + httpPort);
-  }
-
-  private static int freePort() {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   @Override
