@@ -23,34 +23,23 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consuming, acking and fetching, with the Java client. */
-@ExtendWith(SharedBroker.class)
-class ConsumingTest {
+class ConsumingTest extends ChannelFixture {
 
-  private final TestBroker broker;
   private final String queue = "consuming-" + System.nanoTime();
   private final BlockingQueue<Delivery> inbox = new LinkedBlockingQueue<>();
-  private Connection connection;
-  private Channel channel;
-
-  ConsumingTest(TestBroker broker) {
-    this.broker = broker;
-  }
 
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     channel.queueDeclare(queue, true, false, false, null);
   }
 
   @AfterEach
-  void close() throws Exception {
+  void cleanUp() throws Exception {
     connection.abort();
     try (Connection cleaner = broker.connect()) {
       cleaner.createChannel().queueDelete(queue);

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,38 +13,21 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Dead letters and their headers, and messages with numbers. */
-@ExtendWith(SharedBroker.class)
 @Timeout(60)
-class DeadLettersTest {
+class DeadLettersTest extends ChannelFixture {
 
-  private final TestBroker broker;
   private final String name = "letters-" + System.nanoTime();
   private final String dead = name + "-dead";
-  private Connection connection;
-  private Channel channel;
-
-  DeadLettersTest(TestBroker broker) {
-    this.broker = broker;
-  }
 
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     channel.confirmSelect();
     channel.queueDeclare(dead, true, false, false, null);
-  }
-
-  @AfterEach
-  void close() {
-    connection.abort();
   }
 
   /** Declares the queue with the other one as the target of its dead letters. */

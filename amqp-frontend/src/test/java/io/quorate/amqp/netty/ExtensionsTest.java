@@ -17,33 +17,22 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** RabbitMQ's extensions of the protocol, with the ordinary client. */
-@ExtendWith(SharedBroker.class)
-class ExtensionsTest {
+class ExtensionsTest extends ChannelFixture {
 
   private static final String REPLY_TO = "amq.rabbitmq.reply-to";
 
-  private final TestBroker broker;
   private final String name = "extensions-" + System.nanoTime();
   private final BlockingQueue<Delivery> inbox = new LinkedBlockingQueue<>();
-  private Connection connection;
-  private Channel channel;
-
-  ExtensionsTest(TestBroker broker) {
-    this.broker = broker;
-  }
 
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     channel.queueDeclare(name, true, false, false, null);
   }
 
   @AfterEach
-  void close() throws Exception {
+  void cleanUp() throws Exception {
     connection.abort();
     try (Connection cleaner = broker.connect()) {
       cleaner.createChannel().queueDelete(name);

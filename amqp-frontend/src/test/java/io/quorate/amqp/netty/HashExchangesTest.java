@@ -3,8 +3,6 @@ package io.quorate.amqp.netty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
@@ -12,29 +10,18 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Exchanges that send a message to one of their queues, with the ordinary client. */
-@ExtendWith(SharedBroker.class)
-class HashExchangesTest {
+class HashExchangesTest extends ChannelFixture {
 
   private static final int QUEUES = 4;
   private static final int MESSAGES = 800;
 
-  private final TestBroker broker;
   private final String exchange = "hash-" + System.nanoTime();
   private final List<String> queues = new ArrayList<>();
-  private Connection connection;
-  private Channel channel;
-
-  HashExchangesTest(TestBroker broker) {
-    this.broker = broker;
-  }
 
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     channel.confirmSelect();
     for (int i = 0; i < QUEUES; i++) {
       queues.add(channel.queueDeclare().getQueue());
@@ -42,9 +29,8 @@ class HashExchangesTest {
   }
 
   @AfterEach
-  void close() throws Exception {
+  void cleanUp() throws Exception {
     channel.exchangeDelete(exchange);
-    connection.close();
   }
 
   @Test

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.rabbitmq.client.AMQP.BasicProperties;
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import io.quorate.amqp.channel.AdminMessages;
 import io.quorate.amqp.protocol.ByteArrayWriter;
@@ -24,39 +22,22 @@ import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What a client publishes is not taken for the broker's own word, whatever the protocol. */
-@ExtendWith(SharedBroker.class)
 @Timeout(60)
-class PublishersHeadersTest {
+class PublishersHeadersTest extends ChannelFixture {
 
-  private final TestBroker broker;
   private final String work = "headers-" + System.nanoTime();
   private final String first = work + "-first";
   private final String second = work + "-second";
-  private Connection connection;
-  private Channel channel;
-
-  PublishersHeadersTest(TestBroker broker) {
-    this.broker = broker;
-  }
 
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     channel.confirmSelect();
     channel.queueDeclare(work, true, false, false, null);
-  }
-
-  @AfterEach
-  void close() {
-    connection.abort();
   }
 
   private void declareDelay(String queue, String target) throws Exception {

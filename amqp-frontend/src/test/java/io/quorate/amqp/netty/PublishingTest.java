@@ -20,36 +20,24 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Publishing, routing, returns and confirms, with the ordinary client. */
-@ExtendWith(SharedBroker.class)
-class PublishingTest {
+class PublishingTest extends ChannelFixture {
 
-  private final TestBroker broker;
   private final String queue = "publishing-" + System.nanoTime();
-  private Connection connection;
-  private Channel channel;
-
-  PublishingTest(TestBroker broker) {
-    this.broker = broker;
-  }
 
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum"));
   }
 
   @AfterEach
-  void close() throws Exception {
+  void cleanUp() throws Exception {
     if (channel.isOpen()) {
       channel.queueDelete(queue);
     }
-    connection.close();
   }
 
   @ParameterizedTest

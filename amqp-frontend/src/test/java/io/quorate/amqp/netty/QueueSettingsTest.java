@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.PolicyDefinition;
@@ -18,38 +17,21 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Times to live, limits, and other settings of queues, by argument and by policy. */
-@ExtendWith(SharedBroker.class)
 @Timeout(60)
-class QueueSettingsTest {
+class QueueSettingsTest extends ChannelFixture {
 
-  private final TestBroker broker;
   private final String name = "settings-" + System.nanoTime();
-  private Connection connection;
-  private Channel channel;
-
-  QueueSettingsTest(TestBroker broker) {
-    this.broker = broker;
-  }
 
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     channel.confirmSelect();
-  }
-
-  @AfterEach
-  void close() {
-    connection.abort();
   }
 
   private void declare(Map<String, Object> arguments) throws IOException {

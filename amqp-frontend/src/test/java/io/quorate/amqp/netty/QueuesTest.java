@@ -22,41 +22,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The life of queues and exchanges. */
-@ExtendWith(SharedBroker.class)
-class QueuesTest {
+class QueuesTest extends ChannelFixture {
 
   interface Use {
     void of(Channel channel, String queue) throws IOException;
   }
 
-  private final TestBroker broker;
   private final String name = "queues-" + System.nanoTime();
-  private Connection connection;
-  private Channel channel;
-
-  QueuesTest(TestBroker broker) {
-    this.broker = broker;
-  }
-
-  @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
-  }
-
-  @AfterEach
-  void close() {
-    connection.abort();
-  }
 
   @Test
   void a_queue_without_a_name_gets_one_and_is_meant_by_an_empty_name() throws Exception {

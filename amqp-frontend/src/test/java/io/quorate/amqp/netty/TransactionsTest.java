@@ -18,37 +18,25 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Transactions, beyond what the conversations show: many messages, their bounds and their end. */
-@ExtendWith(SharedBroker.class)
-class TransactionsTest {
+class TransactionsTest extends ChannelFixture {
 
-  private final TestBroker broker;
   private final String queue = "transactions-" + System.nanoTime();
-  private Connection connection;
-  private Channel channel;
   private Channel other;
 
-  TransactionsTest(TestBroker broker) {
-    this.broker = broker;
-  }
-
   @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
+  void prepare() throws Exception {
     other = connection.createChannel();
     channel.queueDeclare(queue, true, false, false, null);
     channel.txSelect();
   }
 
   @AfterEach
-  void close() throws Exception {
+  void cleanUp() throws Exception {
     try (Connection cleaner = broker.connect()) {
       cleaner.createChannel().queueDelete(queue);
     }
-    connection.abort();
   }
 
   @Test

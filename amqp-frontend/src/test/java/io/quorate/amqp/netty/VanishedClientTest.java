@@ -26,40 +26,23 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What becomes of what a client had, when it is gone without connection.close. */
-@ExtendWith(SharedBroker.class)
-class VanishedClientTest {
+class VanishedClientTest extends ChannelFixture {
 
   private static final int MESSAGES = 10;
   private static final int HELD = 5;
 
-  private final TestBroker broker;
   private final String queue = "vanished-" + System.nanoTime();
   private final String exclusive = queue + "-exclusive";
   private final String autoDelete = queue + "-auto-delete";
-  private Connection connection;
-  private Channel channel;
-
-  VanishedClientTest(TestBroker broker) {
-    this.broker = broker;
-  }
-
-  @BeforeEach
-  void connect() throws Exception {
-    connection = broker.connect();
-    channel = connection.createChannel();
-  }
 
   @AfterEach
-  void close() throws Exception {
+  void cleanUp() throws Exception {
     channel.queueDelete(queue);
-    connection.close();
   }
 
   @ParameterizedTest
