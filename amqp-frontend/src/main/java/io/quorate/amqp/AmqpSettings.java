@@ -142,16 +142,18 @@ public final class AmqpSettings {
           "amqp.unlimited-prefetch",
           ValueTypes.integer(1, 10_000_000, "messages"),
           "65535",
-          "Maximum number of unacknowledged messages of a consumer whose prefetch is 0. "
-              + "Each such message takes about 200 bytes of memory on two nodes.");
+          "Maximum number of unacknowledged messages of a consumer whose prefetch is 0."
+              + " Each such message takes about 200 bytes of memory, both on the consumer's node"
+              + " and on the queue's leader.");
 
   public static final Setting<Integer> QUEUED_METHODS =
       GROUP.declare(
           "amqp.queued-methods",
           ValueTypes.integer(1, 65535, "methods"),
           "256",
-          "Maximum number of methods of one connection that wait for an earlier method on "
-              + "their channel. At this limit the node stops reading from the connection.");
+          "Maximum number of AMQP methods of one connection that wait because an earlier"
+              + " method on their channel, such as a declaration, is still running. At this limit"
+              + " the node stops reading from the connection.");
 
   public static final Setting<Long> QUEUED_BYTES =
       GROUP.declare(
@@ -174,8 +176,9 @@ public final class AmqpSettings {
           "amqp.transaction-bytes",
           ValueTypes.bytes(64 * KIB, 4 * GIB),
           "32MiB",
-          "Maximum bytes of messages and acks in the open transactions (tx.select) of one "
-              + "connection. More closes the channel with 406 (PRECONDITION_FAILED).");
+          "Maximum bytes of messages and acks in the open transactions (tx.select) of one"
+              + " connection. A channel that exceeds this limit is closed with 406"
+              + " (PRECONDITION_FAILED).");
 
   public static final Setting<Duration> CLOSE_TIMEOUT =
       GROUP.declare(

@@ -48,8 +48,8 @@ public final class HttpSettings {
           "api.history-queues",
           ValueTypes.integer(0, 100_000, "queues"),
           "500",
-          "Number of queues for which a node keeps the charts of the last day. Queues with "
-              + "traffic are preferred. Each history takes 20 kB of memory.");
+          "Number of queues for which a node keeps the charts of the last day. Queues with"
+              + " traffic are preferred. The charts of one queue take 20 kB of memory.");
 
   private HttpSettings() {}
 

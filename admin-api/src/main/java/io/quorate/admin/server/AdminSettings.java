@@ -31,8 +31,9 @@ public final class AdminSettings {
           "admin.max-connections",
           ValueTypes.integer(1, 100_000, "connections"),
           "200",
-          "Maximum number of connections to the admin API. Another connection closes the "
-              + "oldest connection. A connection that makes no call for a minute is closed.");
+          "Maximum number of connections to the admin API. At this limit, the node closes"
+              + " the oldest connection when a new one arrives. A connection that makes no call"
+              + " for a minute is closed.");
 
   public static final Setting<Integer> MAX_PAGE_SIZE =
       GROUP.declare(
@@ -77,9 +78,10 @@ public final class AdminSettings {
           "admin.anonymous-user",
           ValueTypes.text("a user name, or nothing", ".{0,255}"),
           "",
-          "User whose rights a gRPC call without credentials gets. It is for clients from before"
-              + " release 0.1.0, which cannot log in, and applies only to their five calls. Everyone"
-              + " who reaches admin.port can make them, unless the user is in admin.loopback-users.");
+          "User whose rights a gRPC call without credentials gets. The setting is for admin"
+              + " clients from before release 0.1.0, which cannot log in. It permits only the five"
+              + " calls that those clients know. Everyone who reaches admin.port can then make"
+              + " these calls, unless the user is in admin.loopback-users.");
 
   public static final Setting<Long> DEFINITIONS_BYTES =
       GROUP.declare(

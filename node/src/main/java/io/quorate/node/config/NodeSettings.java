@@ -26,8 +26,8 @@ public final class NodeSettings {
           "node.id",
           ValueTypes.integer(1, 65535, ""),
           "1",
-          "Number of this node. It must be unique in the cluster and must never change. A "
-              + "node that joins a cluster gets a number if this is not set.");
+          "Number of this node. It must be unique in the cluster and must never change. If"
+              + " this is not set, a node that uses cluster.join gets its number from the cluster.");
   public static final Setting<List<NodeAddress>> CLUSTER_NODES =
       GROUP.declare(
           "cluster.nodes",
@@ -77,24 +77,24 @@ public final class NodeSettings {
           "definitions.file",
           ValueTypes.text(FILE, ".*"),
           "",
-          "File with definitions in RabbitMQ's JSON format. The node imports the file at "
-              + "its start if the cluster has no users yet, and then does not create "
-              + "default.user.");
+          "File with definitions in RabbitMQ's JSON format. The node imports the file at"
+              + " its start if the cluster has no users yet. A cluster that starts from such a"
+              + " file does not create default.user.");
   public static final Setting<String> DEFAULT_USER =
       GROUP.declare(
           "default.user",
           ValueTypes.text("1 to 255 characters", ".{1,255}"),
           "guest",
-          "Name of the administrator that a new cluster creates. See also "
-              + "amqp.loopback-users.");
+          "Name of the administrator that a new cluster creates. A user named guest can log"
+              + " in only from a node's own machine, unless you change amqp.loopback-users.");
   public static final Setting<String> DEFAULT_PASSWORD =
       GROUP.declare(
           new Setting<>(
               "default.password",
               ValueTypes.text("1 to 255 characters", ".{1,255}"),
               "guest",
-              "Password of default.user. If a port listens beyond this machine, the user is created"
-                  + " only with a password that is set.",
+              "Password of default.user. If other machines can reach a port of the node,"
+                  + " default.user is created only if you set this password yourself.",
               true));
   public static final Setting<String> DEFAULT_VHOST =
       GROUP.declare(
@@ -142,8 +142,8 @@ public final class NodeSettings {
           "http.max-connections",
           ValueTypes.integer(1, 10_000, "connections"),
           "100",
-          "Maximum number of open HTTP connections. Another connection closes the oldest "
-              + "connection.");
+          "Maximum number of open HTTP connections. At this limit, the node closes the"
+              + " oldest connection when a new one arrives.");
   public static final Setting<Integer> METRICS_QUEUES =
       GROUP.declare(
           "metrics.queues",
@@ -162,8 +162,9 @@ public final class NodeSettings {
           "metrics.former-labels",
           ValueTypes.oneOf("false", "true"),
           "false",
-          "Whether metrics have the labels of the builds before release 0.1.0: shard is metadata"
-              + " instead of catalog, and quorate_node_reachable also has the label peer.");
+          "Whether metrics have the labels that they had before release 0.1.0, for old"
+              + " dashboards. With true, the label shard has the value metadata instead of"
+              + " catalog, and quorate_node_reachable repeats its label node as peer.");
   public static final Setting<String> LOG_LEVEL =
       GROUP.declare(
           "log.level",

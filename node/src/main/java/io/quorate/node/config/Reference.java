@@ -54,7 +54,7 @@ public final class Reference {
         4. flags: `--amqp-port 5672`, or `--set amqp.port=5672`.
 
         With an unknown setting or an invalid value, the node does not start: it prints the expected values and exits with code 2.
-        Environment variables that begin with `QUORATE_` and resemble no setting are ignored.
+        An environment variable that begins with `QUORATE_` counts as an unknown setting only if its name is close to the name of a setting. Other such variables are ignored.
 
         Write sizes as `65536`, `512KiB`, `64MiB` or `1GiB`, and times as `300ms`, `10s` or `5m`. A changed setting takes effect when the node restarts.
         `quorate-node --help-config` prints this reference, and the [glossary](glossary.md) explains words such as *shard*.
@@ -78,8 +78,8 @@ public final class Reference {
 
         ## Former names
 
-        These names from an earlier release still work in files, environment variables and flags. A file must not use both names of one setting.
-        In the environment, the current name overrides the former name.
+        Some settings have been renamed. Their former names still work in files, environment variables and flags. A configuration file that has both the former and the current name of one setting is refused.
+        If environment variables with both names are set, the variable with the current name wins.
 
         | Former name | Setting |
         |---|---|

@@ -58,17 +58,17 @@ public final class ClusterSettings {
           "cluster.restore",
           ValueTypes.text("a path, or nothing", ".*"),
           "",
-          "Directory with a backup from which this node creates a new cluster of one node. "
-              + "The setting is ignored once the node has done so.");
+          "Directory with a backup from which this node creates a new cluster of one node."
+              + " The setting is ignored once the node has restored the backup.");
 
   public static final Setting<List<Integer>> LOST =
       GROUP.declare(
           "cluster.lost",
           ValueTypes.list("numbers of nodes, separated by commas", ClusterSettings::nodeNumber),
           "",
-          "Numbers of the nodes that are destroyed, if the remaining nodes are not a "
-              + "majority. The cluster then continues without the destroyed nodes. Set it on all "
-              + "remaining nodes, for one start.");
+          "Numbers of the nodes that are destroyed, if the remaining nodes are not a"
+              + " majority. The cluster then continues without the destroyed nodes. Set it on all"
+              + " remaining nodes, and remove it when they are ready.");
 
   private static int nodeNumber(String text) {
     if (!text.matches("[1-9]\\d{0,8}")) {
@@ -91,8 +91,9 @@ public final class ClusterSettings {
           "shards",
           ValueTypes.integer(0, MAX_SHARDS, "shards"),
           "0",
-          "Number of shards over which the queues are spread. 0 means one shard for each "
-              + "node, including nodes that join later. Use the same value on every node.");
+          "Number of shards. A shard is a set of queues that are replicated together and"
+              + " have one leader. 0 means one shard for each node, including nodes that join"
+              + " later. Use the same value on every node.");
 
   public static final Setting<Integer> REPLICATION =
       GROUP.declare(
@@ -155,8 +156,9 @@ public final class ClusterSettings {
           "catalog.propagation-timeout",
           ValueTypes.duration(Duration.ofMillis(10), Duration.ofMinutes(1)),
           "1s",
-          "A declaration or a binding is answered when all connected nodes know of it. This"
-              + " is the longest wait for a node that lags behind.");
+          "A client gets the reply to a declaration or a binding when all connected nodes"
+              + " know of the change. If a node lags behind, the reply waits for it for at most"
+              + " this time.");
 
   public static final Setting<Duration> REQUEST_TIMEOUT =
       GROUP.declare(
@@ -179,8 +181,8 @@ public final class ClusterSettings {
           "peek.bytes",
           ValueTypes.bytes(KIB, 8 * KIB * KIB),
           "1MiB",
-          "Maximum size of the reply that peek.messages describes. The last message may "
-              + "exceed this limit.");
+          "Maximum size of one reply when a client reads a queue without taking the"
+              + " messages. The last message may exceed this limit.");
 
   private ClusterSettings() {}
 

@@ -24,7 +24,8 @@ public final class TokenSettings {
           "oauth.audience",
           ValueTypes.text(TEXT, ".*"),
           "quorate",
-          "Audience that tokens must have, and the first part of scopes: quorate.read:VHOST/NAME.");
+          "Audience that tokens must have. The scopes of tokens must begin with this word"
+              + " too, as in quorate.read:VHOST/NAME.");
 
   public static final Setting<String> KEYS =
       GROUP.declare(

@@ -22,16 +22,18 @@ public final class ShardSettings {
           "snapshot.bytes",
           ValueTypes.bytes(64 * KIB, 64 * GIB),
           "64MiB",
-          "A shard takes a snapshot and deletes its older Raft log when the log has grown "
-              + "by this many bytes, or by the size of the last snapshot if that is larger.");
+          "When the Raft log of a shard has grown by this many bytes, the shard saves its"
+              + " state in a snapshot and deletes the older part of the log. If the last snapshot"
+              + " was larger than this size, the log may grow by the size of that snapshot.");
 
   public static final Setting<Long> BATCH_BYTES =
       GROUP.declare(
           "shard.batch-bytes",
           ValueTypes.bytes(4 * KIB, MIB),
           "256KiB",
-          "Maximum size of a Raft entry, which batches the operations of many clients. A larger "
-              + "batch is split.");
+          "Maximum size of an entry in the Raft log. One entry holds a batch of operations,"
+              + " such as the publishes and acks of many clients. A larger batch is split into"
+              + " several entries.");
 
   public static final Setting<Integer> ENTRIES_IN_FLIGHT =
       GROUP.declare(
@@ -122,9 +124,9 @@ public final class ShardSettings {
           "shard.hold-timeout",
           ValueTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
           "5s",
-          "How long a shard reserves acked messages for a transaction that another shard "
-              + "commits. After that time the transaction is cancelled, unless it has been "
-              + "committed.");
+          "How long messages stay reserved while a transaction that acks messages in"
+              + " several shards commits. If the commit has not succeeded after this time, the"
+              + " transaction is cancelled and its messages are requeued.");
 
   static LeaderContext.Options leaderOptions(SettingValues settings) {
     return new LeaderContext.Options(
