@@ -78,7 +78,7 @@ public final class Reference {
 
         ## Former names
 
-        Some settings have been renamed. Their former names still work in files, environment variables and flags. A configuration file that has both the former and the current name of one setting is refused.
+        The former names of renamed settings still work in files, environment variables and flags. A configuration file that has both the former and the current name of one setting is refused.
         If environment variables with both names are set, the variable with the current name wins.
 
         | Former name | Setting |
