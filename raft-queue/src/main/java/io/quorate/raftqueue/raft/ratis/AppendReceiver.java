@@ -59,7 +59,10 @@ final class AppendReceiver implements AppendService {
       throws IOException {
     RaftServer current = server();
     RatisGroup group = started(request.getServerRequest());
-    if (group == null || request.getEntriesCount() == 0) {
+    if (group != null) {
+ group.machine().onAppend(request);
+ }
+if (group == null || request.getEntriesCount() == 0) {
       return current.appendEntriesAsync(request);
     }
     lock(group.appendLock());

@@ -1,4 +1,8 @@
 package io.quorate.raftqueue.raft.ratis;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import java.util.Objects;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,7 +41,9 @@ final class GroupStateMachine extends BaseStateMachine {
   /** Term of the latest configuration entry, which is the first entry of each leadership. */
   private volatile long configurationTerm;
 
-  private volatile boolean closing;
+  private volatile RaftServer.@Nullable Division division;
+ private volatile @Nullable LostLogGuard lostLog;
+private volatile boolean closing;
   private volatile @Nullable Throwable startFailure;
 
   GroupStateMachine(RatisGroup group, Leadership leadership, SnapshotStore snapshots) {
@@ -53,7 +59,8 @@ final class GroupStateMachine extends BaseStateMachine {
         .startAndTransition(
             () -> {
               super.initialize(server, groupId, storage);
-              group.setDivision(server.getDivision(groupId));
+              division = server.getDivision(groupId);
+ group.setDivision(server.getDivision(groupId));
               group.setLogDirectory(storage.getStorageDir().getCurrentDir().toPath());
               load(storage);
             },
@@ -62,7 +69,8 @@ final class GroupStateMachine extends BaseStateMachine {
 
   private void load(RaftStorage storage) throws IOException {
     try {
-      snapshots.init(storage);
+      lostLog = new LostLogGuard(storage.getStorageDir().getRoot().toPath(), this::lastStoredIndex);
+snapshots.init(storage);
       restore();
     } catch (IOException | RuntimeException e) {
       startFailure = e;
@@ -179,7 +187,36 @@ final class GroupStateMachine extends BaseStateMachine {
     return snapshot == null ? RaftLog.INVALID_LOG_INDEX : snapshots.publish(snapshot).getIndex();
   }
 
-  /** Called on the thread that writes the log, after it wrote entries and before it forces them. */
+  /** Notes how far the leader is. Called for each append and each heartbeat. */
+  void onAppend(AppendEntriesRequestProto request) throws IOException {
+    // The commit index of the request itself ends at the entries that this replica has. A new
+    // leader has not committed its last entries yet, and names them in its first request.
+    long index = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1;
+    for (int i = 0; i < request.getCommitInfosCount(); i++) {
+      index = Math.max(index, request.getCommitInfos(i).getCommitIndex());
+    }
+    LostLogGuard guard = lostLog;
+    if (guard != null && !request.getInitializing()) {
+      guard.onAppend(request.getLeaderTerm(), index);
+    }
+  }
+
+  /** See {@link LostLogGuard#admitElection}. The request may be this replica's own. */
+  boolean admitElection(RequestVoteRequestProto request) {
+    LostLogGuard guard = lostLog;
+    // An empty candidate names no entry, or one of term 0.
+    TermIndexProto last = request.getCandidateLastEntry();
+    return guard != null
+        && group.isStarted()
+        && guard.admitElection(last.getTerm() > 0 ? last.getIndex() : -1, request.getPreVote());
+  }
+
+  private long lastStoredIndex() {
+    RaftLog log = Objects.requireNonNull(division, "the group has started").getRaftLog();
+    return Math.max(log.getFlushIndex(), log.getSnapshotIndex());
+  }
+
+/** Called on the thread that writes the log, after it wrote entries and before it forces them. */
   @Override
   public CompletableFuture<Void> flush(long logIndex) {
     try {

@@ -98,7 +98,13 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       // With this status the sender reconnects, also in release 0.1.0, and resolves the name again.
       return Status.UNAVAILABLE.withDescription(wrongReceiver);
     }
-    return groups.refuses(header)
+    RatisGroup group = groups.find(header.getRaftGroupId());
+    if (group != null
+        && message instanceof RequestVoteRequestProto request
+        && !group.machine().admitElection(request)) {
+      return Status.ABORTED.withDescription("the replica does not have its log yet");
+    }
+return groups.refuses(header)
         ? Status.ABORTED.withDescription("the sender was removed from the cluster")
         : null;
   }

@@ -71,6 +71,9 @@ final class RaftRpcServices implements GrpcServices {
     RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
     boolean isTransfer =
         group != null && group.prepareVoteRequest(request.getPreVote(), request.getCandidateTerm());
+    if (group != null && !group.machine().admitElection(request)) {
+      throw new IOException("this replica does not have its log yet");
+    }
     RequestVoteReplyProto reply =
         channels.requestVote(isTransfer ? TransferFlag.set(request) : request);
     // The other replica does not know this one as a member. Ratis would close this one, although

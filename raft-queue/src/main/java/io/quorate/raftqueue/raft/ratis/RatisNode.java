@@ -233,6 +233,7 @@ public final class RatisNode implements RaftNode {
 
   @Override
   public StoredReplica readStored(int id) throws IOException {
+    files(id).acceptLoss(); // only the recovery after cluster.lost reads a replica
     return files(id).read();
   }
 

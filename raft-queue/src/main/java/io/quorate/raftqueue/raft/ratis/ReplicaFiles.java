@@ -50,6 +50,11 @@ final class ReplicaFiles {
     SpareSegments.clear(log);
   }
 
+  /** Lets the replica vote with whatever it has, because the members that had more are gone. */
+  void acceptLoss() throws IOException {
+    Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
+  }
+
   boolean exist() throws IOException {
     return Files.isDirectory(directory) // first, since a start asks for each possible shard
         && (DurableFiles.list(log).stream()
