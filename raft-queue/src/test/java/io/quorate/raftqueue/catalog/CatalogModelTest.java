@@ -171,6 +171,7 @@ class CatalogModelTest {
             s.users(),
             s.incarnations(),
             s.policies(),
+            s.quarantines(),
             s.membership()));
   }
 
@@ -203,6 +204,7 @@ class CatalogModelTest {
             "ACCESS_REFUSED",
             "COMMAND_INVALID",
             "PRECONDITION_FAILED",
+            "PROTECTED",
             "RESOURCE_LOCKED");
   }
 }

@@ -132,7 +132,7 @@ final class Model {
 
   private String deleteVhost(String name) {
     if (vhosts.containsKey(name) && vhosts.get(name).isProtected()) {
-      return "PRECONDITION_FAILED";
+      return "PROTECTED";
     }
     if (vhosts.remove(name) == null) {
       return "done";
