@@ -17,6 +17,7 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -201,9 +202,17 @@ final class Will {
                       close(false);
                     }
                   });
-              broker.publish(will, PublishOptions.NONE, List.of(declared.ref()), outcome -> {});
+              broker.publish(will, PublishOptions.NONE, List.of(declared.ref()), this::onStored);
               return stored;
             });
+  }
+
+  /** Without this the client would wait for a delivery that never comes, and get no CONNACK. */
+  private void onStored(Outcome outcome) {
+    if (outcome != Outcome.ACCEPTED) {
+      stored.completeExceptionally(
+          new RefusedException(RefusedException.Reason.UNAVAILABLE, "the will was not stored"));
+    }
   }
 
   private void onDeliveries(List<Delivery> deliveries) {
@@ -223,7 +232,7 @@ final class Will {
     if (own == null || consumer == null) {
       return; // not stored yet
     }
-    if (!isPublished || !stored.isDone() || !isAllowed()) {
+    if (!isPublished || !stored.isDone() || stored.isCompletedExceptionally() || !isAllowed()) {
       events.post(
           broker.delete(own.ref(), DeleteCondition.NONE),
           (ready, error) -> connection.logFailure("will not deleted", error));

@@ -13,14 +13,19 @@ import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Detach;
 import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Transfer;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.settings.SettingValues;
 import jakarta.jms.MessageConsumer;
 import jakarta.jms.Session;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -297,6 +302,30 @@ class DroppedMessagesTest {
       broker.changeCatalog(new CatalogChange.DeleteUser(name));
     }
     awaitDropped(Map.of(DropReason.PUBLISH_FAILED, 1L));
+  }
+
+  @Test
+  void a_client_whose_will_is_not_stored_is_refused() throws Exception {
+    try (FrontendServer server = broker.serverWith(DroppedMessagesTest::rejectingPublishes);
+        RawMqttClient client = new RawMqttClient(server.port(), true)) {
+      assertThat(client.connectWithWill(name, "guest", name, false, 0))
+          .startsWith("CONNACK 0089"); // server busy
+    }
+    awaitDropped(Map.of());
+  }
+
+  private static Broker rejectingPublishes(Broker real) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (!method.getName().equals("publish")) {
+            return method.invoke(real, arguments);
+          }
+          ((Completion) arguments[arguments.length - 1]).done(Outcome.REJECTED);
+          return null;
+        };
+    return (Broker)
+        Proxy.newProxyInstance(
+            Broker.class.getClassLoader(), new Class<?>[] {Broker.class}, handler);
   }
 
   @Test

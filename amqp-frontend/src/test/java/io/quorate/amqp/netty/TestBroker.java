@@ -78,6 +78,12 @@ final class TestBroker implements AutoCloseable {
             "127.0.0.1", settings.apply(defaults()), null, store.broker(), registry);
   }
 
+  /** A further server on this store, which reaches the store through another broker. */
+  FrontendServer serverWith(UnaryOperator<Broker> between) throws Exception {
+    return FrontendServer.start(
+        "127.0.0.1", defaults(), null, between.apply(store.broker()), new SimpleMeterRegistry());
+  }
+
   /** Creates or replaces a user, whose password is its name. */
   void putUser(String name, Set<String> tags, Map<String, Permissions> permissions)
       throws Exception {
