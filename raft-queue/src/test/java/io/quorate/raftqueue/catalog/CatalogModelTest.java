@@ -171,7 +171,6 @@ class CatalogModelTest {
             s.users(),
             s.incarnations(),
             s.policies(),
-            s.quarantines(),
             s.membership()));
   }
 

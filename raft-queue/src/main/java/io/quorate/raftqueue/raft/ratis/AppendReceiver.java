@@ -60,9 +60,9 @@ final class AppendReceiver implements AppendService {
     RaftServer current = server();
     RatisGroup group = started(request.getServerRequest());
     if (group != null) {
- group.machine().onAppend(request);
- }
-if (group == null || request.getEntriesCount() == 0) {
+      group.machine().onAppend(request);
+    }
+    if (group == null || request.getEntriesCount() == 0) {
       return current.appendEntriesAsync(request);
     }
     lock(group.appendLock());

@@ -1,19 +1,19 @@
 package io.quorate.raftqueue.raft.ratis;
-import org.apache.ratis.proto.RaftProtos.TermIndexProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import java.util.Objects;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -42,8 +42,8 @@ final class GroupStateMachine extends BaseStateMachine {
   private volatile long configurationTerm;
 
   private volatile RaftServer.@Nullable Division division;
- private volatile @Nullable LostLogGuard lostLog;
-private volatile boolean closing;
+  private volatile @Nullable LostLogGuard lostLog;
+  private volatile boolean closing;
   private volatile @Nullable Throwable startFailure;
 
   GroupStateMachine(RatisGroup group, Leadership leadership, SnapshotStore snapshots) {
@@ -60,7 +60,7 @@ private volatile boolean closing;
             () -> {
               super.initialize(server, groupId, storage);
               division = server.getDivision(groupId);
- group.setDivision(server.getDivision(groupId));
+              group.setDivision(server.getDivision(groupId));
               group.setLogDirectory(storage.getStorageDir().getCurrentDir().toPath());
               load(storage);
             },
@@ -70,7 +70,7 @@ private volatile boolean closing;
   private void load(RaftStorage storage) throws IOException {
     try {
       lostLog = new LostLogGuard(storage.getStorageDir().getRoot().toPath(), this::lastStoredIndex);
-snapshots.init(storage);
+      snapshots.init(storage);
       restore();
     } catch (IOException | RuntimeException e) {
       startFailure = e;
@@ -216,7 +216,7 @@ snapshots.init(storage);
     return Math.max(log.getFlushIndex(), log.getSnapshotIndex());
   }
 
-/** Called on the thread that writes the log, after it wrote entries and before it forces them. */
+  /** Called on the thread that writes the log, after it wrote entries and before it forces them. */
   @Override
   public CompletableFuture<Void> flush(long logIndex) {
     try {

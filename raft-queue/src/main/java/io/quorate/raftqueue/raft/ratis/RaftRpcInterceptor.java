@@ -104,7 +104,7 @@ final class RaftRpcInterceptor implements ServerInterceptor {
         && !group.machine().admitElection(request)) {
       return Status.ABORTED.withDescription("the replica does not have its log yet");
     }
-return groups.refuses(header)
+    return groups.refuses(header)
         ? Status.ABORTED.withDescription("the sender was removed from the cluster")
         : null;
   }
