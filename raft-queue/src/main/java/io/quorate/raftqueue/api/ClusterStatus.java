@@ -35,6 +35,11 @@ public interface ClusterStatus {
   /** All Raft groups: the catalog (number -1) first, then the shards. */
   List<Group> groups();
 
+  /** What is wrong now, as far as this node knows; empty in a healthy cluster. */
+  default List<Problem> problems() {
+    return List.of();
+  }
+
   /** Transfers the leadership of a group to a node. Completes when the leader has done so. */
   CompletableFuture<Void> transferLeadership(int group, int toNode);
 

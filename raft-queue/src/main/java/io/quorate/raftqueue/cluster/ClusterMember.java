@@ -76,6 +76,7 @@ public final class ClusterMember implements AutoCloseable {
   private final PublisherFlowControl flowControl;
   private final DiskAlarm diskAlarm;
   private final DiskSpace diskSpace = new DiskSpace();
+  private final Problems problems = new Problems();
   private final ScheduledExecutorService background;
 
   // Nodes
@@ -256,6 +257,7 @@ public final class ClusterMember implements AutoCloseable {
             replicas,
             flowControl,
             diskSpace,
+            problems,
             () -> new ClusterBackup(config, catalog.membership(), leaders, links, snapshots, rpc));
     this.broker =
         new ClusterBroker(

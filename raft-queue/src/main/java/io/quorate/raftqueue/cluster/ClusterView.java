@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.raftqueue.api.Backup;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
@@ -34,6 +35,7 @@ final class ClusterView implements ClusterStatus {
   private final PublisherFlowControl flowControl;
   private final DiskSpace diskSpace;
   private final Members members;
+  private final Problems problems;
   private final Supplier<Backup> backups;
 
   /**
@@ -49,6 +51,7 @@ final class ClusterView implements ClusterStatus {
       ShardReplicas replicas,
       PublisherFlowControl flowControl,
       DiskSpace diskSpace,
+      Problems problems,
       Supplier<Backup> backups) {
     this.config = config;
     this.leaders = leaders;
@@ -59,6 +62,7 @@ final class ClusterView implements ClusterStatus {
     this.flowControl = flowControl;
     this.diskSpace = diskSpace;
     this.members = members;
+    this.problems = problems;
     this.backups = backups;
   }
 
@@ -108,6 +112,11 @@ final class ClusterView implements ClusterStatus {
     List<Group> groups = new ArrayList<>();
     members.current().groups().forEach((id, nodes) -> groups.add(group(id, nodes)));
     return groups;
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return problems.all();
   }
 
   private Group group(int id, List<Integer> nodes) {
