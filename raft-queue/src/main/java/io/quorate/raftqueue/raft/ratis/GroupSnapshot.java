@@ -43,6 +43,11 @@ final class GroupSnapshot extends FileListSnapshotInfo {
     return System.nanoTime() - lastReadNanos < CHUNK_TIMEOUT_NANOS;
   }
 
+  /** Returns the size with the attachments: what a follower receives. */
+  long bytes() {
+    return super.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
+  }
+
   Path file() {
     return super.getFiles().get(0).getPath();
   }

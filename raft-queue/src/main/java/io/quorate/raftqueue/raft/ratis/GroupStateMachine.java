@@ -179,12 +179,15 @@ final class GroupStateMachine extends BaseStateMachine {
   /**
    * Publishes the completed snapshot.
    *
-   * @return index of the latest snapshot; it never decreases, because Ratis would close the group
+   * @return no index: Ratis would purge the log up to it, which {@link LogPurger} decides
    */
   @Override
   public long takeSnapshot() {
     GroupSnapshot snapshot = completed.getAndSet(null);
-    return snapshot == null ? RaftLog.INVALID_LOG_INDEX : snapshots.publish(snapshot).getIndex();
+    if (snapshot != null) {
+      snapshots.publish(snapshot);
+    }
+    return RaftLog.INVALID_LOG_INDEX;
   }
 
   /** Notes how far the leader is. Called for each append and each heartbeat. */
@@ -212,8 +215,16 @@ final class GroupStateMachine extends BaseStateMachine {
   }
 
   private long lastStoredIndex() {
-    RaftLog log = Objects.requireNonNull(division, "the group has started").getRaftLog();
+    RaftLog log = division().getRaftLog();
     return Math.max(log.getFlushIndex(), log.getSnapshotIndex());
+  }
+
+  RaftServer.Division division() {
+    return Objects.requireNonNull(division, "the group has started");
+  }
+
+  boolean isClosing() {
+    return closing;
   }
 
   /** Called on the thread that writes the log, after it wrote entries and before it forces them. */

@@ -112,7 +112,7 @@ final class SnapshotStore implements StateMachineStorage {
    */
   private void checkLogContinuity() throws IOException {
     long first = Long.MAX_VALUE;
-    for (Path path : DurableFiles.list(root().resolve("current"))) {
+    for (Path path : DurableFiles.list(logDirectory())) {
       first = Math.min(first, OpenSegment.firstIndex(path));
     }
     GroupSnapshot snapshot = latest;
@@ -214,7 +214,7 @@ final class SnapshotStore implements StateMachineStorage {
   void forceReceived() throws IOException {
     // The snapshot replaces entries that were not committed. Ratis deletes their segments after
     // this.
-    SpareSegments.clear(root().resolve("current"));
+    SpareSegments.clear(logDirectory());
     for (Path received : listReceived()) {
       DurableFiles.forceTree(received);
     }
@@ -311,6 +311,10 @@ final class SnapshotStore implements StateMachineStorage {
       throw new IllegalStateException("not initialized");
     }
     return path;
+  }
+
+  Path logDirectory() {
+    return root().resolve("current");
   }
 
   private Path directory() {

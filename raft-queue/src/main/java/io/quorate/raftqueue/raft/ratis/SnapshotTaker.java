@@ -31,7 +31,7 @@ final class SnapshotTaker {
    */
   static final long MAX_LOG_FOR_FOLLOWER = 4L << 30;
 
-  private static final long MIN_USABLE_BYTES = 1L << 30;
+  static final long MIN_USABLE_BYTES = 1L << 30;
 
   private static final long TURN_CHECK_MS = 20;
 
@@ -40,6 +40,7 @@ final class SnapshotTaker {
   private final GroupStateMachine machine;
   private final SnapshotStore snapshots;
   private final ScheduledExecutorService background;
+  private final LogPurger purger;
   private final AtomicBoolean inProgress = new AtomicBoolean();
 
   /** Time of the last failure; 0 if the last attempt succeeded. */
@@ -56,6 +57,8 @@ final class SnapshotTaker {
     this.machine = machine;
     this.snapshots = snapshots;
     this.background = background;
+    this.purger = new LogPurger(group, machine, background);
+    purger.schedule();
   }
 
   /** Starts a snapshot, unless one is in progress or has failed recently. Does not block. */
@@ -153,6 +156,7 @@ final class SnapshotTaker {
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null && reply.isSuccess()) {
+                  purger.purge();
                   group.recordSnapshot(appliedBytes);
                   finish(null);
                 } else {

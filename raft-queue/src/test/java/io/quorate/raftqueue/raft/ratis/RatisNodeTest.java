@@ -295,7 +295,7 @@ class RatisNodeTest {
       cluster.propose("first", null);
       int down = cluster.follower();
       cluster.stop(down);
-      String filler = "x".repeat(150);
+      String filler = "x".repeat(300); // the state keeps its length only: the log is the larger
       for (int i = 0; i < 2000; i++) {
         CompletableFuture<Void> proposed = cluster.leading().group().propose(bytes(filler), null);
         if (i % 500 == 499) { // the number of pending proposals is limited
@@ -511,7 +511,8 @@ class RatisNodeTest {
       }
       assertThat(taken.get(0).getIndex()).isLessThan(taken.get(1).getIndex());
       group.machine().setCompleted(taken.get(0));
-      assertThat(group.machine().takeSnapshot()).isEqualTo(taken.get(1).getIndex());
+      // Ratis closes the group if it gets a lower index than before.
+      assertThat(group.machine().takeSnapshot()).isNegative();
       assertThat(group.machine().getLatestSnapshot()).isSameAs(taken.get(1));
     }
   }
