@@ -3,6 +3,7 @@ package io.quorate.raftqueue.link;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.Hello;
+import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.queue.leader.FrontendRoute;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,8 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
   /** Null until the other node has introduced itself. */
   private volatile @Nullable Hello peer;
 
+  private volatile boolean closed;
+
   InboundLink(LinkServer server) {
     this.server = server;
     this.monitor = new LinkMonitor(server.settings());
@@ -43,6 +46,24 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
   public int node() {
     Hello hello = peer;
     return hello == null ? 0 : hello.getNode();
+  }
+
+  /** Returns whether the other node only tests its direct route with this link. */
+  boolean isProbe() {
+    Hello hello = peer;
+    return hello != null && hello.getIsProbe();
+  }
+
+  /** Returns whether the same process has given up the other link and then opened this one. */
+  boolean replaces(InboundLink other) {
+    Hello own = peer;
+    Hello earlier = other.peer;
+    return own != null
+        && earlier != null
+        && own.getNode() == earlier.getNode()
+        && own.getIncarnation() == earlier.getIncarnation()
+        && own.getIsProbe() == earlier.getIsProbe()
+        && own.getConnection() > earlier.getConnection();
   }
 
   /** Returns why the link must be closed, or null if it works. */
@@ -76,10 +97,12 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
 
   @Override
   public void received(ToNode message) {
-    if (peer == null && !message.hasHello()) {
-      return; // not counted as received, so the link times out without an introduction
+    if (closed) {
+      return;
     }
-    monitor.recordReceived();
+    if (peer == null && !message.hasHello()) {
+      return;
+    }
     if (!LinkProtocol.isKnown(message)) {
       LOG.error("link from node {} closed: message of unknown kind; this is a defect", node());
       close();
@@ -93,9 +116,20 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
       }
       case PING -> {
         server.listener().pinged(node(), message.getPing());
-        queue.sendFirst(FromNode.newBuilder().setPong(server.listener().ping()).build());
+        Ping.Builder pong = server.listener().ping().toBuilder();
+        if (message.getPing().hasAskedNanos()) {
+          pong.setAskedNanos(message.getPing().getAskedNanos());
+        }
+        queue.sendFirst(FromNode.newBuilder().setPong(pong).build());
       }
       default -> server.listener().received(this, message);
+    }
+  }
+
+  @Override
+  public void progressed() {
+    if (peer != null) { // so the link times out without an introduction
+      monitor.recordReceived();
     }
   }
 
@@ -108,7 +142,11 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
       queue.closeWith(reply);
       return;
     }
+    monitor.recordReceived();
     send(reply);
+    if (hello.getReadsParts()) {
+      queue.enableParts();
+    }
     peer = hello;
     server.linkOpened(this);
   }
@@ -120,6 +158,7 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
 
   /** Closes the link. */
   void close() {
+    closed = true;
     queue.close();
     server.linkClosed(this);
   }

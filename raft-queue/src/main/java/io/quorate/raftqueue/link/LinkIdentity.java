@@ -31,7 +31,7 @@ public record LinkIdentity(String cluster, int node, long incarnation) {
 
   /** Returns the introduction with all that this node knows about its cluster now. */
   Hello hello(LinkListener own) {
-    return hello(own.level()).toBuilder().setClusterId(own.clusterId()).build();
+    return hello(own.level()).toBuilder().setClusterId(own.clusterId()).setReadsParts(true).build();
   }
 
   static Release release(Hello hello) {

@@ -15,9 +15,13 @@ final class LinkMonitor {
     this.writeTimeoutNanos = settings.get(LinkSettings.WRITE_TIMEOUT).toNanos();
   }
 
-  /** Records that a message was received. */
+  /** Records that bytes were received. */
   void recordReceived() {
     lastReceivedNanos = System.nanoTime();
+  }
+
+  long lastReceivedNanos() {
+    return lastReceivedNanos;
   }
 
   /**
@@ -27,7 +31,7 @@ final class LinkMonitor {
    */
   @Nullable String findFailure(SendQueue<?> queue) {
     if (System.nanoTime() - lastReceivedNanos > timeoutNanos) {
-      return "no message received within link.timeout";
+      return "nothing received within link.timeout";
     }
     if (queue.stalledNanos() > writeTimeoutNanos) {
       return "no queued message sent within link.write-timeout";

@@ -123,12 +123,27 @@ public final class LinkServer implements AutoCloseable {
       links.remove(link);
       return;
     }
-    listener.inboundOpened(link);
+    // What is still on its way on an earlier route must not follow what comes on the new one.
+    for (InboundLink other : links) {
+      if (other.replaces(link)) {
+        links.remove(link);
+        link.close();
+        return;
+      } else if (link.replaces(other)) {
+        other.close();
+      }
+    }
+    if (!link.isProbe()) {
+      listener.inboundOpened(link);
+      if (!links.contains(link)) { // replaced meanwhile
+        listener.inboundClosed(link);
+      }
+    }
   }
 
   void linkClosed(InboundLink link) {
     boolean wasUnidentified = unidentified.remove(link);
-    if (links.remove(link) && !wasUnidentified) {
+    if (links.remove(link) && !wasUnidentified && !link.isProbe()) {
       listener.inboundClosed(link);
     }
   }

@@ -40,6 +40,23 @@ public final class LinkSettings {
           "How long another node may accept no data before the connection to it is closed "
               + "and opened again.");
 
+  public static final Setting<Duration> DIRECT_AFTER =
+      GROUP.declare(
+          "link.direct-after",
+          ValueTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
+          "30s",
+          "How long the direct connection to another node must work again before it replaces "
+              + "the route through a third node.");
+
+  public static final Setting<Integer> RELAY_CONNECTIONS =
+      GROUP.declare(
+          "link.relay-connections",
+          ValueTypes.integer(0, 65_536, "connections"),
+          "512",
+          "Maximum connections that this node passes on between nodes that do not reach each "
+              + "other. Two such nodes need four, and one for each shard that they share and "
+              + "for the catalog. With 0 this node relays nothing.");
+
   private LinkSettings() {}
 
   public static List<Setting<?>> all() {

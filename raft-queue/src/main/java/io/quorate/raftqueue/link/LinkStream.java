@@ -6,31 +6,36 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
-import org.apache.ratis.thirdparty.io.netty.buffer.ByteBufUtil;
 import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.SimpleChannelInboundHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.WriteBufferWaterMark;
-import org.apache.ratis.thirdparty.io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One TCP connection of a link. The node that opens it sends {@link #MAGIC}. Then both nodes send
  * frames: {@code length:4 message}. The length is big-endian and counts the message, in protobuf.
- * Runs on the event loop of the connection.
+ *
+ * <p>If the other node has said in its hello that it reads parts, a large message is sent in
+ * several frames with the bit {@link #PART} in their length. The first begins with the length of
+ * the message in 4 bytes. Only pings and pongs pass between the parts. An empty part belongs to no
+ * message: it tells that bytes arrive, while the pings still wait behind them in the network.
+ *
+ * <p>Runs on the event loop of the connection.
  */
-final class LinkStream<R extends MessageLite> extends SimpleChannelInboundHandler<ByteBuf> {
+final class LinkStream<R extends MessageLite> extends SimpleChannelInboundHandler<byte[]> {
 
   /** The first bytes of a connection; see the streams of the log on the same port. */
   static final String MAGIC = "quorate\2";
 
   static final int HEADER_BYTES = 4;
 
-  /** Maximum size of a message in bytes. Must hold a published message of maximum size. */
-  private static final int MAX_MESSAGE_BYTES = 128 << 20;
+  static final int PART = 1 << 30;
+
+  /** Bytes of a message in one part. */
+  static final int PART_BYTES = 64 << 10;
 
   /** Bytes that wait for the network before the connection is no longer writable. */
   static final int UNWRITABLE_BYTES = 256 << 10;
@@ -40,6 +45,9 @@ final class LinkStream<R extends MessageLite> extends SimpleChannelInboundHandle
   /** Receives the messages in their order. */
   interface Listener<R> {
     void received(R message);
+
+    /** Bytes have arrived, which may be a small piece of a message. */
+    void progressed();
 
     /** The connection has ended. Called once. */
     void ended();
@@ -71,12 +79,20 @@ final class LinkStream<R extends MessageLite> extends SimpleChannelInboundHandle
     context
         .pipeline()
         .addBefore(
-            context.name(),
-            null,
-            new LengthFieldBasedFrameDecoder(MAX_MESSAGE_BYTES, 0, HEADER_BYTES, 0, HEADER_BYTES));
+            context.name(), null, new LinkFrameReader(queue::hasParts, () -> progressed(context)));
     if (!opens) {
       queue.open(context);
     }
+  }
+
+  private void progressed(ChannelHandlerContext context) {
+    listener.progressed();
+    queue.showProgress(context);
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext context) {
+    queue.releaseParts();
   }
 
   @Override
@@ -94,11 +110,10 @@ final class LinkStream<R extends MessageLite> extends SimpleChannelInboundHandle
     }
   }
 
-  /** Copies a frame once, into its own array. The message refers to parts of it. */
+  /** The message refers to pieces of the array, without a further copy. */
   @Override
-  protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) throws IOException {
-    CodedInputStream in =
-        UnsafeByteOperations.unsafeWrap(ByteBufUtil.getBytes(frame)).newCodedInput();
+  protected void channelRead0(ChannelHandlerContext context, byte[] frame) throws IOException {
+    CodedInputStream in = UnsafeByteOperations.unsafeWrap(frame).newCodedInput();
     in.enableAliasing(true);
     listener.received(parser.parseFrom(in));
   }

@@ -2,18 +2,22 @@ package io.quorate.raftqueue.link;
 
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.Hello;
+import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
+import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PeriodicTask;
+import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.io.netty.bootstrap.Bootstrap;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
@@ -41,8 +45,17 @@ public final class PeerLink implements AutoCloseable {
   private static final int RECONNECT_MS = 100;
   private static final int RECONNECT_MAX_MS = 1_000;
 
+  /** Numbers the connections, so that the other node can tell a late one from its successor. */
+  private static final AtomicLong CONNECTIONS = new AtomicLong();
+
+  /**
+   * The answer to a ping.
+   *
+   * @param askedNanos when the ping was sent
+   */
+  record Pong(long askedNanos, Ping content) {}
+
   private final int node;
-  private final String address;
   private final LinkIdentity identity;
   private final LinkListener listener;
   private final SettingValues settings;
@@ -50,6 +63,9 @@ public final class PeerLink implements AutoCloseable {
   private final int port;
   private final @Nullable SslContext tls;
   private final EventLoopGroup threads;
+
+  /** Whether this link only tests the direct route. The listener hears nothing of it. */
+  private final boolean isProbe;
 
   /** Sends and receives all messages. */
   private final EventLoop sender;
@@ -62,6 +78,7 @@ public final class PeerLink implements AutoCloseable {
   private volatile @Nullable Hello peer;
 
   // Sender thread only.
+  private Route route;
   private int backoffMs = RECONNECT_MS;
   private boolean reconnecting;
   private @Nullable String loggedMismatch;
@@ -76,16 +93,44 @@ public final class PeerLink implements AutoCloseable {
       LinkIdentity identity,
       LinkListener listener,
       SettingValues settings) {
+    this(
+        node,
+        host,
+        port,
+        key == null ? null : LinkProtocol.tls(key),
+        identity,
+        listener,
+        settings,
+        false);
+  }
+
+  private PeerLink(
+      int node,
+      String host,
+      int port,
+      @Nullable SslContext tls,
+      LinkIdentity identity,
+      LinkListener listener,
+      SettingValues settings,
+      boolean isProbe) {
     this.node = node;
     this.identity = identity;
     this.listener = listener;
     this.settings = settings;
-    this.address = host + ":" + port;
     this.host = host;
     this.port = port;
-    this.tls = key == null ? null : LinkProtocol.tls(key);
+    this.route = Route.direct(host, port);
+    this.tls = tls;
+    this.isProbe = isProbe;
     this.threads = new NioEventLoopGroup(1, DaemonThreads.named("quorate-link-" + node));
     this.sender = threads.next();
+  }
+
+  /** Starts a second link to the node, which stays direct and only has pings. */
+  PeerLink startProbe() {
+    PeerLink probe = new PeerLink(node, host, port, tls, identity, listener, settings, true);
+    probe.start();
+    return probe;
   }
 
   public void start() {
@@ -98,9 +143,47 @@ public final class PeerLink implements AutoCloseable {
     return node;
   }
 
-  /** Returns where the link connects to: {@code host:port}. */
+  /** Returns where the other node listens: {@code host:port}. */
   public String address() {
-    return address;
+    return host + ":" + port;
+  }
+
+  Route directRoute() {
+    return Route.direct(host, port);
+  }
+
+  /** Closes the connection, and opens one on another route at once. */
+  void setRoute(Route next) {
+    execute(
+        () -> {
+          route = next;
+          backoffMs = RECONNECT_MS;
+          Stream current = stream;
+          if (current != null) {
+            current.fail("its route has changed");
+          }
+          connect();
+        });
+  }
+
+  /** Returns the resolved address of the other node; null unless the link is up and direct. */
+  @Nullable SocketAddress directAddress() {
+    Stream current = stream;
+    return current == null || !current.identified || current.way.isRelayed()
+        ? null
+        : current.remoteAddress;
+  }
+
+  /** Returns when the other node has last sent something; null if the link is not up. */
+  @Nullable Long heardNanos() {
+    Stream current = stream;
+    return current == null || !current.identified ? null : current.monitor.lastReceivedNanos();
+  }
+
+  /** Returns the last pong of the current connection, or null. */
+  @Nullable Pong lastPong() {
+    Stream current = stream;
+    return current == null ? null : current.lastPong;
   }
 
   public boolean isUp() {
@@ -169,10 +252,14 @@ public final class PeerLink implements AutoCloseable {
   }
 
   private void openStream() {
-    Stream opened = new Stream();
+    Stream opened = new Stream(route);
     stream = opened;
-    opened.send(
-        ToNode.newBuilder().setHello(identity.hello(listener).toBuilder().setToNode(node)).build());
+    Hello.Builder hello =
+        identity.hello(listener).toBuilder()
+            .setToNode(node)
+            .setConnection(CONNECTIONS.incrementAndGet())
+            .setIsProbe(isProbe);
+    opened.send(ToNode.newBuilder().setHello(hello).build());
     opened.connect();
   }
 
@@ -205,7 +292,7 @@ public final class PeerLink implements AutoCloseable {
     if (mismatch != null) {
       if (!mismatch.equals(loggedMismatch)) {
         loggedMismatch = mismatch;
-        LOG.warn("link to node {} at {} closed: {}", node, address, mismatch);
+        LOG.warn("link to node {} at {} closed: {}", node, address(), mismatch);
       }
       current.fail(mismatch);
     } else if (hello.getLevel() > 0 && !Release.THIS.supports(hello.getLevel())) {
@@ -215,13 +302,19 @@ public final class PeerLink implements AutoCloseable {
               hello.getLevel(),
               "release %s, which node %d runs".formatted(hello.getRelease(), node)));
     } else if (stream == current && !up) {
+      if (hello.getReadsParts()) {
+        current.queue.enableParts();
+      }
+      current.monitor.recordReceived();
       current.identified = true;
       peer = hello;
       loggedMismatch = null;
       up = true;
       backoffMs = RECONNECT_MS;
-      LOG.info("link to node {} is up", node);
-      listener.outboundOpened(this);
+      if (!isProbe) {
+        LOG.info("link to node {} is up", node);
+        listener.outboundOpened(this);
+      }
     }
   }
 
@@ -233,14 +326,22 @@ public final class PeerLink implements AutoCloseable {
     if (up) {
       up = false;
       peer = null;
-      LOG.info("link to node {} is down: {}", node, reason);
-      listener.outboundClosed(this);
+      if (!isProbe) {
+        LOG.info("link to node {} is down: {}", node, reason);
+        listener.outboundClosed(this);
+      }
     }
     scheduleReconnect();
   }
 
   @Override
   public void close() {
+    closeSoon();
+    threads.terminationFuture().awaitUninterruptibly(2, TimeUnit.SECONDS);
+  }
+
+  /** Closes the link without waiting for its thread. */
+  void closeSoon() {
     closed = true;
     execute(
         () -> {
@@ -249,7 +350,7 @@ public final class PeerLink implements AutoCloseable {
             current.close();
           }
         });
-    threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 
   /** One connection of the link. The link opens a new one after each failure. */
@@ -268,13 +369,23 @@ public final class PeerLink implements AutoCloseable {
     /** When those were sent that have no pong yet; bounded, since the link fails without pongs. */
     private final Queue<Long> pings = new ConcurrentLinkedQueue<>();
 
+    private final Route way;
+    private volatile @Nullable SocketAddress remoteAddress;
+    private volatile @Nullable Pong lastPong;
+
+    Stream(Route way) {
+      this.way = way;
+    }
+
     void connect() {
+      SocketAddress resolved = way.resolve();
+      remoteAddress = resolved;
       ChannelFuture connecting =
           new Bootstrap()
               .group(sender)
               .channel(NioSocketChannel.class)
               .handler(new Initializer(this))
-              .connect(host, port);
+              .connect(resolved);
       channel = connecting.channel();
       connecting.addListener(
           connected -> {
@@ -291,8 +402,23 @@ public final class PeerLink implements AutoCloseable {
     }
 
     void ping() {
-      pings.add(System.nanoTime());
-      queue.sendFirst(ToNode.newBuilder().setPing(listener.ping()).build());
+      long now = System.nanoTime();
+      pings.add(now);
+      queue.sendFirst(
+          ToNode.newBuilder().setPing(listener.ping().toBuilder().setAskedNanos(now)).build());
+    }
+
+    /** A ping or a pong that waits is replaced by the next one, so some pings get no answer. */
+    private void ponged(Ping pong) {
+      long sent = Objects.requireNonNull(pings.poll());
+      while (pong.hasAskedNanos() && sent != pong.getAskedNanos()) {
+        sent = Objects.requireNonNull(pings.poll());
+      }
+      lastPong = new Pong(sent, pong);
+      if (!isProbe) {
+        listener.pinged(node, pong);
+        listener.clockRead(node, pong.getClockMs(), System.nanoTime() - sent);
+      }
     }
 
     void fail(String reason) {
@@ -309,8 +435,12 @@ public final class PeerLink implements AutoCloseable {
     }
 
     @Override
-    public void received(FromNode message) {
+    public void progressed() {
       monitor.recordReceived();
+    }
+
+    @Override
+    public void received(FromNode message) {
       if (closing) {
         return;
       }
@@ -320,16 +450,16 @@ public final class PeerLink implements AutoCloseable {
       }
       switch (message.getKindCase()) {
         case HELLO -> streamOpened(this, message.getHello());
-        case PONG -> {
-          listener.pinged(node, message.getPong());
-          long sent = Objects.requireNonNull(pings.poll());
-          listener.clockRead(node, message.getPong().getClockMs(), System.nanoTime() - sent);
-        }
+        case PONG -> ponged(message.getPong());
         case KIND_NOT_SET -> {
           LOG.error("link to node {} closed: message of unknown kind; this is a defect", node);
           fail("message of unknown kind");
         }
-        default -> listener.received(PeerLink.this, message);
+        default -> {
+          if (!isProbe) { // release 0.1.0 takes a probe for a link
+            listener.received(PeerLink.this, message);
+          }
+        }
       }
     }
 
@@ -350,6 +480,7 @@ public final class PeerLink implements AutoCloseable {
 
     @Override
     protected void initChannel(Channel channel) {
+      stream.way.enter(channel, tls);
       if (tls != null) {
         channel.pipeline().addLast(tls.newHandler(channel.alloc()));
       }

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFutureListener;
@@ -25,6 +26,9 @@ final class SendQueue<M extends MessageLite> {
   /** Bytes after which a burst is flushed. */
   private static final int FLUSH_BYTES = 64 << 10;
 
+  /** Longer than the time between two pings, so that an idle link sends nothing else. */
+  private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(450);
+
   private final LinkBudget budget;
   private final Predicate<M> isPaced;
   private final Runnable onRoom;
@@ -41,6 +45,15 @@ final class SendQueue<M extends MessageLite> {
 
   /** Messages are dropped until the owner closes the link. */
   private boolean overflowed;
+
+  /** Whether the other node reads parts, see {@link LinkStream}. */
+  private volatile boolean hasParts;
+
+  /** What is left of the message that is sent in parts. Changed on the event loop only. */
+  private volatile @Nullable ByteBuf unsent;
+
+  /** Event loop only. */
+  private long writtenNanos = System.nanoTime();
 
   /**
    * @param limitBytes queued bytes above which the queue is full
@@ -96,7 +109,7 @@ final class SendQueue<M extends MessageLite> {
   }
 
   private boolean isEmpty() {
-    return priorityMessage == null && messages.isEmpty();
+    return priorityMessage == null && messages.isEmpty() && unsent == null;
   }
 
   private void startProgressTimerIfEmpty() {
@@ -126,13 +139,11 @@ final class SendQueue<M extends MessageLite> {
     }
     int unflushed = 0;
     while (open.channel().isWritable()) {
-      M message = next();
-      if (message == null) {
+      int written = writeNext(open);
+      if (written == 0) {
         break;
       }
-      ByteBuf frame = frame(open, message);
-      unflushed += frame.readableBytes();
-      open.write(frame, open.voidPromise());
+      unflushed += written;
       if (unflushed >= FLUSH_BYTES) {
         open.flush();
         unflushed = 0;
@@ -148,16 +159,89 @@ final class SendQueue<M extends MessageLite> {
     }
   }
 
-  private synchronized @Nullable M next() {
+  /** Writes a message or a part, and returns its bytes; 0 if nothing waits. */
+  private int writeNext(ChannelHandlerContext open) {
+    M first = takePriorityMessage();
+    if (first != null) {
+      return write(open, frame(open, first));
+    }
+    ByteBuf rest = unsent;
+    if (rest != null) {
+      return writePart(open, rest, LinkStream.PART_BYTES);
+    }
+    M message = next();
+    if (message == null) {
+      return 0;
+    }
+    ByteBuf frame = frame(open, message);
+    if (!hasParts || message.getSerializedSize() <= LinkStream.PART_BYTES) {
+      return write(open, frame);
+    }
+    unsent = frame; // its header is the length with which the first part begins
+    return writePart(open, frame, LinkStream.HEADER_BYTES + LinkStream.PART_BYTES);
+  }
+
+  private int writePart(ChannelHandlerContext open, ByteBuf rest, int maxBytes) {
+    ByteBuf part = rest.readRetainedSlice(Math.min(rest.readableBytes(), maxBytes));
+    if (!rest.isReadable()) {
+      releaseParts();
+    }
+    return write(open, partHeader(open, part.readableBytes())) + write(open, part);
+  }
+
+  private static ByteBuf partHeader(ChannelHandlerContext open, int length) {
+    return open.alloc().directBuffer(LinkStream.HEADER_BYTES).writeInt(LinkStream.PART | length);
+  }
+
+  private int write(ChannelHandlerContext open, ByteBuf bytes) {
+    int length = bytes.readableBytes();
+    writtenNanos = System.nanoTime();
+    open.write(bytes, open.voidPromise());
+    return length;
+  }
+
+  /** The other node has said that it reads parts. So it may send some, too. */
+  void enableParts() {
+    hasParts = true;
+  }
+
+  boolean hasParts() {
+    return hasParts;
+  }
+
+  /** Drops the message that is sent in parts. Called on the event loop. */
+  void releaseParts() {
+    ByteBuf rest = unsent;
+    unsent = null;
+    if (rest != null) {
+      rest.release();
+    }
+  }
+
+  /**
+   * Bytes have arrived: lets the other node know, unless it gets something else. Called on the
+   * event loop.
+   */
+  void showProgress(ChannelHandlerContext open) {
+    if (hasParts && System.nanoTime() - writtenNanos > QUIET_NANOS && open.channel().isWritable()) {
+      write(open, partHeader(open, 0));
+      open.flush();
+    }
+  }
+
+  /** Begins each write, which is progress. */
+  private synchronized @Nullable M takePriorityMessage() {
     M message = priorityMessage;
     priorityMessage = null;
-    if (message == null) {
-      message = messages.poll();
-      if (message != null) {
-        budget.remove(message.getSerializedSize(), isPaced.test(message));
-      }
-    }
     progressNanos = System.nanoTime();
+    return message;
+  }
+
+  private synchronized @Nullable M next() {
+    M message = messages.poll();
+    if (message != null) {
+      budget.remove(message.getSerializedSize(), isPaced.test(message));
+    }
     return message;
   }
 
@@ -186,7 +270,7 @@ final class SendQueue<M extends MessageLite> {
     return frame.writerIndex(LinkStream.HEADER_BYTES + length);
   }
 
-  /** Returns the nanoseconds since a message was last sent; 0 if no message is queued. */
+  /** Returns the nanoseconds since a message or a part was last sent; 0 if no message is queued. */
   synchronized long stalledNanos() {
     return isEmpty() ? 0 : System.nanoTime() - progressNanos;
   }

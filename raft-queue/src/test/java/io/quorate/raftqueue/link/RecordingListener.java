@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
+import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.api.ReleaseException;
 import java.util.List;
@@ -13,11 +14,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Records the events of links in their order. */
 public final class RecordingListener implements LinkListener {
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   final List<String> seen = new CopyOnWriteArrayList<>();
+  final List<ToNode> requests = new CopyOnWriteArrayList<>();
+  volatile Supplier<Ping> ping = Ping::getDefaultInstance;
   volatile int level = 1;
   volatile String clusterId = "";
   private final CompletableFuture<InboundLink> inbound = new CompletableFuture<>();
@@ -48,7 +52,9 @@ public final class RecordingListener implements LinkListener {
   }
 
   @Override
-  public void received(InboundLink link, ToNode message) {}
+  public void received(InboundLink link, ToNode message) {
+    requests.add(message);
+  }
 
   @Override
   public void inboundHasRoom(InboundLink link) {
@@ -81,7 +87,7 @@ public final class RecordingListener implements LinkListener {
 
   @Override
   public io.quorate.link.v1.Ping ping() {
-    return io.quorate.link.v1.Ping.getDefaultInstance();
+    return ping.get();
   }
 
   @Override

@@ -1,10 +1,7 @@
 package io.quorate.raftqueue.link;
 
-import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.settings.SettingValues;
-import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import org.apache.ratis.thirdparty.io.grpc.Server;
@@ -12,15 +9,6 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /** A real link server on a port of its own. */
 public final class TestLinkServer implements AutoCloseable {
-
-  private static final AppendService NO_REPLICAS =
-      (AppendService)
-          Proxy.newProxyInstance(
-              AppendService.class.getClassLoader(),
-              new Class<?>[] {AppendService.class},
-              (proxy, method, arguments) -> {
-                throw new IOException("no replicas");
-              });
 
   private final LinkServer links;
   private final Server server;
@@ -30,7 +18,8 @@ public final class TestLinkServer implements AutoCloseable {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
             .protocolNegotiator(
-                new StreamNegotiator(NO_REPLICAS, 1, null, Map.of(LinkServer.MAGIC, links::accept)))
+                new StreamNegotiator(
+                    TestPort.NO_REPLICAS, 1, null, Map.of(LinkServer.MAGIC, links::accept)))
             .addService(links.service())
             .build()
             .start();

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.link.route.Route;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -14,20 +15,38 @@ import org.apache.ratis.protocol.RaftPeerId;
 final class PeerAddresses {
 
   private final Map<RaftPeerId, RaftPeer> peers = new ConcurrentHashMap<>();
+  private final Map<RaftPeerId, Route> routes = new ConcurrentHashMap<>();
 
   /** Adds a node or changes its address. */
   void put(int node, String host, int port) {
     RaftPeerId id = RatisGroup.peerId(node);
     peers.put(id, RaftPeer.newBuilder().setId(id).setAddress(host + ":" + port).build());
+    setRoute(node, Route.direct(host, port));
+  }
+
+  /** Changes the way to a node, and closes the connections on the earlier one. */
+  synchronized void setRoute(int node, Route route) {
+    RaftPeerId id = RatisGroup.peerId(node);
+    Route earlier = routes.get(id);
+    if (earlier == null || !earlier.isSameAs(route)) {
+      routes.put(id, route);
+      if (earlier != null) {
+        earlier.abandon();
+      }
+    }
   }
 
   private RaftPeer get(RaftPeerId peer) {
     return Objects.requireNonNull(peers.get(peer), () -> peer + " has no address, see addPeer");
   }
 
-  /** Returns {@code host:port}. */
+  /** Returns the way for a new connection, which must be attached to it. */
+  Route route(RaftPeerId peer) {
+    return Objects.requireNonNull(routes.get(peer), () -> peer + " has no address, see addPeer");
+  }
+
   String address(RaftPeerId peer) {
-    return get(peer).getAddress();
+    return route(peer).address();
   }
 
   /** Returns all nodes, for a configuration of a group. */

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.link.route.Route;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -24,8 +25,11 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalNettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.util.MemoizedSupplier;
@@ -53,7 +57,7 @@ final class VoteChannels implements AutoCloseable {
   /**
    * @param openedNanos when it replaced a failed connection
    */
-  private record Connection(String address, ManagedChannel channel, long openedNanos) {}
+  private record Connection(Route route, ManagedChannel channel, long openedNanos) {}
 
   private final PeerAddresses addresses;
   private final RaftIdentity identity;
@@ -180,11 +184,11 @@ final class VoteChannels implements AutoCloseable {
     if (closed) {
       throw unavailable("this node is stopping");
     }
-    String address = addresses.address(peer);
+    Route route = addresses.route(peer);
     Connection existing = connections.get(peer);
-    return existing != null && existing.address.equals(address)
+    return existing != null && existing.route == route
         ? existing
-        : reopen(peer, address, System.nanoTime() - RECONNECT_NANOS);
+        : reopen(peer, route, System.nanoTime() - RECONNECT_NANOS);
   }
 
   /** Several groups may fail on the same connection: it is replaced once. */
@@ -193,19 +197,28 @@ final class VoteChannels implements AutoCloseable {
     if (RECONNECT_AFTER.contains(Status.fromThrowable(failure).getCode())
         && now - connection.openedNanos >= RECONNECT_NANOS
         && connection.equals(connections.get(peer))) {
-      reopen(peer, connection.address, now);
+      reopen(peer, addresses.route(peer), now);
     }
   }
 
   /** Replaces the connection to a node. A channel connects with its first request. */
-  private Connection reopen(RaftPeerId peer, String address, long nowNanos) {
+  private Connection reopen(RaftPeerId peer, Route route, long nowNanos) {
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forTarget(address).proxyDetector(any -> null).disableRetry();
-    Connection opened =
-        new Connection(
-            address,
-            (tls == null ? builder.usePlaintext() : builder.sslContext(tls.get())).build(),
-            nowNanos);
+        NettyChannelBuilder.forTarget(route.address()).proxyDetector(any -> null).disableRetry();
+    SslContext context = tls == null ? null : tls.get();
+    if (route.isRelayed()) {
+      InternalNettyChannelBuilder.useNioTransport(builder);
+      builder.channelFactory(
+          () -> {
+            Channel socket = new NioSocketChannel();
+            route.enter(socket, context);
+            return socket;
+          });
+    }
+    ManagedChannel channel =
+        (context == null ? builder.usePlaintext() : builder.sslContext(context)).build();
+    route.attach(() -> !channel.isTerminated(), channel::shutdownNow);
+    Connection opened = new Connection(route, channel, nowNanos);
     Connection replaced = connections.put(peer, opened);
     if (replaced != null) {
       replaced.channel.shutdown();
