@@ -29,6 +29,8 @@ tests:
       - {series: 'quorate_shard_state_digest{job="healthy", instance="b", shard="0"}', values: 7x120}
       - {series: 'quorate_shard_state_digest_index{job="healthy", instance="c", shard="0"}', values: 128x120}
       - {series: 'quorate_shard_state_digest{job="healthy", instance="c", shard="0"}', values: 9x120}
+      - {series: 'quorate_problems{job="healthy", instance="a", kind="replica_failed"}', values: 0x120}
+      - {series: 'quorate_problems{job="healthy", instance="a", kind="shard_over_budget"}', values: 0x110 1x9}
       - {series: 'quorate_alarm{job="healthy", instance="a", reason="disk"}', values: 0x120}
       - {series: 'quorate_disk_free_bytes{job="healthy", instance="a"}', values: 100000000000x120}
       - {series: 'quorate_paging_damaged_pages{job="healthy", instance="a"}', values: 0x120}
@@ -61,6 +63,11 @@ tests:
       - {series: 'quorate_shard_state_digest{job="broken", instance="a", shard="1"}', values: 1x120}
       - {series: 'quorate_shard_state_digest_index{job="broken", instance="b", shard="1"}', values: 64x120}
       - {series: 'quorate_shard_state_digest{job="broken", instance="b", shard="1"}', values: 2x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="replica_failed"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="disk_hangs"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="node_relayed"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="slow_cluster"}', values: 1x120}
+      - {series: 'quorate_problems{job="unfit", instance="a", kind="no_spare_replica"}', values: 1x120}
       - {series: 'quorate_alarm{job="broken", instance="a", reason="disk"}', values: 1x120}
       - {series: 'quorate_disk_free_bytes{job="broken", instance="a"}', values: 100000000000-500000000x120}
       - {series: 'quorate_paging_damaged_pages{job="broken", instance="a"}', values: 1x120}
@@ -80,3 +87,8 @@ tests:
           - {labels: '{job="broken", alertname="QuorateReplicaBehind"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateReplicasDiffer"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateShardWithoutLeader"}', value: 1}
+          - {labels: '{job="broken", alertname="QuorateDefect"}', value: 1}
+          - {labels: '{job="broken", alertname="QuorateNodeUnfit"}', value: 1}
+          - {labels: '{job="broken", alertname="QuorateNodeRelayed"}', value: 1}
+          - {labels: '{job="broken", alertname="QuorateOverloaded"}', value: 1}
+          - {labels: '{job="unfit", alertname="QuorateNoSpareNode"}', value: 1}

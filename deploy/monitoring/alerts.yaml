@@ -51,6 +51,40 @@ groups:
             At least one replica is damaged. Compare quorate_shard_state_digest of all nodes: the replica that differs from the majority is wrong. Replace
             its node as in docs/operations.md, and report the error with the logs of all nodes.
 
+      - alert: QuorateDefect
+        expr: max by (job, kind) (quorate_problems{kind=~"replica_failed|operation_failed"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: a replica has stopped or an operation is refused because of a defect ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node, the shard and the queue. See docs/troubleshooting.md, and report the error with the log of that node.
+
+      - alert: QuorateNodeUnfit
+        expr: max by (job, kind) (quorate_problems{kind=~"disk_hangs|event_loop_stalls|node_pauses"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a node does not keep up ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node. Check its disk, its processors and its garbage collection. Stop no other node before.
+
+      - alert: QuorateNodeRelayed
+        expr: max by (job) (quorate_problems{kind="node_relayed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: two nodes reach each other only through a third one."
+          description: >-
+            "quorate cluster status" names the nodes. Repair the network between them, and do not stop the third node before.
+
+      - alert: QuorateOverloaded
+        expr: max by (job, kind) (quorate_problems{kind=~"slow_cluster|shard_over_budget"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the cluster is slow or holds publishers back ({{ $labels.kind }})."
+          description: Look for busy processors, slow disks or a slow network. Lower the load, or add nodes.
+
       - alert: QuorateNodeUnreachable
         expr: min by (job, node) (quorate_node_reachable) == 0
         for: 2m
@@ -63,11 +97,12 @@ groups:
         expr: |
           min by (job) (quorate_shard_spare_replicas) == 0
           and on (job) count by (job) (count by (job, node) (quorate_node_reachable)) > 2
+          or max by (job) (quorate_problems{kind="no_spare_replica"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: if one more node fails, some queues stop."
-          description: Start or replace the nodes that "quorate cluster status" names as unreachable, see docs/operations.md. Stop no other node before.
+          description: Start, repair or replace the nodes that "quorate cluster status" names, see docs/operations.md. Stop no other node before.
 
       - alert: QuorateNodeNotReady
         expr: quorate_ready == 0

@@ -211,6 +211,7 @@ export interface Overview {
 export interface ClusterHealth {
   health: string
   problems: string[]
+  notices?: string[]
   nodes_to_lose: number
   nodes: { id: number; name: string; reachable: boolean; state: string; version: string }[]
   groups: { id: number; leader?: number; term: number; commit_index: number; replicas: { node: number; reachable: boolean; behind?: number }[] }[]

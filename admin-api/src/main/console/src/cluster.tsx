@@ -4,6 +4,11 @@ import { Definitions } from './definitions'
 import { bytes, count, duration, plural } from './format'
 import { Dialog, Form, Problem, Section, Table } from './parts'
 
+/** Problems that are only information. Behind a load balancer, a node of an earlier release may reply without them. */
+export function Notices({ cluster }: { cluster: ClusterHealth | undefined }) {
+  return <>{cluster?.notices?.map((notice) => <p class="quiet" key={notice}>Notice: {notice}</p>)}</>
+}
+
 interface Node {
   name: string
   running: boolean
@@ -89,6 +94,7 @@ export function Cluster({ me }: { me: Me }) {
       {cluster.value && cluster.value.problems.length > 0 && (
         <ul class="concerns">{cluster.value.problems.map((problem) => <li key={problem}>{problem}</li>)}</ul>
       )}
+      <Notices cluster={cluster.value} />
       <Section title="Nodes">
         <Table
           label="Nodes"

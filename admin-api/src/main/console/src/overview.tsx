@@ -1,4 +1,5 @@
 import { type ClusterHealth, type Me, type Overview as Totals, type Page, type Queue, hasTag, query, useFigures } from './api'
+import { Notices } from './cluster'
 import { count, plural, rate } from './format'
 import { Chart, Figure, Problem, Section, rateRows, rows, useRange } from './parts'
 import { FindQueue, nameOf } from './queues'
@@ -53,6 +54,7 @@ export function Overview({ me }: { me: Me }) {
         <FindQueue />
       </header>
       {cluster.value && <p class={'health ' + cluster.value.health} role="status">{sentence(cluster.value)}</p>}
+      <Notices cluster={cluster.value} />
       <Problem error={totals.error ?? cluster.error ?? troubled.error} />
       {totals.value && (
         <dl class="figures">

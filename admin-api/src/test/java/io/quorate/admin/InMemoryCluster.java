@@ -28,6 +28,7 @@ import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
@@ -89,6 +90,7 @@ public final class InMemoryCluster {
   private final TreeSet<Integer> down = new TreeSet<>();
   private final Map<Integer, List<String>> shortOf = new HashMap<>();
   private final TreeSet<Integer> frozen = new TreeSet<>();
+  private final List<Problem> reported = new ArrayList<>();
   private long lastId;
   private int statsAsked;
 
@@ -140,6 +142,10 @@ public final class InMemoryCluster {
 
   synchronized void isShortOf(int node, String... what) {
     shortOf.put(node, List.of(what));
+  }
+
+  synchronized void report(Problem problem) {
+    reported.add(problem);
   }
 
   /** Stops a node. Its groups have no leader until {@link #elect}. */
@@ -208,6 +214,15 @@ public final class InMemoryCluster {
                         down.contains(id) ? null : releases.getOrDefault(id, OF_LEVEL_1),
                         shortOf.getOrDefault(id, List.of())))
             .toList();
+      }
+    }
+
+    @Override
+    public List<Problem> problems() {
+      synchronized (InMemoryCluster.this) {
+        List<Problem> all = new ArrayList<>(ClusterStatus.super.problems());
+        all.addAll(reported);
+        return all;
       }
     }
 

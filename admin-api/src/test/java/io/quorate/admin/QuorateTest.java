@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.admin.TestCluster.Result;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.Release;
 import java.io.IOException;
@@ -103,6 +104,33 @@ class QuorateTest {
                      - node 2 is low on memory and disk: all publishers of the cluster are blocked
             Shards:  3 of 3 available
             """);
+  }
+
+  @Test
+  void clusterStatusNamesProblems() {
+    cluster.state.report(Problem.notice(Problem.Kind.NODE_RELAYED, 2, null, "through node 3"));
+    assertThat(cluster.quorate("cluster", "status").out())
+        .startsWith("Health:  ok\nNotice:  through node 3\nShards:  3 of 3 available\n");
+
+    cluster.state.report(Problem.failure(Problem.Kind.REPLICA_FAILED, 3, 0, "it has stopped"));
+    Result result = cluster.quorate("cluster", "status");
+    assertThat(result.code()).isZero();
+    assertThat(result.out())
+        .startsWith(
+            """
+            Health:  degraded
+                     - it has stopped
+            Notice:  through node 3
+            Shards:  3 of 3 available
+            Queues:  3
+            Spare:   no node may fail
+            """);
+    assertThat(json(cluster.quorate("cluster", "status", "--output", "json")).get("named_problems"))
+        .hasToString(
+            "[{'kind':'node_relayed','node':2,'shard':null,'text':'through node 3','failure':false},"
+                    .replace('\'', '"')
+                + "{'kind':'replica_failed','node':3,'shard':0,'text':'it has stopped','failure':true}]"
+                    .replace('\'', '"'));
   }
 
   @Test

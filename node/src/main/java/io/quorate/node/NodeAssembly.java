@@ -307,6 +307,7 @@ final class NodeAssembly implements AutoCloseable {
                 "/metrics", query -> metrics.page(rabbitMq, hasFormerLabels),
                 "/metrics/per-object", query -> metrics.perObjectPage(rabbitMq),
                 "/metrics/detailed", query -> metrics.detailedPage(rabbitMq, query),
+                "/health/cluster", query -> health.clusterPage(),
                 "/health/live", query -> health.livePage(),
                 "/health/ready", query -> health.readyPage()));
     started("HTTP", http);

@@ -267,6 +267,13 @@ class NodeTest {
     HttpResponse<String> ready = get("/health/ready");
     assertThat(ready.statusCode()).isEqualTo(200);
     assertThat(ready.body()).isEqualTo("ready\n");
+    // After a long pause the node does not lead for a moment.
+    long healthyBy = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    HttpResponse<String> cluster = get("/health/cluster");
+    while (cluster.statusCode() == 503 && System.nanoTime() < healthyBy) {
+      cluster = get("/health/cluster");
+    }
+    assertThat(cluster.body()).startsWith("ok\n");
 
     try (Connection connection = connect();
         Channel channel = connection.createChannel()) {
@@ -301,6 +308,7 @@ class NodeTest {
               "quorate_shard_term{shard=\"0\"}",
               "quorate_shard_spare_replicas{shard=\"0\"} 0.0",
               "quorate_node_reachable{node=\"1\"} 1.0",
+              "quorate_problems{kind=\"replica_failed\"} 0.0",
               "jvm_memory_used_bytes",
               "process_cpu_usage");
       assertThat(undocumented(get("/metrics").body())).isEmpty();

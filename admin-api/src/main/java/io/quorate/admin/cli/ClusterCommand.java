@@ -39,8 +39,8 @@ final class ClusterCommand extends CommandGroup {
       description = {
         "Show the nodes, the leaders and the health of the cluster.",
         "",
-        "Health: ok; degraded (a node or replica is unreachable, or publishers are blocked);"
-            + " unavailable (a Raft group has no leader or no majority)."
+        "Health: ok; degraded (a node or replica is unreachable or has a fault);"
+            + " unavailable (a Raft group has no leader or no majority). A notice is only information."
       },
       footerHeading = "%nExamples:%n",
       footer = {"  quorate cluster status", "  quorate cluster status --output json | jq .health"})
@@ -59,6 +59,9 @@ final class ClusterCommand extends CommandGroup {
   private static void print(GetStatusResponse status, PrintWriter out) {
     out.printf("Health:  %s%n", ProtoJson.enumName(status.getHealth().getValueDescriptor()));
     status.getProblemsList().forEach(text -> out.println("         - " + Table.printable(text)));
+    status.getNamedProblemsList().stream()
+        .filter(problem -> !problem.getFailure())
+        .forEach(problem -> out.println("Notice:  " + Table.printable(problem.getText())));
     out.printf("Shards:  %d of %d available%n", status.getShardsAvailable(), status.getShards());
     out.printf("Queues:  %d%n", status.getQueues());
     out.println("Spare:   " + spare(status.getNodesToLose()));

@@ -42,6 +42,7 @@ final class ConsoleResource {
           "ClusterHealth",
           "health string",
           "problems array",
+          "notices array",
           "nodes_to_lose integer",
           "nodes array",
           "groups array");
@@ -141,6 +142,8 @@ final class ConsoleResource {
         lower(status.getHealth().name(), "HEALTH_"),
         "problems",
         status.getProblemsList(),
+        "notices",
+        ClusterSummary.notices(status),
         "nodes_to_lose",
         status.getNodesToLose(),
         "nodes",

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ClusterStatus.Group;
+import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.ServerTls;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -93,11 +94,13 @@ final class HealthResource {
   /** Whether shards would lose their majority with this node. */
   CompletableFuture<Reply> quorumCritical(Call call) {
     int self = services.status().nodeId();
+    List<Problem> problems = services.status().problems();
     List<JsonObject> critical = new ArrayList<>();
     for (Group group : services.status().groups()) {
       long others =
           group.members().stream()
               .filter(node -> node != self && services.status().isReachable(node))
+              .filter(node -> !Problem.isReplicaOut(problems, node, group.id()))
               .count();
       if (group.members().contains(self)
           && group.members().size() > 1

@@ -2,6 +2,7 @@ package io.quorate.admin.server;
 
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Health;
+import io.quorate.admin.v1.NamedProblem;
 import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.NodeState;
 import io.quorate.admin.v1.Replica;
@@ -9,6 +10,8 @@ import io.quorate.admin.v1.Shard;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Problem;
+import io.quorate.raftqueue.api.Problem.Kind;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.Upgrade;
 import io.quorate.raftqueue.settings.FormerName;
@@ -31,6 +34,7 @@ public final class ClusterSummary {
 
   /** With what is wrong, in sentences. */
   public GetStatusResponse of(List<Shard> all) {
+    List<Problem> problems = status.problems();
     List<Shard> shards = all.stream().filter(g -> g.getId() != GroupViews.CATALOG).toList();
     GetStatusResponse.Builder response =
         GetStatusResponse.newBuilder()
@@ -40,7 +44,8 @@ public final class ClusterSummary {
             .setShards(shards.size())
             .setShardsAvailable((int) shards.stream().filter(ClusterSummary::isAvailable).count())
             .setQueues(broker.catalog().queues().size())
-            .setNodesToLose(all.stream().mapToInt(this::replicasToLose).min().orElse(0));
+            .setNodesToLose(
+                all.stream().mapToInt(group -> replicasToLose(group, problems)).min().orElse(0));
     Upgrade upgrade = Upgrade.of(broker.catalog().membership().level(), status.nodes());
     response.setLevel(upgrade.from()).addAllUpgradeObstacles(upgrade.obstacles());
     if (upgrade.isPending()) {
@@ -56,24 +61,16 @@ public final class ClusterSummary {
                 .formatted(
                     node.id(), kept.isEmpty() ? "its replicas are being moved" : noRoom(kept)));
       }
-      if (!node.reachable()) {
-        String effect =
-            all.stream().allMatch(ClusterSummary::isAvailable)
-                ? ": clients of the other nodes continue"
-                : "";
-        degrade(
-            response,
-            "node %d does not reply to node %d%s".formatted(node.id(), status.nodeId(), effect));
+    }
+    boolean isAvailable = all.stream().allMatch(ClusterSummary::isAvailable);
+    for (Problem problem : problems) {
+      if (problem.kind() == Kind.NODE_UNREACHABLE && isAvailable) {
+        String text = problem.text() + ": clients of the other nodes continue";
+        add(response, new Problem(problem.kind(), problem.node(), null, text, problem.isFailure()));
+      } else if (problem.kind() != Kind.NO_LEADER) { // the replicas tell more, see addHealth
+        add(response, problem);
       }
     }
-    status.nodes().stream()
-        .filter(node -> !node.alarms().isEmpty())
-        .forEach(
-            node ->
-                degrade(
-                    response,
-                    "node %d is low on %s: all publishers of the cluster are blocked"
-                        .formatted(node.id(), String.join(" and ", node.alarms()))));
     Set<Integer> silent =
         status.nodes().stream()
             .filter(node -> !node.reachable())
@@ -120,12 +117,39 @@ public final class ClusterSummary {
         .build();
   }
 
-  /** Adds a problem that leaves the cluster available, unless another one does not. */
-  private static void degrade(GetStatusResponse.Builder response, String problem) {
-    if (response.getHealth() == Health.HEALTH_OK) {
-      response.setHealth(Health.HEALTH_DEGRADED);
+  /** A failure leaves the cluster available, unless another one does not. */
+  private static void add(GetStatusResponse.Builder response, Problem problem) {
+    NamedProblem.Builder named =
+        response
+            .addNamedProblemsBuilder()
+            .setKind(problem.kind().label())
+            .setText(problem.text())
+            .setFailure(problem.isFailure());
+    if (problem.node() != null) {
+      named.setNode(problem.node());
     }
-    response.addProblems(problem);
+    if (problem.group() != null) {
+      named.setShard(problem.group());
+    }
+    if (problem.isFailure()) {
+      response.addProblems(problem.text());
+      if (response.getHealth() == Health.HEALTH_OK) {
+        response.setHealth(Health.HEALTH_DEGRADED);
+      }
+    }
+  }
+
+  private static void addFailure(
+      GetStatusResponse.Builder response, Kind kind, Shard group, String text) {
+    add(response, Problem.failure(kind, null, group.getId(), text));
+  }
+
+  /** The sentences of the problems that are only information. */
+  public static List<String> notices(GetStatusResponse status) {
+    return status.getNamedProblemsList().stream()
+        .filter(problem -> !problem.getFailure())
+        .map(NamedProblem::getText)
+        .toList();
   }
 
   /**
@@ -150,7 +174,10 @@ public final class ClusterSummary {
     String name = ClusterStatus.Group.name(group.getId());
     if (!isAvailable(group)) {
       response.setHealth(Health.HEALTH_UNAVAILABLE);
-      response.addProblems(
+      addFailure(
+          response,
+          Kind.NO_LEADER,
+          group,
           group.hasLeader()
               ? name + " has no majority: " + replicas(missing, "is", "are") + " unreachable"
               : name
@@ -159,7 +186,11 @@ public final class ClusterSummary {
                       ? "an election is in progress"
                       : replicas(missing, "is", "are") + " unreachable"));
     } else if (!others.isEmpty()) {
-      degrade(response, name + " is degraded: " + replicas(others, "is", "are") + " unreachable");
+      addFailure(
+          response,
+          Kind.NODE_UNREACHABLE,
+          group,
+          name + " is degraded: " + replicas(others, "is", "are") + " unreachable");
     }
     List<Integer> behind =
         group.getReplicasList().stream()
@@ -168,7 +199,11 @@ public final class ClusterSummary {
             .map(Replica::getNode)
             .toList();
     if (!behind.isEmpty()) {
-      degrade(response, name + " is degraded: " + replicas(behind, "catches", "catch") + " up");
+      addFailure(
+          response,
+          Kind.REPLICA_CATCHING_UP,
+          group,
+          name + " is degraded: " + replicas(behind, "catches", "catch") + " up");
     }
   }
 
@@ -185,13 +220,14 @@ public final class ClusterSummary {
    * How many more replicas may fail until the group has no majority. It has to be one of up-to-date
    * Raft members. Of a member that is to lose its replica, only its node is known.
    */
-  private int replicasToLose(Shard group) {
+  private int replicasToLose(Shard group, List<Problem> problems) {
     Map<Integer, Replica> replicas =
         group.getReplicasList().stream().collect(Collectors.toMap(Replica::getNode, r -> r));
     Collection<Integer> voters =
         group.getMembersCount() > 0 ? group.getMembersList() : replicas.keySet();
     long usable =
         voters.stream()
+            .filter(node -> !Problem.isReplicaOut(problems, node, group.getId()))
             .filter(
                 node -> {
                   Replica replica = replicas.get(node);

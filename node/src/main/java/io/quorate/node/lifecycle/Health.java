@@ -2,14 +2,16 @@ package io.quorate.node.lifecycle;
 
 import io.quorate.node.http.Page;
 import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.Problem;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The liveness and the readiness of a node. States: STARTING → SERVING → STOPPING, or STARTING →
- * STOPPING. Thread-safe.
+ * The liveness and the readiness of a node, and the health of its cluster. States: STARTING →
+ * SERVING → STOPPING, or STARTING → STOPPING. Thread-safe.
  */
 public final class Health {
 
@@ -20,6 +22,10 @@ public final class Health {
   }
 
   private record Member(BooleanSupplier ready, ClusterStatus status) {}
+
+  /** With other problems a node still serves its clients, or no other node does it better. */
+  private static final Set<Problem.Kind> UNFIT =
+      Set.of(Problem.Kind.DISK_HANGS, Problem.Kind.EVENT_LOOP_STALLS, Problem.Kind.NODE_PAUSES);
 
   private volatile Phase phase = Phase.STARTING;
   private volatile @Nullable Member member;
@@ -38,7 +44,7 @@ public final class Health {
     phase = Phase.STOPPING;
   }
 
-  /** Whether clients can connect and all Raft groups have a leader. */
+  /** Whether clients can connect, the node is fit, and all Raft groups have a leader. */
   public boolean isReady() {
     return problems().isEmpty();
   }
@@ -56,11 +62,41 @@ public final class Health {
         : Page.text(503, "not ready\n" + String.join("\n", problems));
   }
 
+  /** Status 200, or 503 if a problem is a failure; with one line for each problem. */
+  public Page clusterPage() {
+    Member current = member;
+    return current == null
+        ? Page.text(503, "failed\nthe node is starting")
+        : page(current.status.problems());
+  }
+
+  static Page page(List<Problem> problems) {
+    boolean hasFailure = problems.stream().anyMatch(Problem::isFailure);
+    StringBuilder text = new StringBuilder(hasFailure ? "failed" : "ok");
+    for (Problem problem : problems) {
+      text.append('\n').append(problem.kind().label()).append(": ").append(problem.text());
+    }
+    return Page.text(hasFailure ? 503 : 200, text.toString());
+  }
+
+  /** Why the clients of a node had better use another one. */
+  static List<String> unfitness(int node, List<Problem> problems) {
+    return problems.stream()
+        .filter(problem -> problem.isFailure() && UNFIT.contains(problem.kind()))
+        .filter(problem -> Integer.valueOf(node).equals(problem.node()))
+        .map(Problem::text)
+        .toList();
+  }
+
   private List<String> problems() {
     if (phase == Phase.STOPPING) {
       return List.of("the node is stopping");
     }
-    List<String> problems = clusterProblems();
+    List<String> problems = new ArrayList<>(clusterProblems());
+    Member current = member;
+    if (current != null) {
+      problems.addAll(unfitness(current.status.nodeId(), current.status.problems()));
+    }
     return problems.isEmpty() && phase == Phase.STARTING
         ? List.of("the node is starting: the AMQP port is not open yet")
         : problems;

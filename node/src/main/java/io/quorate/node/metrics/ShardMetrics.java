@@ -4,12 +4,13 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.Problem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** Metrics of this node's Raft groups, and the reachability of the other nodes. */
+/** Metrics of this node's Raft groups, the reachability of the other nodes, and the problems. */
 public final class ShardMetrics {
 
   /** Prometheus values are doubles, which are exact up to 53 bits. */
@@ -27,6 +28,7 @@ public final class ShardMetrics {
   private final MultiGauge digestIndex;
   private final MultiGauge digest;
   private final MultiGauge reachable;
+  private final MultiGauge problems;
 
   public ShardMetrics(ClusterStatus status, MeterRegistry registry) {
     this.status = status;
@@ -50,6 +52,10 @@ public final class ShardMetrics {
     reachable =
         MultiGauge.builder("quorate.node.reachable")
             .description("1 if the node is reachable from this node, otherwise 0")
+            .register(registry);
+    problems =
+        MultiGauge.builder("quorate.problems")
+            .description("Problems of the cluster that this node knows, by kind")
             .register(registry);
   }
 
@@ -76,6 +82,8 @@ public final class ShardMetrics {
     fill(commitIndex, running, ClusterStatus.Group::commitIndex);
     fill(appliedIndex, running, ClusterStatus.Group::appliedIndex);
     refreshDigests();
+    List<Problem> known = status.problems();
+    refreshProblems(known);
     List<MultiGauge.Row<?>> nodes = new ArrayList<>();
     for (ClusterStatus.Node node : status.nodes()) {
       Tags tags = Tags.of("node", Integer.toString(node.id()));
@@ -89,8 +97,20 @@ public final class ShardMetrics {
             .toList(),
         group ->
             ClusterStatus.replicasToLose(
-                group.voters().stream().filter(status::isReachable).count(),
+                group.voters().stream()
+                    .filter(status::isReachable)
+                    .filter(node -> !Problem.isReplicaOut(known, node, group.id()))
+                    .count(),
                 group.voters().size()));
+  }
+
+  private void refreshProblems(List<Problem> known) {
+    List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    for (Problem.Kind kind : Problem.Kind.values()) {
+      long count = known.stream().filter(problem -> problem.kind() == kind).count();
+      rows.add(MultiGauge.Row.of(Tags.of("kind", kind.label()), count));
+    }
+    problems.register(rows, true);
   }
 
   private void refreshDigests() {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -35,9 +36,34 @@ public interface ClusterStatus {
   /** All Raft groups: the catalog (number -1) first, then the shards. */
   List<Group> groups();
 
-  /** What is wrong now, as far as this node knows; empty in a healthy cluster. */
+  /**
+   * What is wrong now, as far as this node knows; empty in a healthy cluster. By default these are
+   * the problems that {@link #nodes} and {@link #groups} show.
+   */
   default List<Problem> problems() {
-    return List.of();
+    List<Problem> problems = new ArrayList<>();
+    for (Node node : nodes()) {
+      if (!node.reachable()) {
+        String text = "node %d does not reply to node %d".formatted(node.id(), nodeId());
+        problems.add(Problem.failure(Problem.Kind.NODE_UNREACHABLE, node.id(), null, text));
+      }
+      if (!node.alarms().isEmpty()) {
+        problems.add(
+            Problem.failure(
+                node.alarms().contains("disk") ? Problem.Kind.LOW_DISK : Problem.Kind.LOW_MEMORY,
+                node.id(),
+                null,
+                "node %d is low on %s: all publishers of the cluster are blocked"
+                    .formatted(node.id(), String.join(" and ", node.alarms()))));
+      }
+    }
+    for (Group group : groups()) {
+      if (group.leader() == null) {
+        String text = group.name() + " has no leader";
+        problems.add(Problem.failure(Problem.Kind.NO_LEADER, null, group.id(), text));
+      }
+    }
+    return problems;
   }
 
   /** Transfers the leadership of a group to a node. Completes when the leader has done so. */

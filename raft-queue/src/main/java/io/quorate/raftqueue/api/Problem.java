@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,13 @@ public record Problem(
      * on any thread, several times a second, and must not block.
      */
     List<Problem> problems();
+  }
+
+  /** Whether the replica of a group on a node has stopped or catches up: it is no spare one. */
+  public static boolean isReplicaOut(List<Problem> problems, int node, int group) {
+    return problems.stream()
+        .filter(one -> one.kind == Kind.REPLICA_FAILED || one.kind == Kind.REPLICA_CATCHING_UP)
+        .anyMatch(one -> Objects.equals(one.node, node) && Objects.equals(one.group, group));
   }
 
   /** A problem that fails a health check. */

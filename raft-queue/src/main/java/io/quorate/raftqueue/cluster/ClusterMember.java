@@ -76,7 +76,7 @@ public final class ClusterMember implements AutoCloseable {
   private final PublisherFlowControl flowControl;
   private final DiskAlarm diskAlarm;
   private final DiskSpace diskSpace = new DiskSpace();
-  private final Problems problems = new Problems();
+  private final Problems problems = new Problems(System::nanoTime);
   private final ScheduledExecutorService background;
 
   // Nodes
@@ -716,6 +716,7 @@ public final class ClusterMember implements AutoCloseable {
     public Ping ping() {
       Ping.Builder ping =
           Alarm.toPing(flowControl.alarms(config.nodeId())).toBuilder()
+              .addAllProblems(problems.report())
               .setClockMs(System.currentTimeMillis())
               .setFreeDiskBytes(diskAlarm.bytesUntilAlarm());
       for (int group : links.ledGroups()) {
@@ -733,6 +734,7 @@ public final class ClusterMember implements AutoCloseable {
     public void pinged(int node, Ping ping) {
       flowControl.setAlarms(node, Alarm.fromPing(ping));
       diskSpace.read(node, ping);
+      problems.read(node, ping);
     }
 
     @Override

@@ -116,7 +116,9 @@ final class ClusterView implements ClusterStatus {
 
   @Override
   public List<Problem> problems() {
-    return problems.all();
+    List<Problem> all = new ArrayList<>(ClusterStatus.super.problems());
+    all.addAll(problems.all());
+    return all;
   }
 
   private Group group(int id, List<Integer> nodes) {
