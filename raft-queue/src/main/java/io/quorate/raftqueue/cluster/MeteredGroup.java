@@ -70,6 +70,11 @@ final class MeteredGroup implements RaftGroup {
   }
 
   @Override
+  public void setSittingOut(boolean sitsOut) {
+    group.setSittingOut(sitsOut);
+  }
+
+  @Override
   public void takeSnapshot() {
     group.takeSnapshot();
   }

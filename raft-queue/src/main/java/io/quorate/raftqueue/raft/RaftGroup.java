@@ -34,9 +34,9 @@ public interface RaftGroup {
   /**
    * Returns whether this replica holds the leader lease: no other replica can be leader now.
    *
-   * <p>The lease is valid while a majority has accepted an append that was sent less than 80 % of
-   * the minimum election timeout ago. It is always valid for the leader of a group with one member.
-   * The call takes no lock and allocates nothing.
+   * <p>The lease is valid while a majority has accepted an append, and 80 % of the time has not
+   * passed for which it promised not to vote. It is always valid for the leader of a group with one
+   * member. The call takes no lock and allocates nothing.
    */
   boolean leaseValid();
 
@@ -63,7 +63,8 @@ public interface RaftGroup {
   /**
    * Transfers leadership to another member. Only the leader accepts it. During the transfer the
    * group accepts no proposals and the lease is not valid. Fails with {@link NotProposedException}
-   * after 3 s.
+   * if the member is not level with the leader within 3 s, or is not elected within another 3 s; a
+   * slow cluster gets longer.
    */
   CompletableFuture<Void> transferLeadership(int toNode);
 
@@ -82,6 +83,13 @@ public interface RaftGroup {
    * members while they change.
    */
   ClusterStatus.Group status();
+
+  /**
+   * Takes this replica out of its group, or lets it take part again. While it sits out, it has no
+   * lease, sends and accepts no entries or heartbeats, and neither stands nor votes. So the others
+   * treat it as dead, and it need not write to its disk. A leadership's epoch ends. Never blocks.
+   */
+  default void setSittingOut(boolean sitsOut) {}
 
   /** Returns the snapshots that this replica is sending, as the leader. */
   default List<ClusterStatus.Copy> copies() {

@@ -69,6 +69,12 @@ public interface RaftNode extends AutoCloseable {
    */
   void reachable(int node, boolean reachable);
 
+  /**
+   * Returns how long this node now waits for a silent leader, in milliseconds: the minimum election
+   * timeout, or more after delays. Thread-safe.
+   */
+  int patienceMs();
+
   /** Stops all groups. Committed entries stay on disk. */
   @Override
   void close() throws IOException;

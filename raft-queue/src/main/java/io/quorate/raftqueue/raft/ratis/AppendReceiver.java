@@ -61,6 +61,7 @@ final class AppendReceiver implements AppendService {
     RatisGroup group = started(request.getServerRequest());
     if (group != null) {
       group.machine().onAppend(request);
+      group.timeouts().onAppend(request.getLeaderTerm(), group.promiseFor(request));
     }
     if (group == null || request.getEntriesCount() == 0) {
       return current.appendEntriesAsync(request);
@@ -77,8 +78,8 @@ final class AppendReceiver implements AppendService {
    * Returns the group of a request; null if it is unknown.
    *
    * @throws IOException if the request is meant for another node; if the group is starting, when
-   *     Ratis would process a part of the request; or if the leader is gone for good, and its
-   *     entries would replace later ones
+   *     Ratis would process a part of the request; if the replica sits out; or if the leader is
+   *     gone for good, and its entries would replace later ones
    */
   private @Nullable RatisGroup started(RaftRpcRequestProto header) throws IOException {
     String wrongReceiver = identity.findWrongReceiver(header);
@@ -91,6 +92,9 @@ final class AppendReceiver implements AppendService {
     RatisGroup group = groups.find(header.getRaftGroupId());
     if (group != null && !group.isStarted()) {
       throw new IOException("group " + group.id() + " is starting");
+    }
+    if (group != null && group.isSittingOut()) {
+      throw new IOException("the replica of group " + group.id() + " sits out");
     }
     return group;
   }
@@ -108,8 +112,17 @@ final class AppendReceiver implements AppendService {
   }
 
   @Override
-  public boolean maySend(AppendEntriesReplyProto reply) {
-    return groups.mayAcknowledge(reply);
+  public @Nullable AppendEntriesReplyProto release(
+      AppendEntriesRequestProto request, AppendEntriesReplyProto reply) {
+    RatisGroup group =
+        Promise.isMadeBy(reply) ? groups.find(reply.getServerReply().getRaftGroupId()) : null;
+    if (group == null) {
+      return reply;
+    }
+    int promiseMs = group.promiseFor(request);
+    return group.voteGuard().mayAcknowledge(reply.getTerm(), promiseMs, System.nanoTime())
+        ? Promise.state(reply, promiseMs)
+        : null;
   }
 
   @Override
@@ -120,6 +133,9 @@ final class AppendReceiver implements AppendService {
       throw new IOException("invalid request of a snapshot: expected a UUID, got " + id);
     }
     RatisGroup group = started(request.getServerRequest());
+    if (group != null) {
+      group.timeouts().ignoreNextGap();
+    }
     InstallSnapshotReplyProto reply = server().installSnapshot(request);
     if (group != null && reply.getResult() == InstallSnapshotResult.SUCCESS) {
       group.machine().getStateMachineStorage().onReceived(request.getSnapshotChunk());

@@ -34,7 +34,7 @@ final class ElectionCandidate {
   private final RaftServer.Division division;
   private final RaftServer server;
   private final int minTimeoutMs;
-  private final int maxTimeoutMs;
+  private final GroupTimeouts timeouts;
   private final int self;
 
   private boolean paused;
@@ -47,7 +47,7 @@ final class ElectionCandidate {
     this.division = division;
     this.server = division.getRaftServer();
     this.minTimeoutMs = config.limits().electionTimeoutMinMs();
-    this.maxTimeoutMs = config.limits().electionTimeoutMaxMs();
+    this.timeouts = group.timeouts();
     this.self = config.node();
   }
 
@@ -63,13 +63,17 @@ final class ElectionCandidate {
   void checkLeader(long nowNanos, Set<Integer> unreachableNodes) {
     pauseElections(!group.isMember());
     group.detectFailedElection(division.getInfo().isCandidate() && !paused);
+    Integer leader = RatisGroup.nodeOf(division.getInfo().getLeaderId());
+    if (leader != null) {
+      timeouts.setLeaderUnreachable(unreachableNodes.contains(leader));
+      timeouts.onLeader(division.getInfo().getCurrentTerm());
+    }
     if (nowNanos - nextCheckNanos < 0
         || !division.getInfo().isFollower()
         || !division.getInfo().getLifeCycleState().isRunning()) {
       return;
     }
-    Integer leader = RatisGroup.nodeOf(division.getInfo().getLeaderId());
-    if (leader == null || leader == self || !group.isMember()) {
+    if (leader == null || leader == self || !group.isMember() || group.isSittingOut()) {
       return; // An election is in progress, or this replica has no vote yet.
     }
     FollowerInfoProto follower = division.getInfo().getRoleInfoProto().getFollowerInfo();
@@ -120,8 +124,9 @@ final class ElectionCandidate {
     List<Integer> followers = new ArrayList<>(group.members());
     followers.remove((Integer) leader);
     int rank = followers.indexOf(self);
-    return (isUnreachable ? minTimeoutMs : maxTimeoutMs)
-        + (long) (maxTimeoutMs - minTimeoutMs) * rank / Math.max(1, followers.size());
+    return timeouts.electionMs()
+        + (isUnreachable ? 0L : timeouts.spreadMs())
+        + (long) timeouts.spreadMs() * rank / Math.max(1, followers.size());
   }
 
   private void requestPreVotes(int leader, long silentMs) {
@@ -142,7 +147,7 @@ final class ElectionCandidate {
             () -> {
               // A late reply does not reflect the current state of the leader.
               if (requestPreVote(member, term, last)
-                  && System.nanoTime() - requestedNanos < nanos(maxTimeoutMs)
+                  && System.nanoTime() - requestedNanos < nanos(timeouts.maxRpcTimeoutMs())
                   && granted.incrementAndGet() == majority) {
                 startElection(leader, last);
               }

@@ -19,15 +19,15 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>It checks every {@value #TICK_MS} ms.
- *   <li>It uses the minimum timeout if there is no connection to the leader's node.
+ *   <li>It has no {@link Patience} if there is no connection to the leader's node.
  *   <li>Each follower has its own timeout, so that two followers do not split the votes.
  * </ul>
  *
  * Ratis's timer remains active as a fallback.
  *
  * <p>A working leader is not disturbed: an election needs pre-votes from a majority, and a follower
- * that has heard from the leader within the minimum timeout refuses them. {@link VoteGuard}
- * protects the leader's lease.
+ * that has heard from the leader within its own timeout refuses them. {@link VoteGuard} protects
+ * the leader's lease.
  */
 final class ElectionTimer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionTimer.class);
@@ -36,6 +36,7 @@ final class ElectionTimer implements AutoCloseable {
   static final int TICK_MS = 20;
 
   private final long minTimeoutNanos;
+  private final Patience patience;
   private final Collection<ElectionCandidate> candidates;
   private final Set<Integer> unreachableNodes = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService executor;
@@ -45,7 +46,9 @@ final class ElectionTimer implements AutoCloseable {
   /**
    * @param candidates this node's replica of each group
    */
-  ElectionTimer(RatisConfig.Limits limits, Collection<ElectionCandidate> candidates) {
+  ElectionTimer(
+      RatisConfig.Limits limits, Patience patience, Collection<ElectionCandidate> candidates) {
+    this.patience = patience;
     this.minTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(limits.electionTimeoutMinMs());
     this.candidates = candidates;
     ScheduledThreadPoolExecutor timer =
@@ -72,6 +75,9 @@ final class ElectionTimer implements AutoCloseable {
 
   private void tick() {
     long now = System.nanoTime();
+    long nowMs = TimeUnit.NANOSECONDS.toMillis(now);
+    patience.advance(nowMs);
+    patience.recordDelay(TimeUnit.NANOSECONDS.toMillis(now - lastTickNanos) - TICK_MS, nowMs);
     if (now - lastTickNanos > minTimeoutNanos) {
       // The process was paused. Appends that arrived during the pause must be read first.
       pausedUntilNanos = now + minTimeoutNanos;

@@ -1,37 +1,57 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import java.util.concurrent.TimeUnit;
+
 /**
- * The contribution of one follower to the leader lease: the time at which the latest append was
- * sent that the follower accepted.
+ * The contribution of one follower to the leader lease: until when the follower sends no vote, see
+ * {@link Promise}. Also measures the round trip, from which the next promise is derived.
  *
- * <p>After it accepted an append, the follower sends no vote for the minimum election timeout, see
- * {@link VoteGuard}. All times are {@link System#nanoTime}. Thread-safe.
+ * <p>All times are {@link System#nanoTime}. Thread-safe.
  */
 final class FollowerLease {
-  /** Duration of the lease relative to the minimum election timeout. Allows for clock drift. */
+  /** Duration of the lease relative to the promise. Allows for clock drift. */
   private static final double LEASE_RATIO = 0.8;
 
-  private final long leaseNanos;
-  private volatile long sentNanos;
+  private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private volatile long endNanos;
   private volatile boolean granted;
 
-  /**
-   * @param minTimeoutMs minimum election timeout
-   */
-  FollowerLease(int minTimeoutMs) {
-    this.leaseNanos = (long) (minTimeoutMs * LEASE_RATIO * 1e6);
-  }
+  // The shortest round trips of this window and the one before: one late reply changes nothing.
+  private long windowStartNanos;
+  private long shortestNanos = Long.MAX_VALUE;
+  private long shortestBeforeNanos = Long.MAX_VALUE;
+  private volatile long roundTripMs = Long.MAX_VALUE;
 
-  /** The follower accepted an append that was sent at the given time. */
-  synchronized void renew(long appendSentNanos) {
-    if (!granted || appendSentNanos - sentNanos > 0) {
-      sentNanos = appendSentNanos;
-      granted = true;
+  /** The follower accepted an append. The promise counts from its sending, to be safe. */
+  synchronized void renew(long appendSentNanos, int promiseMs, long nowNanos) {
+    long end = appendSentNanos + (long) (promiseMs * LEASE_RATIO * 1e6);
+    if (!granted || end - endNanos > 0) {
+      endNanos = end;
     }
+    if (!granted || nowNanos - windowStartNanos > WINDOW_NANOS) {
+      windowStartNanos = nowNanos;
+      shortestBeforeNanos = shortestNanos;
+      shortestNanos = Long.MAX_VALUE;
+    }
+    granted = true;
+    shortestNanos = Math.min(shortestNanos, nowNanos - appendSentNanos);
+    roundTripMs = TimeUnit.NANOSECONDS.toMillis(Math.min(shortestNanos, shortestBeforeNanos));
   }
 
   /** Returns whether the follower sends no vote to another candidate now. */
   boolean isValid(long nowNanos) {
-    return granted && nowNanos - sentNanos < leaseNanos;
+    return granted && endNanos - nowNanos > 0;
+  }
+
+  /**
+   * Returns the shortest recent round trip; {@link Long#MAX_VALUE} if the follower has not replied
+   * for so long that the figure says nothing.
+   */
+  long roundTripMs(long nowNanos) {
+    long roundTrip = roundTripMs;
+    return granted && TimeUnit.NANOSECONDS.toMillis(nowNanos - endNanos - WINDOW_NANOS) < roundTrip
+        ? roundTrip
+        : Long.MAX_VALUE;
   }
 }

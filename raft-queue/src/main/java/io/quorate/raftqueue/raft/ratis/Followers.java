@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
@@ -23,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class Followers {
   private record Follower(RaftPeerId id, StreamLogAppender appender, FollowerLease lease) {}
 
+  private final RatisGroup group;
   private final RatisConfig config;
   private final PeerAddresses addresses;
-  private final LongSupplier logBytes;
 
   /**
    * Followers of whom a majority, with this leader, has to grant the lease: those of the members,
@@ -44,13 +43,10 @@ final class Followers {
   private volatile @Nullable Quorums quorums;
   private @Nullable LeaderState leadership;
 
-  /**
-   * @param logBytes size of the log since the last snapshot
-   */
-  Followers(RatisConfig config, PeerAddresses addresses, LongSupplier logBytes) {
+  Followers(RatisGroup group, RatisConfig config, PeerAddresses addresses) {
+    this.group = group;
     this.config = config;
     this.addresses = addresses;
-    this.logBytes = logBytes;
   }
 
   /**
@@ -71,10 +67,10 @@ final class Followers {
       }
     }
     if (lease == null) {
-      lease = new FollowerLease(config.limits().electionTimeoutMinMs());
+      lease = new FollowerLease();
     }
     StreamLogAppender appender =
-        new StreamLogAppender(division, leader, follower, lease, config, addresses, logBytes);
+        new StreamLogAppender(division, leader, follower, lease, config, addresses, group);
     next[count++] = new Follower(follower.getId(), appender, lease);
     leadership = leader;
     followers = Arrays.copyOf(next, count);
@@ -126,6 +122,34 @@ final class Followers {
       }
     }
     return needed == 0;
+  }
+
+  /**
+   * Returns the {@link Promise} to ask for. It follows the round trip to the fastest majority, so
+   * one slow follower does not delay a failover.
+   */
+  int neededPromiseMs() {
+    Follower[] known = followers;
+    long now = System.nanoTime();
+    long[] roundTrips = new long[known.length];
+    for (int i = 0; i < known.length; i++) {
+      roundTrips[i] = known[i].lease.roundTripMs(now);
+    }
+    Arrays.sort(roundTrips);
+    long roundTrip = known.length == 0 ? Long.MAX_VALUE : roundTrips[(known.length - 1) / 2];
+    return Promise.neededFor(
+        roundTrip == Long.MAX_VALUE ? 0 : roundTrip, config.limits().electionTimeoutMinMs());
+  }
+
+  /** Returns whether a follower has the log up to an index, and has replied just now. */
+  boolean isLevel(RaftPeerId id, long index) {
+    long now = System.nanoTime();
+    return Arrays.stream(followers)
+        .anyMatch(
+            follower ->
+                follower.id.equals(id)
+                    && follower.lease.isValid(now)
+                    && follower.appender.getFollower().getMatchIndex() >= index);
   }
 
   /** See {@link StreamLogAppender#isCatchingUp}. */

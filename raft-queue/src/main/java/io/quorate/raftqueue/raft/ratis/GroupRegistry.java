@@ -3,8 +3,6 @@ package io.quorate.raftqueue.raft.ratis;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -57,14 +55,5 @@ final class GroupRegistry {
       throw new IllegalStateException("unknown group " + id);
     }
     return group;
-  }
-
-  /** Returns whether a reply to an append may be sent now, see {@link VoteGuard}. */
-  boolean mayAcknowledge(AppendEntriesReplyProto reply) {
-    boolean isAcceptance =
-        reply.getResult() == AppendResult.SUCCESS
-            || reply.getResult() == AppendResult.INCONSISTENCY;
-    RatisGroup group = isAcceptance ? find(reply.getServerReply().getRaftGroupId()) : null;
-    return group == null || group.voteGuard().mayAcknowledge(reply.getTerm(), System.nanoTime());
   }
 }

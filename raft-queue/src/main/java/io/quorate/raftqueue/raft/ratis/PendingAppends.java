@@ -59,9 +59,8 @@ final class PendingAppends {
     return bytes;
   }
 
-  /** Returns whether the oldest pending append was sent longer ago than the timeout. */
-  synchronized boolean hasTimedOut(long nowNanos, long timeoutNanos) {
-    return !byCall.isEmpty()
-        && nowNanos - byCall.values().iterator().next().sentNanos() > timeoutNanos;
+  /** Returns how long ago the oldest pending append was sent; 0 if there is none. */
+  synchronized long oldestAgeNanos(long nowNanos) {
+    return byCall.isEmpty() ? 0 : nowNanos - byCall.values().iterator().next().sentNanos();
   }
 }

@@ -73,12 +73,16 @@ final class RaftRpcInterceptor implements ServerInterceptor {
           guarded.abort(refusal);
           return;
         }
-        if (message instanceof RequestVoteRequestProto request && !request.getPreVote()) {
+        if (message instanceof RequestVoteRequestProto request) {
           guarded.voteRequest = request;
+          RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
+          if (group != null && !request.getPreVote()) {
+            group.timeouts().onElection(request.getCandidateTerm());
+          }
         } else if (message instanceof StartLeaderElectionRequestProto request) {
           RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
           if (group != null) {
-            group.recordTransferRequest(request.getLeaderLastEntry().getTerm());
+            group.handoff().recordRequest(request.getLeaderLastEntry().getTerm());
           }
         }
         super.onMessage(message);
@@ -99,6 +103,9 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       return Status.UNAVAILABLE.withDescription(wrongReceiver);
     }
     RatisGroup group = groups.find(header.getRaftGroupId());
+    if (group != null && group.isSittingOut()) {
+      return Status.ABORTED.withDescription("the replica sits out");
+    }
     if (group != null
         && message instanceof RequestVoteRequestProto request
         && !group.machine().admitElection(request)) {
@@ -121,7 +128,7 @@ final class RaftRpcInterceptor implements ServerInterceptor {
   }
 
   private final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    /** Null if the call does not request a binding vote. */
+    /** Null if the call requests no vote or pre-vote. */
     private volatile @Nullable RequestVoteRequestProto voteRequest;
 
     /** This class has closed the call. Further replies from Ratis are ignored. */
@@ -163,7 +170,11 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       RatisGroup group =
           request == null ? null : groups.find(request.getServerRequest().getRaftGroupId());
       if (request == null || group == null) {
-        return true; // A pre-vote is not binding.
+        return true;
+      }
+      if (request.getPreVote()) {
+        return !reply.getServerReply().getSuccess()
+            || !group.voteGuard().isBound(System.nanoTime());
       }
       try {
         group.forceLogDirectory();

@@ -74,8 +74,16 @@ final class RaftRpcServices implements GrpcServices {
     if (group != null && !group.machine().admitElection(request)) {
       throw new IOException("this replica does not have its log yet");
     }
+    long startMs = GroupTimeouts.nowMs();
     RequestVoteReplyProto reply =
         channels.requestVote(isTransfer ? TransferFlag.set(request) : request);
+    if (group != null && group.isCandidate()) {
+      group
+          .timeouts()
+          .onVoteReply(
+              GroupTimeouts.nowMs() - startMs,
+              !request.getPreVote() && !reply.getServerReply().getSuccess());
+    }
     // The other replica does not know this one as a member. Ratis would close this one, although
     // the other may be behind.
     return reply.getShouldShutdown() ? reply.toBuilder().setShouldShutdown(false).build() : reply;

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -26,7 +27,6 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
-import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -39,16 +39,8 @@ import org.slf4j.event.Level;
 final class RatisGroup implements RaftGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
   private static final int RESUME_DELAY_MS = 50;
-
-  /** Maximum election timeouts after which an election without vote requests has failed. */
-  private static final int FAILED_ELECTION_TIMEOUTS = 10;
-
-  /**
-   * The leader's request that this replica starts an election, to transfer leadership to it.
-   *
-   * @param term term of the election
-   */
-  private record TransferRequest(long term, long receivedNanos) {}
+  private static final String LEASE_HOLDS = "no election before the leader's lease has expired";
+  private static final String SITS_OUT = "this replica sits out";
 
   private final int id;
   private final RaftGroupId groupId;
@@ -60,6 +52,8 @@ final class RatisGroup implements RaftGroup {
   private final Leadership leadership;
   private final Followers followers;
   private final VoteGuard voteGuard;
+  private final GroupTimeouts timeouts;
+  private final LeadershipHandoff handoff;
   private final GroupStateMachine machine;
   private final SnapshotTaker snapshotTaker;
 
@@ -80,20 +74,14 @@ final class RatisGroup implements RaftGroup {
 
   private volatile RaftServer.@Nullable Division division;
   private volatile @Nullable LogDirectory logDirectory;
-  private volatile boolean transferring;
+  private volatile @Nullable FailedElection failedElection;
+  private volatile boolean sitsOut;
   private volatile boolean joins;
   private volatile boolean started;
   private volatile boolean closed;
-  private volatile @Nullable TransferRequest transferRequest;
 
   /** Latest term in which this replica voted for itself. */
   private long votedTerm = -1;
-
-  /** Set by each vote request to another member, cleared by each tick of the election timer. */
-  private volatile boolean requestedVotes;
-
-  /** Consecutive ticks of the election timer at which this candidate had requested no votes. */
-  private int idleTicks;
 
   RatisGroup(
       int id,
@@ -102,6 +90,7 @@ final class RatisGroup implements RaftGroup {
       PeerAddresses addresses,
       RaftServer server,
       ReplicatedState state,
+      Patience patience,
       ScheduledExecutorService background) {
     this.id = id;
     this.groupId = groupId;
@@ -111,8 +100,13 @@ final class RatisGroup implements RaftGroup {
     this.state = state;
     this.background = background;
     this.leadership = new Leadership(state);
-    this.followers = new Followers(config, addresses, this::bytesSinceSnapshot);
-    this.voteGuard = new VoteGuard(limits.electionTimeoutMinMs(), processStartNanos());
+    this.followers = new Followers(this, config, addresses);
+    this.timeouts = new GroupTimeouts(limits, patience);
+    this.handoff = new LeadershipHandoff(this, server);
+    this.voteGuard =
+        new VoteGuard(
+            processStartNanos()
+                + TimeUnit.MILLISECONDS.toNanos(Promise.longest(limits.electionTimeoutMinMs())));
     SnapshotStore snapshots = new SnapshotStore();
     this.machine = new GroupStateMachine(this, leadership, snapshots);
     this.snapshotTaker = new SnapshotTaker(this, server, machine, snapshots, background);
@@ -202,6 +196,38 @@ final class RatisGroup implements RaftGroup {
     return voteGuard;
   }
 
+  GroupTimeouts timeouts() {
+    return timeouts;
+  }
+
+  LeadershipHandoff handoff() {
+    return handoff;
+  }
+
+  /** See {@link Promise#granted}. */
+  int promiseFor(AppendEntriesRequestProto request) {
+    return Promise.granted(request, limits.electionTimeoutMinMs());
+  }
+
+  boolean isCandidate() {
+    RaftServer.Division current = division;
+    return current != null && current.getInfo().isCandidate();
+  }
+
+  boolean isSittingOut() {
+    return sitsOut;
+  }
+
+  @Override
+  public void setSittingOut(boolean sitsOut) {
+    this.sitsOut = sitsOut;
+    if (sitsOut) {
+      timeouts.ignoreNextGap();
+      long epoch = leadership.epoch();
+      runLater(() -> endEpoch(epoch, SITS_OUT), 0);
+    }
+  }
+
   /** Returns the lock to hold while entries of a leader are appended to this replica's log. */
   ReentrantLock appendLock() {
     return appendLock;
@@ -226,7 +252,9 @@ final class RatisGroup implements RaftGroup {
     return started && !closed;
   }
 
-  void setDivision(RaftServer.Division startedDivision) {
+  void setDivision(RaftServer.Division startedDivision) throws IOException {
+    timeouts.install(startedDivision, addresses.all().size() == 1);
+    failedElection = new FailedElection(startedDivision);
     division = startedDivision;
   }
 
@@ -246,6 +274,10 @@ final class RatisGroup implements RaftGroup {
     RaftServer.Division current = division;
     if (current == null || epoch == 0) {
       return notProposed("this replica is not the leader of group " + id); // no epoch to end
+    }
+    if (sitsOut) {
+      endEpoch(epoch, SITS_OUT);
+      return notProposed(SITS_OUT);
     }
     int maxBytes = RatisProperties.MAX_ENTRY_BYTES - RatisProperties.ENTRY_OVERHEAD_BYTES;
     if (entry.length > maxBytes) {
@@ -316,7 +348,7 @@ final class RatisGroup implements RaftGroup {
     long term = leadership.endAfterFailedProposal(epoch);
     if (term >= 0 && !closed) {
       // Ratis refuses proposals during each transfer of the leadership, which is no problem.
-      LOG.atLevel(transferring ? Level.INFO : Level.WARN)
+      LOG.atLevel(handoff.isTransferring() || sitsOut ? Level.INFO : Level.WARN)
           .log("group {}: a proposal failed, so this replica stops leading: {}", id, reason);
       scheduleResume(term);
     }
@@ -326,11 +358,14 @@ final class RatisGroup implements RaftGroup {
     runLater(() -> resume(term), RESUME_DELAY_MS);
   }
 
-  private void runLater(Runnable task, int delayMs) {
+  /** Runs a task on the background thread. Returns false if the node is closed. */
+  boolean runLater(Runnable task, int delayMs) {
     try {
       background.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+      return true;
     } catch (RejectedExecutionException e) {
       LOG.debug("group {}: the node is closed", id);
+      return false;
     }
   }
 
@@ -343,7 +378,7 @@ final class RatisGroup implements RaftGroup {
     if (!info.isLeader() || info.getCurrentTerm() != term) {
       return;
     }
-    if (transferring || !info.isLeaderReady()) {
+    if (handoff.isTransferring() || sitsOut || !info.isLeaderReady()) {
       scheduleResume(term);
     } else {
       leadership.begin(term);
@@ -355,7 +390,8 @@ final class RatisGroup implements RaftGroup {
     RaftServer.Division current = division;
     return current != null
         && leadership.epoch() != 0
-        && !transferring
+        && !sitsOut
+        && !handoff.isTransferring()
         && followers.leaseValid(current.getRaftConf(), System.nanoTime());
   }
 
@@ -483,40 +519,7 @@ final class RatisGroup implements RaftGroup {
     if (peerId(toNode).equals(server.getId())) {
       return CompletableFuture.completedFuture(null);
     }
-    transferring = true;
-    CompletableFuture<Void> result = new CompletableFuture<>();
-    requestTransfer(toNode)
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure == null && reply.isSuccess()) {
-                transferring = false;
-                result.complete(null);
-              } else {
-                // The other member may still receive the request to start an election. This leader
-                // has no lease until that request has expired.
-                runLater(
-                    () -> transferring = false,
-                    RatisProperties.REQUEST_TIMEOUT_MS + RaftRpcServices.STALE_CHANNEL_MS);
-                result.completeExceptionally(
-                    new NotProposedException(failureReason(reply, failure)));
-              }
-            });
-    return result;
-  }
-
-  private CompletableFuture<RaftClientReply> requestTransfer(int toNode) {
-    try {
-      return server.transferLeadershipAsync(
-          new TransferLeadershipRequest(
-              clientId,
-              server.getId(),
-              groupId,
-              nextCall(),
-              peerId(toNode),
-              RatisProperties.TRANSFER_TIMEOUT_MS));
-    } catch (IOException | RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return handoff.transfer(current, toNode);
   }
 
   @Override
@@ -572,27 +575,6 @@ final class RatisGroup implements RaftGroup {
   }
 
   /**
-   * Records that the leader asked this replica to start an election.
-   *
-   * @param leaderTerm term of the leader
-   */
-  void recordTransferRequest(long leaderTerm) {
-    transferRequest = new TransferRequest(leaderTerm + 1, System.nanoTime());
-  }
-
-  /**
-   * Returns whether the leader of the previous term has recently asked this replica to start an
-   * election. That leader has given up its lease.
-   */
-  private boolean isTransferTarget(long term) {
-    TransferRequest request = transferRequest;
-    return request != null
-        && request.term() == term
-        && System.nanoTime() - request.receivedNanos()
-            < TimeUnit.MILLISECONDS.toNanos(RatisProperties.TRANSFER_TIMEOUT_MS);
-  }
-
-  /**
    * Prepares a vote request to another member. Except for pre-votes, this replica's vote for itself
    * is made durable.
    *
@@ -601,16 +583,23 @@ final class RatisGroup implements RaftGroup {
    *     made durable
    */
   boolean prepareVoteRequest(boolean preVote, long term) throws IOException {
-    requestedVotes = true;
+    Objects.requireNonNull(failedElection, "the group has started").onVoteRequest();
+    if (sitsOut) {
+      throw new IOException(SITS_OUT);
+    }
     if (preVote) {
+      if (voteGuard.isBound(System.nanoTime())) {
+        throw new IOException(LEASE_HOLDS);
+      }
       return false;
     }
-    boolean isTransfer = isTransferTarget(term);
+    boolean isTransfer = handoff.isTarget(term);
     synchronized (this) {
       if (term > votedTerm) {
         if (!voteGuard.mayVote(term, isTransfer, System.nanoTime())) {
-          throw new IOException("no election before the leader's lease has expired");
+          throw new IOException(LEASE_HOLDS);
         }
+        timeouts.onElection(term);
         forceLogDirectory();
         votedTerm = term;
       }
@@ -618,19 +607,10 @@ final class RatisGroup implements RaftGroup {
     return isTransfer;
   }
 
-  /**
-   * Detects a failed election and reports a log failure. Called at each tick of the election timer.
-   *
-   * <p>If Ratis cannot write the vote, for example because the disk is full, it ends the election
-   * but remains a candidate and requests no votes. This method counts ticks instead of time,
-   * because a frozen process could not request votes.
-   */
+  /** Reports a {@link FailedElection} as a log failure. Called at each tick of the timer. */
   void detectFailedElection(boolean isCandidate) {
-    if (!isCandidate || requestedVotes) {
-      requestedVotes = false;
-      idleTicks = 0;
-    } else if (++idleTicks
-        == FAILED_ELECTION_TIMEOUTS * limits.electionTimeoutMaxMs() / ElectionTimer.TICK_MS) {
+    FailedElection detector = Objects.requireNonNull(failedElection, "the group has started");
+    if (detector.tick(isCandidate, timeouts.maxRpcTimeoutMs())) {
       LogDirectory directory = Objects.requireNonNull(logDirectory, "the group has started");
       reportLogFailure(DurableFiles.incompleteWrite(directory.path().resolve(VoteFiles.VOTE)));
     }

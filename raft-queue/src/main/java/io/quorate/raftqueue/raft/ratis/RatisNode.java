@@ -61,6 +61,7 @@ public final class RatisNode implements RaftNode {
   private final VoteChannels channels;
   private final ScheduledThreadPoolExecutor background;
   private final List<ElectionCandidate> candidates = new CopyOnWriteArrayList<>();
+  private final Patience patience;
   private final ElectionTimer electionTimer;
   private boolean started;
   private boolean closed;
@@ -78,7 +79,8 @@ public final class RatisNode implements RaftNode {
     this.registry = registry;
     this.background = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-background"));
     background.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    this.electionTimer = new ElectionTimer(config.limits(), candidates);
+    this.patience = new Patience(config.limits().electionTimeoutMinMs(), GroupTimeouts.nowMs());
+    this.electionTimer = new ElectionTimer(config.limits(), patience, candidates);
   }
 
   /** See decision 0024. */
@@ -154,6 +156,7 @@ public final class RatisNode implements RaftNode {
             .setParameters(parameters)
             .build();
     receiver.setServer(server);
+    RatisProperties.onServerBuilt(server.getProperties(), config.limits());
     RatisProperties.setStorage(server.getProperties(), config.dataDirectory());
     return new RatisNode(config, addresses, channels, server, registry);
   }
@@ -167,7 +170,7 @@ public final class RatisNode implements RaftNode {
   @Override
   public synchronized RaftGroup addGroup(int id, ReplicatedState state) {
     RatisGroup group =
-        new RatisGroup(id, groupId(id), config, addresses, server, state, background);
+        new RatisGroup(id, groupId(id), config, addresses, server, state, patience, background);
     registry.add(group);
     return group;
   }
@@ -296,6 +299,11 @@ public final class RatisNode implements RaftNode {
   @Override
   public void reachable(int node, boolean reachable) {
     electionTimer.setReachable(node, reachable);
+  }
+
+  @Override
+  public int patienceMs() {
+    return patience.millis();
   }
 
   /** Returns the directory with the files of a group. */

@@ -49,9 +49,6 @@ final class RatisProperties {
   /** Milliseconds without a reply after which an append counts as lost. */
   static final int REQUEST_TIMEOUT_MS = 3000;
 
-  /** Maximum duration of a leadership transfer. The group accepts no proposals meanwhile. */
-  static final int TRANSFER_TIMEOUT_MS = 1000;
-
   /** Entries that a new member may be behind when it becomes a voter. */
   private static final int MAX_STAGING_GAP_ENTRIES = 16;
 
@@ -65,6 +62,8 @@ final class RatisProperties {
   private static final int ALONE_MIN_MS = 10;
 
   private static final int ALONE_MAX_MS = 20;
+
+  private static final TimeDuration NEVER = TimeDuration.valueOf(36500, TimeUnit.DAYS);
 
   private RatisProperties() {}
 
@@ -90,13 +89,20 @@ final class RatisProperties {
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, millis(limits.electionTimeoutMinMs()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(p, millis(limits.electionTimeoutMaxMs()));
     RaftServerConfigKeys.Rpc.setRequestTimeout(p, millis(REQUEST_TIMEOUT_MS));
-    // A leader that was paused for longer steps down at once. A leader that lost its majority waits
-    // this long before its next election. With Ratis's default of 10 s, a group in which only this
-    // replica is up to date would have no leader for 10 s.
+    // By default a leader steps down after a pause, and a server closes itself after a pause of one
+    // minute. Whether a pause costs the leadership is for the followers to decide.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, NEVER);
+    RaftServerConfigKeys.setCloseThreshold(p, NEVER);
+  }
+
+  /**
+   * The server has read its limit for pauses. Each replica reads the same key for another purpose:
+   * how long a leader that lost its majority waits before its next election. With Ratis's default,
+   * a group in which only this replica is up to date would have no leader for 10 s.
+   */
+  static void onServerBuilt(RaftProperties p, RatisConfig.Limits limits) {
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         p, millis(limits.electionTimeoutMaxMs()));
-    // By default a server closes itself after a pause of one minute.
-    RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(36500, TimeUnit.DAYS));
   }
 
   /** Another node is known now: each replica first waits for a leader, as in a later election. */

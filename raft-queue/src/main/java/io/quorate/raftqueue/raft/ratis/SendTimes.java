@@ -20,7 +20,7 @@ final class SendTimes {
   }
 
   /** Renews a lease from the send time of an accepted call, if that time is still recorded. */
-  void renewLease(FollowerLease lease, long acceptedCall) {
+  void renewLease(FollowerLease lease, long acceptedCall, int promiseMs) {
     long sentNanos;
     synchronized (this) {
       int slot = (int) (acceptedCall & (SIZE - 1));
@@ -29,6 +29,6 @@ final class SendTimes {
       }
       sentNanos = nanos[slot];
     }
-    lease.renew(sentNanos);
+    lease.renew(sentNanos, promiseMs, System.nanoTime());
   }
 }

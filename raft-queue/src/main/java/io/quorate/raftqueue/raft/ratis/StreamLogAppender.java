@@ -8,13 +8,13 @@ import io.quorate.raftqueue.thread.PeriodicTask;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -24,6 +24,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.NetUtils;
@@ -40,7 +41,8 @@ import org.slf4j.LoggerFactory;
  * ({@code getLastRespondedAppendEntriesSendTime}) cannot be used for the lease: it also counts
  * refusals by a follower that has a newer leader.
  */
-final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Listener {
+final class StreamLogAppender extends LogAppenderBase
+    implements LeaderStream.Listener, SideHeartbeats.Appender {
 
   private static final Logger LOG = LoggerFactory.getLogger(StreamLogAppender.class);
 
@@ -59,14 +61,15 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
   /** Entries behind the commit index up to which a follower has caught up: some 16 MiB of log. */
   private static final int CAUGHT_UP_ENTRIES = 64;
 
-  private static final long REQUEST_TIMEOUT_NANOS =
-      TimeUnit.MILLISECONDS.toNanos(RatisProperties.REQUEST_TIMEOUT_MS);
+  /** For an append to a follower that answers heartbeats: the largest one at about 1 Mbit/s. */
+  private static final long MAX_APPEND_NANOS = TimeUnit.SECONDS.toNanos(150);
 
   private final PeerAddresses addresses;
   private final RaftIdentity identity;
   private final int maxBytesInFlight;
   private final int snapshotRate;
-  private final LongSupplier logBytes;
+  private final RatisGroup group;
+  private final SideHeartbeats sideHeartbeats;
   private final FollowerLease lease;
   private final RatisConfig config;
   private final SendTimes sendTimes = new SendTimes();
@@ -106,9 +109,10 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
       FollowerLease lease,
       RatisConfig config,
       PeerAddresses addresses,
-      LongSupplier logBytes) {
+      RatisGroup group) {
     super(division, leader, follower);
-    this.logBytes = logBytes;
+    this.group = group;
+    this.sideHeartbeats = new SideHeartbeats(this, config.limits().electionTimeoutMinMs() / 4);
     this.addresses = addresses;
     this.identity = new RaftIdentity(config);
     this.lease = lease;
@@ -147,13 +151,22 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
   }
 
   /**
-   * Closes the stream if a write has blocked for too long. A frozen follower or a network partition
-   * would otherwise block the appender's thread until TCP detects the failure.
+   * Closes the stream if it makes no progress. A frozen follower or a network partition would
+   * otherwise block the appender's thread until TCP detects the failure.
    */
   private void closeStalledStream() {
     LeaderStream current = stream;
-    if (current != null && current.stalledNanos() > REQUEST_TIMEOUT_NANOS) {
-      LOG.info("{}: write blocked for {} ms", this, RatisProperties.REQUEST_TIMEOUT_MS);
+    if (current == null) {
+      return;
+    }
+    if (pending.bytes() >= SideHeartbeats.LARGE_BYTES) {
+      sideHeartbeats.activate();
+    }
+    long waitedNanos = Math.max(current.stalledNanos(), pending.oldestAgeNanos(System.nanoTime()));
+    long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(group.timeouts().requestMs());
+    if (Math.min(waitedNanos, sideHeartbeats.silentNanos()) > timeoutNanos
+        || waitedNanos > MAX_APPEND_NANOS) {
+      LOG.info("{}: no reply within {} ms", this, TimeUnit.NANOSECONDS.toMillis(waitedNanos));
       disconnect(current);
     }
   }
@@ -161,11 +174,6 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
   /** Returns the stream. Opens it if necessary; returns null if that fails or must wait. */
   private @Nullable LeaderStream connect() {
     LeaderStream current = stream;
-    if (current != null && pending.hasTimedOut(System.nanoTime(), REQUEST_TIMEOUT_NANOS)) {
-      LOG.info("{}: no reply within {} ms", this, RatisProperties.REQUEST_TIMEOUT_MS);
-      disconnect(current);
-      return null;
-    }
     if (current != null && hasReplied) {
       backoffMs = RECONNECT_MS;
       connectionFailureLogged = false;
@@ -176,9 +184,7 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
     reconnectNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(backoffMs);
     backoffMs = Math.min(RECONNECT_MAX_MS, 2 * backoffMs);
     try {
-      current =
-          LeaderStream.open(
-              address(), config.key(), config.excludesOldBuilds(), this + "-replies", this);
+      current = openStream(this + "-replies", this);
     } catch (IOException e) {
       logConnectionFailure(e);
       return null;
@@ -188,6 +194,11 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
       stream = current;
     }
     return current;
+  }
+
+  @Override
+  public LeaderStream openStream(String name, LeaderStream.Listener listener) throws IOException {
+    return LeaderStream.open(address(), config.key(), config.excludesOldBuilds(), name, listener);
   }
 
   /** The snapshot that this appender is sending; null for none. Any thread. */
@@ -245,11 +256,17 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
       }
       resetHeartbeatTrigger();
     }
-    current.send(
-        request.toBuilder()
-            .setServerRequest(identity.withClusterId(request.getServerRequest()))
-            .build());
+    if (pending.bytes() >= SideHeartbeats.LARGE_BYTES) {
+      sideHeartbeats.activate();
+    }
+    current.send(completed(request).build());
     getFollower().updateLastRpcSendTime(request.getEntriesCount() == 0);
+  }
+
+  /** Adds what Ratis does not know: the id of the cluster, and the promise. */
+  private AppendEntriesRequestProto.Builder completed(AppendEntriesRequestProto request) {
+    return Promise.ask(request.toBuilder(), group.followers().neededPromiseMs())
+        .setServerRequest(identity.withClusterId(request.getServerRequest()));
   }
 
   /**
@@ -271,7 +288,7 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
   private void sendSnapshot(LeaderStream current, SnapshotInfo snapshot)
       throws IOException, InterruptedException {
     SnapshotTransfer started =
-        new SnapshotTransfer(this, identity, snapshot, snapshotRate, logBytes);
+        new SnapshotTransfer(this, identity, snapshot, snapshotRate, group::bytesSinceSnapshot);
     transfer = started;
     needsLog = true;
     try {
@@ -288,14 +305,15 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
   @Override
   public @Nullable SnapshotInfo shouldInstallSnapshot() {
     long silentMs = getFollower().getLastRpcResponseTime().elapsedTimeMs();
-    return silentMs > 2L * getServer().properties().maxRpcTimeoutMs()
+    return silentMs > 2L * config.limits().electionTimeoutMaxMs()
         ? null
         : super.shouldInstallSnapshot();
   }
 
   /** Returns whether a heartbeat is due or entries can be sent. */
   private boolean shouldSendNow() {
-    return getHeartbeatWaitTimeMs() <= 0 || (hasAppendEntries() && !isFull() && isNextInLog());
+    return !group.isSittingOut()
+        && (getHeartbeatWaitTimeMs() <= 0 || (hasAppendEntries() && !isFull() && isNextInLog()));
   }
 
   /**
@@ -328,10 +346,50 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
   }
 
   private long waitMs() {
+    if (group.isSittingOut()) {
+      return config.limits().electionTimeoutMinMs() / 2;
+    }
     if (stream == null) {
       return Math.max(1, TimeUnit.NANOSECONDS.toMillis(reconnectNanos - System.nanoTime()));
     }
     return shouldSendNow() ? 0 : Math.max(1, getHeartbeatWaitTimeMs());
+  }
+
+  // ---- heartbeats beside a large append: their own threads
+
+  @Override
+  public boolean isHeartbeatOverdue() {
+    return !group.isSittingOut()
+        && pending.bytes() >= SideHeartbeats.LARGE_BYTES
+        && getFollower().getLastRpcResponseTime().elapsedTimeMs()
+            >= config.limits().electionTimeoutMinMs() / 4;
+  }
+
+  /**
+   * The heartbeat overtakes entries, so it commits nothing. It names the leader's last entry, as
+   * the {@link LostLogGuard} of an emptied follower expects.
+   */
+  @Override
+  public void sendSideHeartbeat(LeaderStream side) throws IOException {
+    long call = calls.getAndIncrement();
+    sendTimes.record(call, System.nanoTime());
+    AppendEntriesRequestProto heartbeat =
+        getLeaderState()
+            .newAppendEntriesRequestProto(
+                getFollower(), List.of(), getRaftLog().getLastEntryTermIndex(), call);
+    side.send(completed(heartbeat).setLeaderCommit(RaftLog.INVALID_LOG_INDEX).build());
+  }
+
+  @Override
+  public void onSideReply(LeaderStream side, AppendEntriesReplyProto reply) {
+    if (disconnectIfOtherNode(side, reply.getServerReply())) {
+      return;
+    }
+    getFollower().updateLastRpcResponseTime();
+    renewLease(reply);
+    if (reply.getResult() == AppendResult.NOT_LEADER) {
+      onFollowerTerm(reply.getTerm());
+    }
   }
 
   // ---- replies: the stream's thread
@@ -348,17 +406,22 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
       getFollower().updateLastRespondedAppendEntriesSendTime(request.sent());
     }
     hasReplied = true;
-    // A follower that reports an inconsistent log has accepted this leader.
-    if (reply.getResult() == AppendResult.SUCCESS
-        || reply.getResult() == AppendResult.INCONSISTENCY) {
-      sendTimes.renewLease(lease, call);
-    }
+    renewLease(reply);
     if (!handle(from, reply, request)) {
       return;
     }
     getLeaderState().onAppendEntriesReply(this, reply);
     sendAnnouncedCommit();
     notifyLogAppender();
+  }
+
+  private void renewLease(AppendEntriesReplyProto reply) {
+    if (Promise.isMadeBy(reply)) {
+      sendTimes.renewLease(
+          lease,
+          reply.getServerReply().getCallId(),
+          Promise.stated(reply, config.limits().electionTimeoutMinMs()));
+    }
   }
 
   /** Closes a stream on which another node than the follower replies. Returns whether it did. */
@@ -473,6 +536,7 @@ final class StreamLogAppender extends LogAppenderBase implements LeaderStream.Li
         getFollower().computeNextIndex(next -> Math.min(next, matched + 1));
       }
     }
+    sideHeartbeats.disconnect();
     getEventAwaitForSignal().signal();
   }
 

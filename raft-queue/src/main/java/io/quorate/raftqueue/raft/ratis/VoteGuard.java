@@ -5,26 +5,22 @@ import java.util.concurrent.TimeUnit;
 /**
  * Holds back acks and votes of this replica that would break a leader's lease (decision 0003).
  *
- * <p>After an ack to a leader, this replica sends no vote for the minimum election timeout. After a
- * vote, it sends no ack to a leader of an earlier term. The guard is applied where acks and votes
- * leave the process, so it does not depend on the order in which Ratis created them.
+ * <p>After an ack to a leader, this replica sends no vote for the time of its {@link Promise}.
+ * After a vote, it sends no ack to a leader of an earlier term. The guard is applied where acks and
+ * votes leave the process, so it does not depend on the order in which Ratis created them.
  *
  * <p>A leadership transfer is the exception: the leader has given up its lease, so votes may be
  * sent at once. Thread-safe.
  */
 final class VoteGuard {
-  private final long minTimeoutNanos;
-  private long lastAckNanos;
+  private long promisedUntilNanos;
   private long votedTerm = -1;
 
   /**
-   * @param minTimeoutMs minimum election timeout
-   * @param lastAckNanos latest time at which an earlier process may have sent an ack: the start of
-   *     this process
+   * @param promisedUntilNanos until when a promise of an earlier process may last
    */
-  VoteGuard(int minTimeoutMs, long lastAckNanos) {
-    this.minTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(minTimeoutMs);
-    this.lastAckNanos = lastAckNanos;
+  VoteGuard(long promisedUntilNanos) {
+    this.promisedUntilNanos = promisedUntilNanos;
   }
 
   /**
@@ -32,12 +28,20 @@ final class VoteGuard {
    *
    * @param term term of the leader that sent the append
    */
-  synchronized boolean mayAcknowledge(long term, long nowNanos) {
+  synchronized boolean mayAcknowledge(long term, int promiseMs, long nowNanos) {
     if (term < votedTerm) {
       return false;
     }
-    lastAckNanos = nowNanos;
+    long until = nowNanos + TimeUnit.MILLISECONDS.toNanos(promiseMs);
+    if (until - promisedUntilNanos > 0) { // a promise is never shortened
+      promisedUntilNanos = until;
+    }
     return true;
+  }
+
+  /** Returns whether a promise still holds. A pre-vote would then only start a term in vain. */
+  synchronized boolean isBound(long nowNanos) {
+    return nowNanos - promisedUntilNanos < 0;
   }
 
   /**
@@ -47,7 +51,7 @@ final class VoteGuard {
    * @param isTransfer whether the leader asked the candidate to start the election
    */
   synchronized boolean mayVote(long term, boolean isTransfer, long nowNanos) {
-    if (!isTransfer && nowNanos - lastAckNanos < minTimeoutNanos) {
+    if (!isTransfer && isBound(nowNanos)) {
       return false;
     }
     votedTerm = Math.max(votedTerm, term);

@@ -277,8 +277,9 @@ class RaftIdentityTest {
     }
 
     @Override
-    public boolean maySend(AppendEntriesReplyProto reply) {
-      return true;
+    public AppendEntriesReplyProto release(
+        AppendEntriesRequestProto request, AppendEntriesReplyProto reply) {
+      return reply;
     }
 
     @Override

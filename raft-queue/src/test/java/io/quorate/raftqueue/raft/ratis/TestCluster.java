@@ -56,6 +56,9 @@ final class TestCluster implements AutoCloseable {
   /** The limits of the nodes that differ from the others. */
   final Map<Integer, RatisConfig.Limits> ownLimits = new HashMap<>();
 
+  /** What stands before the port of a node, for the other nodes. Fill it before they start. */
+  final Map<Integer, SlowPort> slowPorts = new HashMap<>();
+
   TestCluster(Path directory, int nodes) throws IOException {
     this(directory, nodes, List.of(GROUP), LIMITS);
   }
@@ -88,10 +91,15 @@ final class TestCluster implements AutoCloseable {
         () -> clusterIds.getOrDefault(node, "one"),
         node,
         "",
-        peers,
+        peers.stream().map(peer -> peer.node() == node ? peer : seenFromOthers(peer)).toList(),
         directory.resolve("n" + node),
         null,
         ownLimits.getOrDefault(node, limits));
+  }
+
+  private RatisConfig.Peer seenFromOthers(RatisConfig.Peer peer) {
+    SlowPort slow = slowPorts.get(peer.node());
+    return slow == null ? peer : new RatisConfig.Peer(peer.node(), peer.host(), slow.port());
   }
 
   int port(int node) {

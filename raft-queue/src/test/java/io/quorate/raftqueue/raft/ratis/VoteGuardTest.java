@@ -15,15 +15,15 @@ class VoteGuardTest {
   }
 
   private static VoteGuard guard() {
-    return new VoteGuard(MIN, at(-MIN));
+    return new VoteGuard(at(0));
   }
 
   @Test
   void noVoteFollowsAnAckWithinTheShortestTimeout() {
     VoteGuard guard = guard();
-    assertThat(guard.mayAcknowledge(3, at(0))).isTrue();
+    assertThat(guard.mayAcknowledge(3, MIN, at(0))).isTrue();
     assertThat(guard.mayVote(4, false, at(MIN - 1))).isFalse();
-    assertThat(guard.mayAcknowledge(3, at(MIN - 1))).isTrue();
+    assertThat(guard.mayAcknowledge(3, MIN, at(MIN - 1))).isTrue();
     assertThat(guard.mayVote(4, false, at(MIN))).isFalse();
     assertThat(guard.mayVote(4, false, at(2 * MIN))).isTrue();
   }
@@ -32,30 +32,39 @@ class VoteGuardTest {
   void noAckToAnEarlierLeaderFollowsAVote() {
     VoteGuard guard = guard();
     assertThat(guard.mayVote(4, false, at(0))).isTrue();
-    assertThat(guard.mayAcknowledge(3, at(1))).isFalse();
-    assertThat(guard.mayAcknowledge(4, at(2))).isTrue();
+    assertThat(guard.mayAcknowledge(3, MIN, at(1))).isFalse();
+    assertThat(guard.mayAcknowledge(4, MIN, at(2))).isTrue();
   }
 
   @Test
   void aRefusedAckDoesNotDelayAVote() {
     VoteGuard guard = guard();
     assertThat(guard.mayVote(4, false, at(0))).isTrue();
-    assertThat(guard.mayAcknowledge(3, at(1))).isFalse();
+    assertThat(guard.mayAcknowledge(3, MIN, at(1))).isFalse();
     assertThat(guard.mayVote(5, false, at(2))).isTrue();
   }
 
   @Test
   void aVoteForATransferIsSentAtOnce() {
     VoteGuard guard = guard();
-    assertThat(guard.mayAcknowledge(3, at(0))).isTrue();
+    assertThat(guard.mayAcknowledge(3, MIN, at(0))).isTrue();
     assertThat(guard.mayVote(4, true, at(1))).isTrue();
   }
 
   @Test
   void anAckOfAnEarlierProcessDelaysAVote() {
-    VoteGuard guard = new VoteGuard(MIN, at(0));
+    VoteGuard guard = new VoteGuard(at(MIN));
     assertThat(guard.mayVote(4, false, at(MIN - 1))).isFalse();
     assertThat(guard.mayVote(4, false, at(MIN))).isTrue();
+  }
+
+  @Test
+  void aPromiseIsNeverShortened() {
+    VoteGuard guard = guard();
+    assertThat(guard.mayAcknowledge(3, 1_000, at(0))).isTrue();
+    assertThat(guard.mayAcknowledge(3, 100, at(10))).isTrue();
+    assertThat(guard.mayVote(4, false, at(999))).isFalse();
+    assertThat(guard.mayVote(4, false, at(1_000))).isTrue();
   }
 
   /** Two followers, appends and elections in random order: a lease never outlives its term. */
@@ -74,8 +83,9 @@ class VoteGuardTest {
         switch (random.nextInt(4)) {
           case 0 -> appendSent[one] = now;
           case 1, 2 -> {
-            if (appendSent[one] >= 0 && voters[one].mayAcknowledge(3, at(now))) {
-              leases[one].renew(at(appendSent[one]));
+            int promiseMs = random.nextInt(8) == 0 ? MIN + random.nextInt(1_000) : MIN;
+            if (appendSent[one] >= 0 && voters[one].mayAcknowledge(3, promiseMs, at(now))) {
+              leases[one].renew(at(appendSent[one]), promiseMs, at(now));
             }
           }
           default -> {
@@ -94,6 +104,6 @@ class VoteGuardTest {
   }
 
   private static FollowerLease newLease() {
-    return new FollowerLease(MIN);
+    return new FollowerLease();
   }
 }

@@ -6,6 +6,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.jspecify.annotations.Nullable;
 
 /** Handles the requests that leaders send to this node on streams. */
 public interface AppendService {
@@ -20,10 +21,12 @@ public interface AppendService {
       throws IOException;
 
   /**
-   * Returns whether a reply may be sent now. Called immediately before the reply is sent. If it may
-   * not be sent, the stream ends.
+   * Returns the reply as it is to be sent. Called immediately before the reply is sent.
+   *
+   * @return null if it may not be sent now; the stream ends
    */
-  boolean maySend(AppendEntriesReplyProto reply);
+  @Nullable AppendEntriesReplyProto release(
+      AppendEntriesRequestProto request, AppendEntriesReplyProto reply);
 
   /** Installs a chunk of a snapshot. May block. */
   InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException;

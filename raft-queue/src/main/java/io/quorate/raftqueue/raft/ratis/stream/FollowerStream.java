@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
@@ -150,8 +151,11 @@ final class FollowerStream extends ChannelInboundHandlerAdapter {
                 context
                     .executor()
                     .execute(() -> fail(context, String.valueOf(failure.getMessage())));
-              } else if (service.maySend(reply)) {
-                send(context, StreamProtocol.APPEND_REPLY, reply);
+                return;
+              }
+              AppendEntriesReplyProto released = service.release(request, reply);
+              if (released != null) {
+                send(context, StreamProtocol.APPEND_REPLY, released);
               } else {
                 context.close();
               }

@@ -70,8 +70,9 @@ class StreamTest {
     }
 
     @Override
-    public boolean maySend(AppendEntriesReplyProto reply) {
-      return maySend;
+    public AppendEntriesReplyProto release(
+        AppendEntriesRequestProto request, AppendEntriesReplyProto reply) {
+      return maySend ? reply : null;
     }
 
     @Override

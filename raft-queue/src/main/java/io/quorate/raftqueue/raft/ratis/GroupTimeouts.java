@@ -1,0 +1,197 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.TimeDuration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The current timeouts of one replica, for {@link ElectionCandidate} and for Ratis, which reads
+ * them at each use (decision 0072). Thread-safe.
+ */
+final class GroupTimeouts implements DivisionProperties {
+
+  /** A leader without a lease does no harm, so it waits longer for its majority than followers. */
+  private static final int LEADER_FACTOR = 3;
+
+  /**
+   * Minimum timeouts that an election may take once a majority has agreed to hold it. It needs two
+   * forced writes, one after the other, and giving up costs a further term.
+   */
+  private static final int ELECTION_FACTOR = 5;
+
+  private final int minMs;
+  private final int spreadMs;
+  private final Patience patience;
+
+  /** Ratis draws from the range of two calls, which must not be empty if the patience falls. */
+  private final ThreadLocal<int[]> lastMinMs = ThreadLocal.withInitial(() -> new int[1]);
+
+  private volatile @Nullable DivisionInfo info;
+  private volatile boolean isLeaderUnreachable;
+  private volatile int promiseMs;
+  private volatile long electionTerm = -1;
+  private volatile long leaderTerm = -1;
+  private volatile boolean expectsHeartbeat;
+  private volatile long heardMs;
+
+  GroupTimeouts(RatisConfig.Limits limits, Patience patience) {
+    this.minMs = limits.electionTimeoutMinMs();
+    this.spreadMs = limits.electionTimeoutMaxMs() - minMs;
+    this.patience = patience;
+  }
+
+  /**
+   * Makes a division use these timeouts, before it starts. Ratis has no setter for them.
+   *
+   * @param isAlone whether the first election keeps its own, very short timeouts
+   */
+  void install(RaftServer.Division division, boolean isAlone) throws IOException {
+    info = division.getInfo();
+    try {
+      field(division, "divisionProperties").set(division, this);
+      ((AtomicBoolean) field(division, "firstElectionSinceStartup").get(division)).set(isAlone);
+    } catch (ReflectiveOperationException e) {
+      throw new IOException("unsupported version of Ratis: " + e, e);
+    }
+  }
+
+  private static Field field(Object owner, String name) throws NoSuchFieldException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  static long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+
+  /** An append or a heartbeat has arrived, for which this replica makes a promise. */
+  void onAppend(long term, int promisedMs) {
+    long now = nowMs();
+    if (term < leaderTerm) {
+      return;
+    }
+    if (term == leaderTerm && expectsHeartbeat) {
+      patience.recordDelay(now - heardMs - minMs / 2, now);
+    }
+    heardMs = now;
+    leaderTerm = term;
+    promiseMs = promisedMs;
+    expectsHeartbeat = true;
+  }
+
+  /** The next gap between two appends has another cause than a slow cluster. */
+  void ignoreNextGap() {
+    expectsHeartbeat = false;
+  }
+
+  /** This replica requests binding votes, or is asked for one. */
+  void onElection(long term) {
+    electionTerm = Math.max(electionTerm, term);
+    isLeaderUnreachable = false;
+  }
+
+  /** This replica has waited for a reply that it still needed as a candidate. */
+  void onVoteReply(long waitedMs, boolean isRefusal) {
+    patience.recordDelay(waitedMs, nowMs());
+    isLeaderUnreachable = false;
+    if (isRefusal) { // the votes may be split, and then there is no election to wait for
+      electionTerm = -1;
+    }
+  }
+
+  /** The leader of this term is known, or is this replica. */
+  void onLeader(long term) {
+    if (term >= electionTerm) {
+      electionTerm = -1;
+    }
+  }
+
+  /** A leader whose connection has closed is probably dead, so delays do not speak for it. */
+  void setLeaderUnreachable(boolean isUnreachable) {
+    isLeaderUnreachable = isUnreachable;
+  }
+
+  /** Returns the silence of the leader before which this replica grants no pre-vote. */
+  int electionMs() {
+    int waitMs = Math.max(promiseMs, isLeaderUnreachable ? minMs : patience.millis());
+    return electionTerm > leaderTerm ? Math.max(waitMs, ELECTION_FACTOR * minMs) : waitMs;
+  }
+
+  /** Returns the difference between the configured maximum and minimum election timeouts. */
+  int spreadMs() {
+    return spreadMs;
+  }
+
+  /** Returns how long a request may go without progress. */
+  int requestMs() {
+    return Math.max(RatisProperties.REQUEST_TIMEOUT_MS, 2 * patience.millis());
+  }
+
+  private boolean isLeader() {
+    DivisionInfo current = info;
+    return current != null && current.isLeader();
+  }
+
+  /**
+   * Returns the least time after which Ratis's own timer fires. While there is a leader it waits
+   * for {@link ElectionCandidate}, since two timers that fire together split the votes.
+   */
+  private long fallbackMs() {
+    DivisionInfo current = info;
+    return electionMs() + (current != null && current.getLeaderId() != null ? 2L * spreadMs : 0);
+  }
+
+  /** At a leader, Ratis derives the heartbeat interval from this timeout. */
+  @Override
+  public int minRpcTimeoutMs() {
+    int current = bounded(isLeader() ? minMs : fallbackMs());
+    lastMinMs.get()[0] = current;
+    return current;
+  }
+
+  /** At a leader, this is how long it goes on without a majority. */
+  @Override
+  public int maxRpcTimeoutMs() {
+    long current =
+        isLeader()
+            ? Math.max((long) LEADER_FACTOR * (minMs + spreadMs), 2L * patience.millis())
+            : fallbackMs() + spreadMs;
+    int[] last = lastMinMs.get();
+    int atLeast = last[0];
+    last[0] = 0;
+    return Math.max(bounded(current), atLeast);
+  }
+
+  private static int bounded(long ms) {
+    return (int) Math.min(ms, Integer.MAX_VALUE - 1);
+  }
+
+  /** Ratis uses this form of the minimum to refuse pre-votes. */
+  @Override
+  public TimeDuration minRpcTimeout() {
+    return TimeDuration.valueOf(electionMs(), TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public TimeDuration maxRpcTimeout() {
+    return TimeDuration.valueOf(maxRpcTimeoutMs(), TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public TimeDuration rpcSleepTime() {
+    return RaftServerConfigKeys.Rpc.SLEEP_TIME_DEFAULT;
+  }
+
+  @Override
+  public TimeDuration rpcSlownessTimeout() {
+    return RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_DEFAULT;
+  }
+}

@@ -1,0 +1,74 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import java.util.Arrays;
+
+/**
+ * How long this node waits for a silent leader, from the delays that it has recently seen (decision
+ * 0072). A delay is a pause of this process, a late heartbeat, or the wait for a vote.
+ *
+ * <p>A single delay may be a node that froze once. It counts briefly and up to a limit, so that it
+ * cannot slow the next failover much. Delays that repeat count in full.
+ *
+ * <p>The caller passes the time, in milliseconds from any origin. Thread-safe.
+ */
+final class Patience {
+  static final int MAX_MS = 10_000;
+
+  private static final int MARGIN = 2;
+  private static final int MAX_AFTER_SINGLE_DELAY_MS = 1_500;
+
+  /** All groups report the same pause at about the same time. A slot counts it once. */
+  private static final int SLOT_MS = 500;
+
+  private static final int SLOTS = 20;
+  private static final int SLOTS_FOR_SINGLE_DELAY = 6;
+  private static final int REPEATS = 3;
+
+  private final int minMs;
+
+  /** The longest delay of each of the latest slots, the newest first. */
+  private final long[] delays = new long[SLOTS];
+
+  private long slotStartMs;
+  private volatile int currentMs;
+
+  Patience(int minMs, long nowMs) {
+    this.minMs = minMs;
+    this.currentMs = minMs;
+    this.slotStartMs = nowMs;
+  }
+
+  int millis() {
+    return currentMs;
+  }
+
+  /** Raises the patience at once. */
+  void recordDelay(long delayMs, long nowMs) {
+    if (delayMs * MARGIN > minMs) {
+      synchronized (this) {
+        advance(nowMs);
+        delays[0] = Math.max(delays[0], delayMs);
+        update();
+      }
+    }
+  }
+
+  /** Forgets old delays. */
+  synchronized void advance(long nowMs) {
+    long elapsed = (nowMs - slotStartMs) / SLOT_MS;
+    if (elapsed > 0) {
+      int shift = (int) Math.min(SLOTS, elapsed);
+      System.arraycopy(delays, 0, delays, shift, SLOTS - shift);
+      Arrays.fill(delays, 0, shift, 0);
+      slotStartMs += elapsed * SLOT_MS;
+      update();
+    }
+  }
+
+  private void update() {
+    long single = Arrays.stream(delays, 0, SLOTS_FOR_SINGLE_DELAY).max().orElse(0);
+    long repeated = Arrays.stream(delays).sorted().toArray()[SLOTS - REPEATS];
+    long wanted = Math.max(Math.min(MARGIN * single, MAX_AFTER_SINGLE_DELAY_MS), MARGIN * repeated);
+    currentMs = (int) Math.max(minMs, Math.min(MAX_MS, wanted));
+  }
+}

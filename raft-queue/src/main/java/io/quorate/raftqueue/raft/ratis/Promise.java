@@ -1,0 +1,76 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
+
+/**
+ * For how many milliseconds after its reply a follower sends no vote. The leader asks for a length
+ * in each append, and the follower states in its reply what it has promised. The leader's lease
+ * rests on the stated length, so the nodes need not have equal settings (decision 0072).
+ *
+ * <p>The length travels in a field that Ratis does not define. Release 0.1.0 ignores it, states
+ * nothing, and keeps its minimum election timeout.
+ */
+final class Promise {
+  private static final int FIELD = 1001;
+
+  /** Nothing is stored about promises. Instead a new process sends no vote for this long. */
+  private static final int MAX_MS = 2_000;
+
+  /** A lease must outlast the reply's way back and the next round trip. */
+  private static final int ROUND_TRIPS = 4;
+
+  private Promise() {}
+
+  /** Returns the longest promise of a node with this minimum election timeout. */
+  static int longest(int minMs) {
+    return Math.max(minMs, MAX_MS);
+  }
+
+  /** Returns the promise that keeps a lease without gaps at this round trip. */
+  static int neededFor(long roundTripMs, int minMs) {
+    return bounded(ROUND_TRIPS * roundTripMs, minMs);
+  }
+
+  static AppendEntriesRequestProto.Builder ask(AppendEntriesRequestProto.Builder request, int ms) {
+    return request.setUnknownFields(fields(ms));
+  }
+
+  /** Returns what a follower promises in its reply to a request. */
+  static int granted(AppendEntriesRequestProto request, int minMs) {
+    return bounded(read(request.getUnknownFields(), minMs), minMs);
+  }
+
+  /** A follower that reports an inconsistent log has accepted the leader too. */
+  static boolean isMadeBy(AppendEntriesReplyProto reply) {
+    return reply.getResult() == AppendResult.SUCCESS
+        || reply.getResult() == AppendResult.INCONSISTENCY;
+  }
+
+  static AppendEntriesReplyProto state(AppendEntriesReplyProto reply, int ms) {
+    return reply.toBuilder().setUnknownFields(fields(ms)).build();
+  }
+
+  /** Returns what the follower has promised; {@code minMs} for release 0.1.0. */
+  static int stated(AppendEntriesReplyProto reply, int minMs) {
+    return (int) read(reply.getUnknownFields(), minMs);
+  }
+
+  private static int bounded(long ms, int minMs) {
+    return (int) Math.max(minMs, Math.min(ms, longest(minMs)));
+  }
+
+  private static UnknownFieldSet fields(int ms) {
+    return UnknownFieldSet.newBuilder()
+        .addField(FIELD, UnknownFieldSet.Field.newBuilder().addVarint(ms).build())
+        .build();
+  }
+
+  private static long read(UnknownFieldSet fields, int absent) {
+    return fields.getField(FIELD).getVarintList().isEmpty()
+        ? absent
+        : fields.getField(FIELD).getVarintList().get(0);
+  }
+}

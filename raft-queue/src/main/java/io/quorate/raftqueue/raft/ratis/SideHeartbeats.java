@@ -1,0 +1,117 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
+import io.quorate.raftqueue.thread.DaemonThreads;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends heartbeats to a follower on a second stream while large appends occupy the first one. On
+ * the first stream they would wait behind the socket's buffer, however small the frames were. The
+ * thread and the stream exist only for a while after a large append. Thread-safe.
+ */
+final class SideHeartbeats implements LeaderStream.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(SideHeartbeats.class);
+
+  /** Unacknowledged bytes that take 20 ms at 100 Mbit/s. */
+  static final int LARGE_BYTES = 256 << 10;
+
+  private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** What the heartbeats need of the appender. */
+  interface Appender {
+    boolean isRunning();
+
+    boolean isHeartbeatOverdue();
+
+    LeaderStream openStream(String name, LeaderStream.Listener listener) throws IOException;
+
+    void sendSideHeartbeat(LeaderStream stream) throws IOException;
+
+    void onSideReply(LeaderStream stream, AppendEntriesReplyProto reply);
+  }
+
+  private final Appender appender;
+  private final int intervalMs;
+  private volatile @Nullable LeaderStream stream;
+  private volatile long repliedNanos = System.nanoTime() - LINGER_NANOS;
+
+  // Guarded by this.
+  private long neededNanos;
+  private boolean isActive;
+
+  SideHeartbeats(Appender appender, int intervalMs) {
+    this.appender = appender;
+    this.intervalMs = intervalMs;
+  }
+
+  /** A large append is about to be sent, or is still on its way. */
+  synchronized void activate() {
+    neededNanos = System.nanoTime();
+    if (!isActive) {
+      isActive = true;
+      DaemonThreads.of(this::run, appender + "-heartbeats").start();
+    }
+  }
+
+  /** Returns the time since the follower has last replied on the second stream. */
+  long silentNanos() {
+    return System.nanoTime() - repliedNanos;
+  }
+
+  private synchronized boolean staysActive() {
+    isActive = appender.isRunning() && System.nanoTime() - neededNanos < LINGER_NANOS;
+    if (!isActive) {
+      disconnect();
+    }
+    return isActive;
+  }
+
+  private void run() {
+    while (staysActive()) {
+      try {
+        Thread.sleep(intervalMs);
+        if (appender.isHeartbeatOverdue()) {
+          LeaderStream current = stream;
+          if (current == null) {
+            current = appender.openStream(appender + "-heartbeat-replies", this);
+            stream = current;
+          }
+          appender.sendSideHeartbeat(current);
+        }
+      } catch (IOException | InterruptedException | RuntimeException e) {
+        LOG.debug("{}: no heartbeat beside a large append: {}", appender, e.toString());
+        disconnect();
+      }
+    }
+  }
+
+  /** Closes the stream. The next heartbeat opens another one. */
+  void disconnect() {
+    LeaderStream old = stream;
+    stream = null;
+    if (old != null) {
+      old.close();
+    }
+  }
+
+  @Override
+  public void onReply(LeaderStream from, AppendEntriesReplyProto reply) {
+    repliedNanos = System.nanoTime();
+    appender.onSideReply(from, reply);
+  }
+
+  @Override
+  public void onReply(LeaderStream from, InstallSnapshotReplyProto reply) {
+    from.close(); // never requested
+  }
+
+  /** The next heartbeat fails, and the one after it reconnects. */
+  @Override
+  public void onEnd(LeaderStream ended, IOException cause) {}
+}

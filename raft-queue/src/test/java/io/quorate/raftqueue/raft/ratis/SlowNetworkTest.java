@@ -1,0 +1,80 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.raftqueue.raft.RaftGroup;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three nodes that reach each other through slow ports. */
+class SlowNetworkTest {
+  @TempDir Path directory;
+  private TestCluster cluster;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = new TestCluster(directory, 3);
+    for (int node = 1; node <= 3; node++) {
+      cluster.slowPorts.put(node, new SlowPort(cluster.port(node)));
+    }
+    cluster.startAll();
+    await(() -> cluster.tryPropose("first"));
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    cluster.close();
+    for (SlowPort port : cluster.slowPorts.values()) {
+      port.close();
+    }
+  }
+
+  @Test
+  void aRoundTripLongerThanTheMinimumTimeoutLeavesALease() {
+    cluster.slowPorts.values().forEach(port -> port.delayMs = 160);
+    await(() -> cluster.tryPropose("far"));
+    // Any lease from before the delay has ended when this entry is committed.
+    await(() -> cluster.tryPropose("farther"));
+    await(() -> cluster.leading().group().leaseValid());
+  }
+
+  @Test
+  void anEntryThatTakesLongerThanAnyTimeoutIsCommittedByItsLeader() throws Exception {
+    cluster.slowPorts.values().forEach(port -> port.bytesPerSecond = 400 << 10);
+    RaftGroup leader = cluster.leading().group();
+    long term = leader.status().term();
+    leader.propose(new byte[2 << 20], null).get(60, TimeUnit.SECONDS);
+    assertThat(leader.status().term()).isEqualTo(term);
+  }
+
+  @Test
+  void aLeaderThatSitsOutIsReplacedAndCatchesUpLater() {
+    TestCluster.Member old = cluster.leading();
+    old.group().setSittingOut(true);
+    assertThat(old.group().leaseValid()).isFalse();
+    await(() -> cluster.leading() != old);
+    int size = old.state().size();
+    await(() -> cluster.tryPropose("without it"));
+    assertThat(old.state().size()).isEqualTo(size);
+    old.group().setSittingOut(false);
+    await(() -> old.state().size() > size);
+  }
+
+  @Test
+  void aTransferToASilentNodeDoesNotInterruptTheLeader() throws Exception {
+    int silent = cluster.follower();
+    cluster.stop(silent);
+    cluster.propose("missed", null);
+    RaftGroup leader = cluster.leading().group();
+    var transfer = leader.transferLeadership(silent);
+    leader.propose(new byte[1], null).get(20, TimeUnit.SECONDS);
+    assertThatThrownBy(transfer::join).hasMessageContaining("is silent or behind");
+    await(leader::leaseValid);
+  }
+}
