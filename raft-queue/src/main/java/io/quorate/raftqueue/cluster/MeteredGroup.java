@@ -90,6 +90,11 @@ final class MeteredGroup implements RaftGroup {
   }
 
   @Override
+  public Standing standing() {
+    return group.standing();
+  }
+
+  @Override
   public ClusterStatus.Group status() {
     return group.status();
   }

@@ -11,6 +11,15 @@ public interface RaftGroup {
   /** Number of the group that replicates the catalog. */
   int CATALOG = -1;
 
+  /** Whether a group can count on a replica for its majority. */
+  enum Standing {
+    /** At most some seconds behind its leader. Also a replica that is no member yet. */
+    CAUGHT_UP,
+    BEHIND,
+    /** See {@link #setSittingOut}. */
+    SITS_OUT
+  }
+
   /** Returns the number of the shard, or {@link #CATALOG}. */
   int id();
 
@@ -74,7 +83,7 @@ public interface RaftGroup {
    *
    * <p>Completes when the change is committed. Fails with {@link NotProposedException} if the
    * members are not {@code expected}, if another change is in progress, or if the new member makes
-   * no progress.
+   * no progress for 10 s.
    */
   CompletableFuture<Void> changeMembers(List<Integer> expected, List<Integer> members);
 
@@ -90,6 +99,11 @@ public interface RaftGroup {
    * treat it as dead, and it need not write to its disk. A leadership's epoch ends. Never blocks.
    */
   default void setSittingOut(boolean sitsOut) {}
+
+  /** Returns the standing of this replica. Load alone does not change it. Never blocks. */
+  default Standing standing() {
+    return Standing.CAUGHT_UP;
+  }
 
   /** Returns the snapshots that this replica is sending, as the leader. */
   default List<ClusterStatus.Copy> copies() {

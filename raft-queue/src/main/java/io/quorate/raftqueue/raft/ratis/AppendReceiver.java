@@ -138,7 +138,7 @@ final class AppendReceiver implements AppendService {
     }
     InstallSnapshotReplyProto reply = server().installSnapshot(request);
     if (group != null && reply.getResult() == InstallSnapshotResult.SUCCESS) {
-      group.machine().getStateMachineStorage().onReceived(request.getSnapshotChunk());
+      group.machine().onSnapshotChunk(request.getSnapshotChunk());
     }
     return reply;
   }

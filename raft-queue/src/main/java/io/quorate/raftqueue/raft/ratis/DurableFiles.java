@@ -8,6 +8,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** File operations that survive a power failure, and operations on directory trees. */
@@ -53,13 +54,20 @@ final class DurableFiles {
 
   /** Forces a directory with all files and directories in it. Does nothing if it does not exist. */
   static void forceTree(Path directory) throws IOException {
+    forceTree(directory, Set.of());
+  }
+
+  /**
+   * @param forced files that need not be forced again
+   */
+  static void forceTree(Path directory, Set<Path> forced) throws IOException {
     if (!Files.isDirectory(directory)) {
       return;
     }
     for (Path path : list(directory)) {
       if (Files.isDirectory(path)) {
-        forceTree(path);
-      } else {
+        forceTree(path, forced);
+      } else if (!forced.contains(path)) {
         forceFile(path);
       }
     }

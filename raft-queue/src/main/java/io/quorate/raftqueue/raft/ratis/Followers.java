@@ -152,6 +152,21 @@ final class Followers {
                     && follower.appender.getFollower().getMatchIndex() >= index);
   }
 
+  /**
+   * Makes Ratis look whether a node that is being added still replies. By itself it looks after a
+   * reply of that node, and when the group is idle: under load it would wait for a dead one for
+   * ever.
+   */
+  void checkNewMembers() {
+    for (Follower follower : followers) {
+      LeaderState leader = follower.appender.getLeaderState();
+      FollowerInfo info = follower.appender.getFollower();
+      if (leader.isFollowerBootstrapping(info)) {
+        leader.onFollowerSuccessAppendEntries(info); // for such a follower it only looks
+      }
+    }
+  }
+
   /** See {@link StreamLogAppender#isCatchingUp}. */
   boolean isAnyCatchingUp() {
     return Arrays.stream(followers).anyMatch(follower -> follower.appender.isCatchingUp());

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -31,6 +32,7 @@ final class GroupStateMachine extends BaseStateMachine {
   private final RatisGroup group;
   private final Leadership leadership;
   private final SnapshotStore snapshots;
+  private final CatchUp catchUp = new CatchUp();
 
   /** Results of entries that the state has not applied yet. Closing must not wait for them. */
   private final Set<CompletableFuture<Message>> pendingResults = ConcurrentHashMap.newKeySet();
@@ -198,10 +200,34 @@ final class GroupStateMachine extends BaseStateMachine {
     for (int i = 0; i < request.getCommitInfosCount(); i++) {
       index = Math.max(index, request.getCommitInfos(i).getCommitIndex());
     }
+    if (request.getInitializing()) {
+      catchUp.onAppendToNewMember();
+      return;
+    }
+    catchUp.onAppend(request.getLeaderTerm(), index, appliedIndex(), System.nanoTime());
     LostLogGuard guard = lostLog;
-    if (guard != null && !request.getInitializing()) {
+    if (guard != null) {
       guard.onAppend(request.getLeaderTerm(), index);
     }
+  }
+
+  /** Ratis has accepted a chunk of a snapshot. */
+  void onSnapshotChunk(SnapshotChunkProto chunk) throws IOException {
+    catchUp.onSnapshot(group.isMember());
+    snapshots.onReceived(chunk);
+  }
+
+  void onSatOut() {
+    catchUp.onSatOut();
+  }
+
+  /** See {@link CatchUp}. */
+  boolean isCaughtUp() {
+    return catchUp.isCaughtUp(group.isMember(), appliedIndex(), System.nanoTime());
+  }
+
+  private long appliedIndex() {
+    return getLastAppliedTermIndex().getIndex();
   }
 
   /** See {@link LostLogGuard#admitElection}. The request may be this replica's own. */
@@ -245,11 +271,13 @@ final class GroupStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderReady() {
+    catchUp.onLeading(configurationTerm);
     leadership.begin(configurationTerm);
   }
 
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
+    catchUp.onNotLeading(System.nanoTime());
     leadership.end(group.currentTerm());
   }
 

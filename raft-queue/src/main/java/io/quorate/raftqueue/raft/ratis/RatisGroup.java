@@ -39,6 +39,7 @@ import org.slf4j.event.Level;
 final class RatisGroup implements RaftGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
   private static final int RESUME_DELAY_MS = 50;
+  private static final int NEW_MEMBER_CHECK_MS = 1_000;
   private static final String LEASE_HOLDS = "no election before the leader's lease has expired";
   private static final String SITS_OUT = "this replica sits out";
 
@@ -77,6 +78,7 @@ final class RatisGroup implements RaftGroup {
   private volatile @Nullable FailedElection failedElection;
   private volatile boolean sitsOut;
   private volatile boolean joins;
+  private volatile long reservedBytes;
   private volatile boolean started;
   private volatile boolean closed;
 
@@ -220,12 +222,24 @@ final class RatisGroup implements RaftGroup {
 
   @Override
   public void setSittingOut(boolean sitsOut) {
+    if (this.sitsOut && !sitsOut) {
+      machine.onSatOut();
+    }
     this.sitsOut = sitsOut;
     if (sitsOut) {
       timeouts.ignoreNextGap();
       long epoch = leadership.epoch();
       runLater(() -> endEpoch(epoch, SITS_OUT), 0);
     }
+  }
+
+  @Override
+  public Standing standing() {
+    if (isSittingOut()) {
+      return Standing.SITS_OUT;
+    }
+    // A replica that is starting may be a new one. At the start of the node nothing is ready yet.
+    return !isStarted() || machine.isCaughtUp() ? Standing.CAUGHT_UP : Standing.BEHIND;
   }
 
   /** Returns the lock to hold while entries of a leader are appended to this replica's log. */
@@ -421,19 +435,29 @@ final class RatisGroup implements RaftGroup {
     if (leadership.epoch() == 0) {
       return notProposed("this replica is not the leader of group " + id);
     }
-    return confirmed(
-        () ->
-            server.setConfigurationAsync(
-                new SetConfigurationRequest(
-                    clientId,
-                    server.getId(),
-                    groupId,
-                    nextCall(),
-                    SetConfigurationRequest.Arguments.newBuilder()
-                        .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                        .setServersInCurrentConf(addresses.members(expected))
-                        .setServersInNewConf(addresses.members(members))
-                        .build())));
+    CompletableFuture<Void> changed =
+        confirmed(
+            () ->
+                server.setConfigurationAsync(
+                    new SetConfigurationRequest(
+                        clientId,
+                        server.getId(),
+                        groupId,
+                        nextCall(),
+                        SetConfigurationRequest.Arguments.newBuilder()
+                            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+                            .setServersInCurrentConf(addresses.members(expected))
+                            .setServersInNewConf(addresses.members(members))
+                            .build())));
+    checkNewMembers(changed);
+    return changed;
+  }
+
+  private void checkNewMembers(CompletableFuture<Void> change) {
+    if (!change.isDone() && !closed) {
+      followers.checkNewMembers();
+      runLater(() -> checkNewMembers(change), NEW_MEMBER_CHECK_MS);
+    }
   }
 
   private interface Request {
@@ -621,10 +645,15 @@ final class RatisGroup implements RaftGroup {
     return current == null ? 0 : current.getInfo().getCurrentTerm();
   }
 
-  /** Returns the free space for the log; 0 if it is unknown. */
+  /** See {@link io.quorate.raftqueue.raft.RaftNode#reserveDiskSpace}. */
+  void setReservedBytes(long bytes) {
+    reservedBytes = bytes;
+  }
+
+  /** Returns the free space for log that is kept for other members; 0 if it is unknown. */
   long usableBytes() {
     LogDirectory directory = logDirectory;
-    return directory == null ? 0 : directory.path().toFile().getUsableSpace();
+    return directory == null ? 0 : directory.path().toFile().getUsableSpace() - reservedBytes;
   }
 
   void forceLogDirectory() throws IOException {

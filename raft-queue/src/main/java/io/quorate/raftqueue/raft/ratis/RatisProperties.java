@@ -52,8 +52,11 @@ final class RatisProperties {
   /** Entries that a new member may be behind when it becomes a voter. */
   private static final int MAX_STAGING_GAP_ENTRIES = 16;
 
-  /** Time without a reply after which the addition of a new member fails. */
-  private static final int STAGING_TIMEOUT_MS = 150_000;
+  /**
+   * Time without a reply after which the addition of a new member fails. It replies to each chunk
+   * of a snapshot, also to the last one soon: see {@link SnapshotStore#forceReceived}.
+   */
+  private static final int STAGING_TIMEOUT_MS = 10_000;
 
   /**
    * Timeouts of the first election on a node that knows no other one: there is no leader to wait
@@ -148,9 +151,6 @@ final class RatisProperties {
     long chunkBytes = (long) limits.snapshotRate() * limits.electionTimeoutMaxMs() / 2_000;
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         p, bytes((int) Math.min(MAX_SNAPSHOT_CHUNK_BYTES, chunkBytes)));
-    // A new member counts when it is nearly level. Receiving a large snapshot takes long, and
-    // forcing
-    // it to the disk sends no reply meanwhile.
     RaftServerConfigKeys.setStagingCatchupGap(p, MAX_STAGING_GAP_ENTRIES);
     RaftServerConfigKeys.setStagingTimeout(p, millis(STAGING_TIMEOUT_MS));
     RaftServerConfigKeys.Write.setElementLimit(p, MAX_PENDING_ENTRIES);

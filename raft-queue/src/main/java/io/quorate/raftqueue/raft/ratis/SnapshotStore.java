@@ -56,6 +56,9 @@ final class SnapshotStore implements StateMachineStorage {
   /** The latest snapshot, and earlier ones that may still be sent to followers. */
   private final Set<GroupSnapshot> published = ConcurrentHashMap.newKeySet();
 
+  /** The files of the snapshot being received that are complete and forced. */
+  private final Set<Path> forced = ConcurrentHashMap.newKeySet();
+
   @Override
   public void init(RaftStorage storage) throws IOException {
     open(storage.getStorageDir().getRoot().toPath());
@@ -210,14 +213,18 @@ final class SnapshotStore implements StateMachineStorage {
   /**
    * Makes a snapshot durable that Ratis has received but not installed. Ignores other temporary
    * files: this replica may write and move its own snapshot at the same time.
+   *
+   * <p>Skips what {@link #onReceived} has forced. So the last chunk takes about as long as the
+   * others, however large the snapshot is, and the leader can tell a slow follower from a dead one.
    */
   void forceReceived() throws IOException {
     // The snapshot replaces entries that were not committed. Ratis deletes their segments after
     // this.
     SpareSegments.clear(logDirectory());
     for (Path received : listReceived()) {
-      DurableFiles.forceTree(received);
+      DurableFiles.forceTree(received, forced);
     }
+    forced.clear();
     DurableFiles.forceDirectory(temporaryDirectory());
   }
 
@@ -229,6 +236,7 @@ final class SnapshotStore implements StateMachineStorage {
   void onReceived(SnapshotChunkProto chunk) throws IOException {
     Path received = temporaryDirectory().resolve(RECEIVED_PREFIX + chunk.getRequestId());
     if (chunk.getRequestIndex() == 0) {
+      forced.clear();
       for (Path other : listReceived()) {
         if (!other.equals(received)) {
           DurableFiles.delete(other);
@@ -239,6 +247,11 @@ final class SnapshotStore implements StateMachineStorage {
       Path file = received.resolve(directory().relativize(root().resolve(part.getFilename())));
       if (Files.exists(file)) { // else it was the last chunk, and the snapshot is installed
         DurableFiles.forceFile(file);
+        if (part.getDone()) {
+          Path digest = MD5FileUtil.getDigestFileForFile(file.toFile()).toPath();
+          DurableFiles.forceFile(digest);
+          forced.addAll(List.of(file, digest));
+        }
       }
     }
   }
