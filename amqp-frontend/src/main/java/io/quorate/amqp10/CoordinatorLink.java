@@ -156,6 +156,7 @@ final class CoordinatorLink extends CommandLink {
               flowControl.onPublishAnswered(inFlight);
               run(() -> onCommitted(open, deliveryId, error));
             });
+    flowControl.charge(commit);
   }
 
   private void refuse(OpenTransaction open, long deliveryId, String why) {

@@ -427,6 +427,7 @@ final class PublisherLink extends Link {
       inFlight.answer(Outcome.UNROUTED);
     } else {
       broker.publish(stored, options, queues, inFlight);
+      flowControl.charge(stored, queues);
     }
   }
 

@@ -232,6 +232,7 @@ final class Publisher {
     } else {
       context.broker().publish(stored, options, queues, inFlight);
     }
+    flowControl.charge(stored, queues);
   }
 
   // ---- answers

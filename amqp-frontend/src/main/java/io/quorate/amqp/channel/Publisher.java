@@ -240,7 +240,9 @@ final class Publisher {
     long inFlight = bytes;
     long startNanos = context.nanoClock().getAsLong();
     flowControl.onPublish(inFlight);
-    CompletableFuture<Void> committed = broker.commit(new Commit(routed, transaction.releases()));
+    Commit commit = new Commit(routed, transaction.releases());
+    CompletableFuture<Void> committed = broker.commit(commit);
+    flowControl.charge(commit);
     connection
         .events()
         .post(
@@ -263,6 +265,7 @@ final class Publisher {
     } else {
       flowControl.pauseIfBrokerIsFull();
       broker.publish(message.message, message.options, queues, message);
+      flowControl.charge(message.message, queues);
     }
   }
 

@@ -102,7 +102,9 @@ public final class ClientEndpoint {
     this.peer = peer;
     this.protocol = protocol;
     this.events = new EventQueue(socket, this::onEvents);
-    this.flowControl = new InboundFlowControl(context, socket, events, protocol::notifyBlocked);
+    this.flowControl =
+        new InboundFlowControl(
+            context, socket, events, protocol::notifyBlocked, protocol::resumeInput);
     this.exclusiveQueues =
         new ExclusiveQueues(context.broker(), socket, context.names().next("connection-"));
     this.owner = new ConnectionUser(context, peer, socket, this::onTokenExpired);
@@ -176,7 +178,7 @@ public final class ClientEndpoint {
 
   /** Whether later input has to wait; {@link Protocol#resumeInput} follows. */
   public boolean isWaiting() {
-    return awaited > 0 && isReceiving();
+    return (awaited > 0 || flowControl.isAwaitingTurn()) && isReceiving();
   }
 
   /** Goes on with the broker's answer, unless the connection has ended. Later input waits. */
@@ -381,6 +383,10 @@ public final class ClientEndpoint {
    * @param reason for the log
    */
   public void onDisconnected(String reason) {
+    if (flowControl.isAwaitingTurn()) { // what was read counts: acks, or a last DISCONNECT
+      flowControl.stop();
+      run(protocol::resumeInput);
+    }
     switch (state) {
       case HANDSHAKE -> log.debug("connection {}: {} before it was open", protocol, reason);
       case OPEN, LEAVING -> log.warn("connection {}: {}", protocol, reason);

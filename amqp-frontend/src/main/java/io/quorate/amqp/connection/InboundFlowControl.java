@@ -3,8 +3,13 @@ package io.quorate.amqp.connection;
 import io.quorate.amqp.AmqpSettings;
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.FrontendContext;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +28,8 @@ public final class InboundFlowControl {
     UNCONFIRMED_BYTES,
     /** The broker accepts no more messages. */
     BROKER_FULL,
+    /** A shard that the connection has published to is over its budget. */
+    AWAITED_TURN,
     /** Too many methods wait for an earlier one of their channel. */
     QUEUED_METHODS,
     /** The client does not read the answers to its methods. */
@@ -36,6 +43,8 @@ public final class InboundFlowControl {
   private final ClientSocket socket;
   private final EventQueue events;
   private final Consumer<@Nullable String> notices;
+  private final Runnable resumeInput;
+  private final PublisherTurns turns;
   private final long maxUnconfirmedBytes;
   private final int maxQueuedMethods;
   private final long maxQueuedBytes;
@@ -56,16 +65,20 @@ public final class InboundFlowControl {
 
   /**
    * @param notices receives why a publisher waits for the broker, and null when it waits no more
+   * @param resumeInput handles the input that has waited while {@link #isAwaitingTurn}
    */
   public InboundFlowControl(
       FrontendContext context,
       ClientSocket socket,
       EventQueue events,
-      Consumer<@Nullable String> notices) {
+      Consumer<@Nullable String> notices,
+      Runnable resumeInput) {
     this.context = context;
     this.socket = socket;
     this.events = events;
     this.notices = notices;
+    this.resumeInput = resumeInput;
+    this.turns = new PublisherTurns(context.broker(), socket, events, this::onTurn);
     SettingValues settings = context.settings();
     this.maxUnconfirmedBytes = settings.get(AmqpSettings.UNCONFIRMED_BYTES);
     this.maxQueuedMethods = settings.get(AmqpSettings.QUEUED_METHODS);
@@ -83,6 +96,11 @@ public final class InboundFlowControl {
   /** Whether a publisher waits for the broker. */
   public boolean isBlocked() {
     return reasons.contains(Reason.BROKER_FULL);
+  }
+
+  /** Whether input has to wait although it was read: one read can hold seconds of work. */
+  boolean isAwaitingTurn() {
+    return reasons.contains(Reason.AWAITED_TURN);
   }
 
   // ---- reading
@@ -106,6 +124,7 @@ public final class InboundFlowControl {
   /** The connection ends: it is read to the end, and what it sends is discarded. */
   public void stop() {
     stopped = true;
+    turns.end();
     if (!reasons.isEmpty()) {
       reasons.clear();
       socket.setReading(true);
@@ -113,6 +132,7 @@ public final class InboundFlowControl {
   }
 
   public void onReadComplete() {
+    turns.onRead();
     if (socket.unsentBytes() > maxUnsentBytes) {
       pause(Reason.UNSENT_BYTES);
     }
@@ -182,16 +202,43 @@ public final class InboundFlowControl {
     }
   }
 
+  /** Counts a message that the broker has got, and pauses if a shard is over its budget. */
+  public void charge(Message message, List<QueueRef> queues) {
+    PublisherBudget.Pause pause = stopped ? null : turns.charge(message, queues);
+    if (pause != null) {
+      pause(Reason.AWAITED_TURN);
+      if (pause.isShardFull() && !isBlocked()) {
+        block(pause.turn()::thenRun);
+      }
+    }
+  }
+
+  /** As {@link #charge(Message, List)}, for the messages of a transaction. */
+  public void charge(Commit commit) {
+    commit.messages().forEach(publish -> charge(publish.message(), publish.queues()));
+  }
+
+  private void onTurn() {
+    resume(Reason.AWAITED_TURN);
+    resumeInput.run();
+  }
+
   /** Pauses this publisher while the broker accepts no messages; called for each message. */
   public void pauseIfBrokerIsFull() {
-    if (stopped || reasons.contains(Reason.BROKER_FULL) || context.broker().isWritable()) {
-      return;
+    if (!stopped && !isBlocked() && !context.broker().isWritable()) {
+      block(context.broker()::onWritable);
     }
+  }
+
+  /**
+   * @param atTheEnd runs a task, on any thread, when the publisher may go on
+   */
+  private void block(Consumer<Runnable> atTheEnd) {
     context.metrics().blocked();
     pause(Reason.BROKER_FULL);
     int pause = ++pauses;
     socket.schedule(BLOCKED_NOTICE_DELAY_MS, () -> notifyBlocked(pause));
-    context.broker().onWritable(() -> events.post(this::onBrokerWritable));
+    atTheEnd.accept(() -> events.post(this::onBrokerWritable));
   }
 
   /** Only if the broker was full without interruption since that pause began. */

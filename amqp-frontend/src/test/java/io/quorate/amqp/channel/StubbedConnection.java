@@ -12,6 +12,7 @@ import io.quorate.amqp.protocol.FrameDecoder;
 import io.quorate.amqp.protocol.FrameWriter;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.ProtocolConstants;
+import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.amqp.protocol.method.ChannelOpen;
 import io.quorate.amqp.protocol.method.ConnectionOpen;
 import io.quorate.amqp.protocol.method.ConnectionStartOk;
@@ -21,6 +22,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -51,11 +53,13 @@ final class StubbedConnection {
 
   final List<Method> written = new ArrayList<>();
   final List<Scheduled> scheduled = new ArrayList<>();
+  PublisherBudget budget = PublisherBudget.UNLIMITED;
   boolean reading = true;
   int contents;
   private long unsentBytes;
 
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private final FrameDecoder decoder = FrameDecoder.forClient(FRAME_MAX);
   private final Connection connection;
 
   /** With a client that supports {@code connection.blocked}. */
@@ -89,6 +93,7 @@ final class StubbedConnection {
             (proxy, method, arguments) ->
                 switch (method.getName()) {
                   case "catalog" -> catalog;
+                  case "newPublisherBudget" -> budget;
                   case "authenticate" ->
                       CompletableFuture.completedFuture(new Login(USER, Login.NEVER));
                   default -> ofBroker.invoke(proxy, method, arguments);
@@ -107,7 +112,7 @@ final class StubbedConnection {
             context,
             stub(Transport.class, (proxy, method, arguments) -> onTransport(method, arguments)),
             new Peer("", "test", true, false, () -> null),
-            FrameDecoder.forServer(FRAME_MAX),
+            decoder,
             Channel::new);
     login(capabilities);
   }
@@ -160,6 +165,26 @@ final class StubbedConnection {
         ByteBuffer.allocate(14).putShort((short) ProtocolConstants.CLASS_BASIC).rewind();
     connection.onFrame(ProtocolConstants.FRAME_HEADER, channel, header);
     runTasks();
+  }
+
+  /** Publishes empty messages that arrive in one read. */
+  void sendInOneRead(int messages) {
+    ByteArrayWriter out = new ByteArrayWriter();
+    for (int i = 0; i < messages; i++) {
+      FrameWriter.content(
+          out,
+          1,
+          new BasicPublish("", "q", false, false),
+          ByteBuffer.allocate(2),
+          ByteBuffer.allocate(0),
+          FRAME_MAX);
+    }
+    decoder.feed(ByteBuffer.wrap(out.toByteArray()), connection);
+    runTasks();
+  }
+
+  void disconnect() {
+    connection.endpoint().onDisconnected("gone");
   }
 
   /** Ends a read from the socket, while the client has not read {@code bytes} of the output. */

@@ -166,7 +166,12 @@ public interface Broker {
 
   // ---- flow control
 
-  /** False while publishers have to pause: too many bytes in flight, or an alarm in the cluster. */
+  /** For a connection that publishes. */
+  default PublisherBudget newPublisherBudget() {
+    return PublisherBudget.UNLIMITED;
+  }
+
+  /** False while all publishers have to pause, because of an alarm. */
   boolean isWritable();
 
   /** Why publishers pause, for {@code connection.blocked}; never empty. */

@@ -13,7 +13,15 @@ public final class MessageSize {
 
   private static final long OVERHEAD = 64;
 
+  /** What it costs to put a message into one more queue, as so many bytes. */
+  public static final long QUEUE_COST = 64;
+
   private MessageSize() {}
+
+  /** What a publish counts against the budget of a shard, in which it enters so many queues. */
+  public static long cost(Message message, int queues) {
+    return inFlight(message) + QUEUE_COST * queues;
+  }
 
   /** Body and properties: what prefetch windows count. */
   public static long payload(Message message) {

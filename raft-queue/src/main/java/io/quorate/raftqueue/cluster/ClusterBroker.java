@@ -21,6 +21,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
@@ -165,7 +166,7 @@ final class ClusterBroker implements Broker {
     long bytes =
         DeadLetter.isProducer(enqueue.getProducer().getName())
             ? 0
-            : MessageSize.inFlight(enqueue.getMessage());
+            : MessageSize.cost(enqueue.getMessage(), enqueue.getQueueIdsCount());
     client.publish(enqueue, bytes, completion);
   }
 
@@ -327,6 +328,11 @@ final class ClusterBroker implements Broker {
   @Override
   public int localShard() {
     return QueueRef.localShard(node);
+  }
+
+  @Override
+  public PublisherBudget newPublisherBudget() {
+    return new ConnectionBudget(flowControl);
   }
 
   @Override

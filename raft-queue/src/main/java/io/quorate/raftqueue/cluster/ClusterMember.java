@@ -188,6 +188,7 @@ public final class ClusterMember implements AutoCloseable {
     this.incarnation = Incarnation.next(config.dataDir());
     this.flowControl =
         new PublisherFlowControl(config.settings().get(LimitSettings.IN_FLIGHT_BYTES));
+    problems.add(new BudgetProblems(config.nodeId(), flowControl));
     this.diskAlarm =
         new DiskAlarm(usableBytes, config.settings().get(LimitSettings.DISK_FREE_LIMIT));
     ShardReplicas.deletePages(config);
@@ -302,7 +303,8 @@ public final class ClusterMember implements AutoCloseable {
 
   private synchronized void createClient(int shard) {
     if (!clients.containsKey(shard)) {
-      ShardClient client = new ShardClient(shard, session, consumerIds, flowControl::addInFlight);
+      ShardClient client =
+          new ShardClient(shard, session, consumerIds, flowControl.budget(shard)::addInFlight);
       clients.put(shard, client);
       leaders.repeat(shard);
     }

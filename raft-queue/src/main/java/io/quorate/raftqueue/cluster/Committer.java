@@ -114,7 +114,9 @@ final class Committer {
           });
       queues += publish.queues().size();
     }
-    long bytes = transaction.build().getSerializedSize() + queues * PLACEMENT_BYTES;
+    long size = transaction.build().getSerializedSize();
+    long bytes = size + queues * PLACEMENT_BYTES;
+    long cost = size + queues * MessageSize.QUEUE_COST;
     if (bytes > MAX_BYTES) {
       return RefusedException.future(
           Reason.PRECONDITION_FAILED,
@@ -122,7 +124,7 @@ final class Committer {
               .formatted(MAX_BYTES, bytes));
     }
     return requireRoom(commit, home)
-        .thenCompose(room -> holdAndCommit(home, transaction, holds, bytes));
+        .thenCompose(room -> holdAndCommit(home, transaction, holds, cost));
   }
 
   /**

@@ -19,8 +19,10 @@ public final class LimitSettings {
           "publish.in-flight-bytes",
           ValueTypes.bytes(MIB, 64 * GIB),
           "64MiB",
-          "Maximum bytes of published messages of a node that are not yet replicated. Beyond it "
-              + "the node stops reading from publishing connections.");
+          "Maximum bytes of published messages of a node that are not yet replicated. A message "
+              + "counts 64 bytes more for each queue that it enters. A shard may use half of what "
+              + "the other shards leave free. Beyond that, the node stops reading from the "
+              + "connections that publish to this shard.");
 
   public static final Setting<Long> MEMORY_ALARM_BYTES =
       GROUP.declare(

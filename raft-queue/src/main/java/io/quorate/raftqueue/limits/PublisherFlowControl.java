@@ -1,21 +1,26 @@
 package io.quorate.raftqueue.limits;
 
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
- * Decides whether this node reads from publishers. It does not while too many bytes are in flight,
- * or while any node of the cluster has an alarm. Thread-safe.
+ * Decides whether this node reads from publishers. It reads from none while any node of the cluster
+ * has an alarm. Otherwise the {@link ShardBudget} of each shard decides for its own publishers.
+ * Thread-safe.
  */
 public final class PublisherFlowControl {
 
   private final long maxInFlightBytes;
+  private final LongSupplier nanoClock;
   private final AtomicLong inFlight = new AtomicLong();
+  private final Map<Integer, ShardBudget> budgets = new ConcurrentHashMap<>();
 
   /** Alarms of nodes that have any. */
   private final Map<Integer, Set<Alarm>> alarms = new ConcurrentHashMap<>();
@@ -23,20 +28,26 @@ public final class PublisherFlowControl {
   /** Tasks of {@link #whenOpen}. */
   private final Queue<Runnable> waiting = new ArrayDeque<>();
 
-  private volatile boolean anyWaiting;
-
   public PublisherFlowControl(long maxInFlightBytes) {
+    this(maxInFlightBytes, System::nanoTime);
+  }
+
+  public PublisherFlowControl(long maxInFlightBytes, LongSupplier nanoClock) {
     this.maxInFlightBytes = maxInFlightBytes;
+    this.nanoClock = nanoClock;
   }
 
-  /** Counts published bytes; negative when they are confirmed. */
-  public void addInFlight(long bytes) {
-    long now = inFlight.addAndGet(bytes);
-    if (bytes < 0 && anyWaiting && now < maxInFlightBytes) {
-      runWaiting();
-    }
+  public ShardBudget budget(int shard) {
+    return budgets.computeIfAbsent(
+        shard, key -> new ShardBudget(maxInFlightBytes, inFlight, nanoClock));
   }
 
+  /** By shard. */
+  public Map<Integer, ShardBudget> budgets() {
+    return Collections.unmodifiableMap(budgets);
+  }
+
+  /** The cost of what is in flight to all shards. */
   public long inFlightBytes() {
     return inFlight.get();
   }
@@ -86,14 +97,13 @@ public final class PublisherFlowControl {
   }
 
   public boolean isOpen() {
-    return alarms.isEmpty() && inFlight.get() < maxInFlightBytes;
+    return alarms.isEmpty();
   }
 
   /** Runs a task when publishers may continue; possibly at once. */
   public void whenOpen(Runnable task) {
     synchronized (waiting) {
       waiting.add(task);
-      anyWaiting = true;
     }
     if (isOpen()) {
       runWaiting();
@@ -105,7 +115,6 @@ public final class PublisherFlowControl {
       Runnable task;
       synchronized (waiting) {
         task = waiting.poll();
-        anyWaiting = !waiting.isEmpty();
       }
       if (task == null) {
         return;

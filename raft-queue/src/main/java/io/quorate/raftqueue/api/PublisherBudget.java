@@ -1,0 +1,45 @@
+package io.quorate.raftqueue.api;
+
+import io.quorate.message.v1.Message;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection's part in the budgets of the shards. The connection publishes a message first, and
+ * then learns whether it has to wait before the next one. For the connection's thread.
+ */
+public interface PublisherBudget {
+
+  /** Never demands a pause. */
+  PublisherBudget UNLIMITED =
+      new PublisherBudget() {
+        @Override
+        public @Nullable Pause charge(Message message, List<QueueRef> queues) {
+          return null;
+        }
+
+        @Override
+        public void endTurn() {}
+      };
+
+  /**
+   * A pause of the connection.
+   *
+   * @param turn completes on a thread of the broker when the connection may go on. The shard then
+   *     keeps room for it, until that is used or until {@link #endTurn}
+   * @param isShardFull whether the shard has used up its part of {@code publish.in-flight-bytes};
+   *     else it only has enough work for the moment
+   */
+  record Pause(CompletableFuture<Void> turn, boolean isShardFull) {}
+
+  /**
+   * Counts a message that was just published or committed.
+   *
+   * @return null unless a new pause begins; it replaces an earlier one
+   */
+  @Nullable Pause charge(Message message, List<QueueRef> queues);
+
+  /** The connection has nothing more to publish now: others get its room, or its place in line. */
+  void endTurn();
+}

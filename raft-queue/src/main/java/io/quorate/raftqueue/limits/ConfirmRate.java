@@ -1,0 +1,91 @@
+package io.quorate.raftqueue.limits;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Measures the cost that a shard confirms in a short time: 200 ms and two round trips, a second at
+ * most. With that much in flight the shard is never idle, and a newcomer waits for no longer.
+ *
+ * <p>The time is longer than a round trip, so a budget of this size grows until the shard is busy.
+ * A shard confirms in the order of sending, so timing one publish at a time is enough, and the
+ * clock is not read for the others. Not thread-safe.
+ */
+final class ConfirmRate {
+
+  /** Twice what the default entries in flight hold: a shard that was idle starts at full speed. */
+  static final long LEAST_COST = 1 << 20;
+
+  private static final long QUEUEING_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long LONGEST_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final LongSupplier nanoClock;
+
+  // Sums of costs since the start.
+  private long sent;
+  private long confirmed;
+
+  /** The value of {@link #sent} after the publish that is being timed; 0 if there is none. */
+  private long timed;
+
+  private long timedSinceNanos;
+  private boolean isTimedBehindLittle;
+  private long roundTripNanos;
+  private long windowStartNanos;
+  private long confirmedBeforeWindow;
+  private long costOfLastWindow;
+
+  ConfirmRate(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.windowStartNanos = nanoClock.getAsLong();
+  }
+
+  void onSent(long cost) {
+    if (timed == 0) {
+      timed = sent + cost;
+      timedSinceNanos = nanoClock.getAsLong();
+      isTimedBehindLittle = inFlight() <= LEAST_COST;
+      endWindowIfDue(timedSinceNanos);
+    }
+    sent += cost;
+  }
+
+  void onConfirmed(long cost) {
+    confirmed += cost;
+    if (timed != 0 && confirmed >= timed) {
+      timed = 0;
+      long now = nanoClock.getAsLong();
+      long took = now - timedSinceNanos;
+      // Time behind a backlog is no round trip: it would raise the budget, and so the backlog.
+      roundTripNanos = isTimedBehindLittle ? took : Math.min(roundTripNanos, took);
+      endWindowIfDue(now);
+    }
+  }
+
+  private void endWindowIfDue(long now) {
+    long window = Math.min(LONGEST_WINDOW_NANOS, QUEUEING_NANOS + 2 * roundTripNanos);
+    long elapsed = now - windowStartNanos;
+    if (elapsed >= window) {
+      costOfLastWindow = (long) ((double) (confirmed - confirmedBeforeWindow) * window / elapsed);
+      confirmedBeforeWindow = confirmed;
+      windowStartNanos = now;
+    }
+  }
+
+  long costInShortTime() {
+    return Math.max(LEAST_COST, costOfLastWindow);
+  }
+
+  long inFlight() {
+    return sent - confirmed;
+  }
+
+  /** A mark for {@link #isConfirmed}: everything that was sent so far. */
+  long mark() {
+    return sent;
+  }
+
+  boolean isConfirmed(long mark) {
+    return confirmed >= mark;
+  }
+}
