@@ -44,6 +44,7 @@ final class DataContents {
           "cluster/lost-nodes",
           "cluster/membership",
           "cluster/pages",
+          "cluster/probe",
           "cluster/backup",
           "cluster/restore",
           "cluster/restored",

@@ -186,6 +186,7 @@ final class NodeAssembly implements AutoCloseable {
       started("AMQP", amqp);
       amqpPort = amqp.port();
       running.setConnections(amqp);
+      member.onTurningClientsAway(amqp::turnAway);
       addListener(running, "amqp", amqpPort);
       addListener(running, "amqp/ssl", tlsPort(AmqpSettings.TLS_PORT));
       addListener(running, "mqtt", settings.get(MqttSettings.PORT));

@@ -34,7 +34,7 @@ final class NodeProcess {
   /** Blocks until the node has stopped. */
   ExitCode run() {
     Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "stop"));
-    stop.thenAccept(code -> watchStop(configuration.get(NodeSettings.STOP_TIMEOUT)));
+    stop.thenAccept(code -> watchStop(code, configuration.get(NodeSettings.STOP_TIMEOUT)));
     LOG.info(
         "quorate-node {} on Java {}, process {}",
         Release.THIS.version(),
@@ -67,13 +67,14 @@ final class NodeProcess {
     halt(result);
   }
 
-  private void watchStop(Duration timeout) {
+  private void watchStop(ExitCode cause, Duration timeout) {
     DaemonThreads.of(
             () -> {
               try {
                 if (!ended.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                   LOG.error("the node did not stop within stop.timeout; the process exits");
-                  halt(ExitCode.STOP_TIMEOUT);
+                  // A disk that hangs also keeps the node from stopping.
+                  halt(cause == ExitCode.DISK ? cause : ExitCode.STOP_TIMEOUT);
                 }
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

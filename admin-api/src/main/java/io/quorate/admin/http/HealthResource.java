@@ -101,6 +101,7 @@ final class HealthResource {
           group.members().stream()
               .filter(node -> node != self && services.status().isReachable(node))
               .filter(node -> !Problem.isReplicaOut(problems, node, group.id()))
+              .filter(node -> !services.status().isSittingOut(node, group.id()))
               .count();
       if (group.members().contains(self)
           && group.members().size() > 1

@@ -228,6 +228,7 @@ public final class ClusterSummary {
     long usable =
         voters.stream()
             .filter(node -> !Problem.isReplicaOut(problems, node, group.getId()))
+            .filter(node -> !status.isSittingOut(node, group.getId()))
             .filter(
                 node -> {
                   Replica replica = replicas.get(node);

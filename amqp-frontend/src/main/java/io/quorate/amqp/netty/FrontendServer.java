@@ -61,6 +61,10 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
   private final MqttNode mqtt;
   private final PendingLogins pendingLogins;
   private volatile boolean stopping;
+
+  /** See {@link #turnAway}. */
+  private volatile @Nullable String unavailable;
+
   private final List<Channel> listeners = new ArrayList<>();
 
   private FrontendServer(
@@ -187,18 +191,35 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
 
   /** Whether there is room for another connection; if not, it is closed. */
   private boolean accept(Channel channel) {
-    if (stopping || connections.size() >= settings.get(AmqpSettings.MAX_CONNECTIONS)) {
-      log.warn(
-          "connection {} refused: {}",
-          channel.remoteAddress(),
-          stopping
-              ? "node is shutting down"
-              : "limit of " + settings.get(AmqpSettings.MAX_CONNECTIONS) + " reached");
+    String refusal = findRefusal();
+    if (refusal != null) {
+      log.warn("connection {} refused: {}", channel.remoteAddress(), refusal);
       channel.close();
       return false;
     }
     connections.add(channel);
     return true;
+  }
+
+  private @Nullable String findRefusal() {
+    if (stopping) {
+      return "node is shutting down";
+    }
+    int limit = settings.get(AmqpSettings.MAX_CONNECTIONS);
+    return connections.size() >= limit ? "limit of " + limit + " reached" : unavailable;
+  }
+
+  /**
+   * Closes all connections and refuses new ones, so that clients move to other nodes. Does not
+   * block.
+   *
+   * @param reason for the clients; null to serve them again
+   */
+  public void turnAway(@Nullable String reason) {
+    unavailable = reason;
+    if (reason != null) {
+      forEachConnection(endpoint -> endpoint.closeByOperator(reason));
+    }
   }
 
   @Override

@@ -17,10 +17,12 @@ import io.quorate.amqp.protocol.method.ConnectionOpenOk;
 import io.quorate.amqp.protocol.method.ConnectionStart;
 import io.quorate.amqp.protocol.method.ConnectionTune;
 import io.quorate.amqp.protocol.method.ConnectionTuneOk;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -137,6 +139,23 @@ class ConnectionsTest {
         (AMQP.Connection.Close) closed.get(10, TimeUnit.SECONDS).getReason();
     assertThat(close.getReplyCode()).isEqualTo(320);
     assertThat(close.getReplyText()).isEqualTo("CONNECTION_FORCED - node is shutting down");
+  }
+
+  @Test
+  void a_server_turns_its_clients_away_and_serves_them_again() throws Exception {
+    try (TestBroker unfit = new TestBroker(config -> config)) {
+      CompletableFuture<ShutdownSignalException> closed = new CompletableFuture<>();
+      unfit.connect().addShutdownListener(closed::complete);
+      unfit.server.turnAway("node 1 is unfit");
+      AMQP.Connection.Close close =
+          (AMQP.Connection.Close) closed.get(10, TimeUnit.SECONDS).getReason();
+      assertThat(close.getReplyCode()).isEqualTo(320);
+      assertThat(close.getReplyText()).contains("node 1 is unfit");
+      assertThatThrownBy(unfit::connect).isInstanceOfAny(IOException.class, TimeoutException.class);
+
+      unfit.server.turnAway(null);
+      unfit.connect().close();
+    }
   }
 
   @Test

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The disk of a queue's leader takes nothing for some seconds, as disks over a network do: those
- * who publish faster than that wait, and memory does not grow. Needs to be root, for a file system
- * that can be frozen.
+ * Disks take nothing for some seconds, as disks over a network do. While two of three stand still,
+ * those who publish wait, and memory does not grow. While only that of the queue's leader does,
+ * they go on. Needs to be root, for a file system that can be frozen.
  */
 @Tag("long")
 class SlowDiskIT {
@@ -26,21 +26,29 @@ class SlowDiskIT {
   private static final long MOST_UNCONFIRMED = (8L + 24) << 20;
 
   @Test
-  void publishersWaitForADiskThatStandsStill() throws Exception {
+  void publishersWaitWithoutTwoDisksAndGoOnWithoutOne() throws Exception {
     ClusterWithDisks.run(QUEUE, SlowDiskIT::freezeUnderLoad);
   }
 
   private static void freezeUnderLoad(Cluster cluster) throws Exception {
-    try (Flood first = new Flood(cluster, 1, QUEUE, 0, MESSAGES, BODY).start();
+    try (Flood first = new Flood(cluster, 3, QUEUE, 0, MESSAGES, BODY).start();
         Flood second = new Flood(cluster, 2, QUEUE, 1, MESSAGES, BODY).start()) {
       List<Flood> floods = List.of(first, second);
       floods.forEach(flood -> flood.awaitConfirmed(200, LIMIT));
       cluster.disk(1).freeze();
       try {
-        Await.until(
-            "publishers wait",
-            Duration.ofSeconds(20),
-            () -> floods.stream().allMatch(SlowDiskIT::waits));
+        cluster.disk(3).freeze();
+        try {
+          Await.until(
+              "publishers wait",
+              Duration.ofSeconds(20),
+              () -> floods.stream().allMatch(SlowDiskIT::waits));
+        } finally {
+          cluster.disk(3).thaw();
+        }
+        int before = second.published();
+        second.awaitConfirmed(Math.min(before + 100, MESSAGES), LIMIT);
+        assertThat(cluster.leaderOf(QUEUE)).isNotEqualTo(1);
       } finally {
         cluster.disk(1).thaw();
       }

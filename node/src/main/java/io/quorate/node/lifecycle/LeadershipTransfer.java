@@ -35,6 +35,7 @@ public final class LeadershipTransfer {
       List<Integer> candidates =
           group.members().stream()
               .filter(node -> node != status.nodeId() && reachable.contains(node))
+              .filter(node -> !status.isSittingOut(node, group.id()))
               .toList();
       if (group.role().equals("LEADER") && !candidates.isEmpty()) {
         int target = candidates.get(transfers.size() % candidates.size());

@@ -100,6 +100,7 @@ public final class ShardMetrics {
                 group.voters().stream()
                     .filter(status::isReachable)
                     .filter(node -> !Problem.isReplicaOut(known, node, group.id()))
+                    .filter(node -> !status.isSittingOut(node, group.id()))
                     .count(),
                 group.voters().size()));
   }

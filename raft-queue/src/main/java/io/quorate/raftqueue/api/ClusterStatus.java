@@ -21,6 +21,16 @@ public interface ClusterStatus {
     return nodes().stream().anyMatch(other -> other.id() == node && other.reachable());
   }
 
+  /** Whether an alarm of a node blocks the publishers of the cluster. */
+  default boolean isBlockingPublishers(Node node) {
+    return !node.alarms().isEmpty();
+  }
+
+  /** Whether the replica of a group on a node takes no part, since the node is unfit. */
+  default boolean isSittingOut(int node, int group) {
+    return false;
+  }
+
   /**
    * How many more replicas may fail until a Raft group has no majority.
    *
@@ -53,8 +63,13 @@ public interface ClusterStatus {
                 node.alarms().contains("disk") ? Problem.Kind.LOW_DISK : Problem.Kind.LOW_MEMORY,
                 node.id(),
                 null,
-                "node %d is low on %s: all publishers of the cluster are blocked"
-                    .formatted(node.id(), String.join(" and ", node.alarms()))));
+                "node %d is low on %s: %s"
+                    .formatted(
+                        node.id(),
+                        String.join(" and ", node.alarms()),
+                        isBlockingPublishers(node)
+                            ? "all publishers of the cluster are blocked"
+                            : "it stores no more messages")));
       }
     }
     for (Group group : groups()) {
@@ -99,7 +114,8 @@ public interface ClusterStatus {
    * @param host where it listens
    * @param state what it is to do
    * @param release what it runs; null if it is unreachable
-   * @param alarms {@code memory} or {@code disk}: an alarm blocks publishers in the whole cluster
+   * @param alarms {@code memory} or {@code disk}: an alarm blocks publishers in the whole cluster,
+   *     unless the node sits out
    */
   record Node(
       int id,

@@ -55,6 +55,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +114,7 @@ public final class ClusterMember implements AutoCloseable {
   private final ClusterBroker broker;
   private final MembershipTask membership;
   private final MaintenanceTasks maintenance;
+  private final FitnessMonitor fitness;
   private final CompletableFuture<Void> announced = new CompletableFuture<>();
   private final CompletableFuture<Void> failed = new CompletableFuture<>();
   private volatile MeterRegistry meters = Metrics.globalRegistry;
@@ -201,7 +203,7 @@ public final class ClusterMember implements AutoCloseable {
     this.members = new Members(config, catalog);
     this.propagation =
         new PropagationTracker(
-            links::connectedFrontends,
+            this::catalogFollowers,
             background,
             config.settings().millis(ClusterSettings.CATALOG_TIMEOUT));
     this.catalogReplica =
@@ -247,6 +249,16 @@ public final class ClusterMember implements AutoCloseable {
         new BackupSnapshots(config, groups, readBarrier, raft, replicas.snapshotWriter());
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
     raft.refuse(lost.nodes());
+    this.fitness =
+        new FitnessMonitor(
+            config,
+            new FitnessMonitor.Parts(
+                groups, replicas, members, leaders, links, diskAlarm, diskSpace),
+            raft::patienceMs,
+            this::ready,
+            background,
+            this::fail);
+    problems.add(fitness);
     this.status =
         new ClusterView(
             config,
@@ -258,6 +270,7 @@ public final class ClusterMember implements AutoCloseable {
             replicas,
             flowControl,
             diskSpace,
+            fitness,
             problems,
             () -> new ClusterBackup(config, catalog.membership(), leaders, links, snapshots, rpc));
     this.broker =
@@ -291,7 +304,15 @@ public final class ClusterMember implements AutoCloseable {
             clients,
             replicas,
             flowControl,
-            diskAlarm);
+            diskAlarm,
+            fitness);
+  }
+
+  /** The nodes for which the reply to a change of the catalog waits. */
+  private Set<Integer> catalogFollowers() {
+    Set<Integer> nodes = links.connectedFrontends();
+    nodes.removeIf(node -> status.isSittingOut(node, RaftGroup.CATALOG));
+    return nodes;
   }
 
   /** Creates the clients of all shards and nodes that have none yet. */
@@ -399,6 +420,7 @@ public final class ClusterMember implements AutoCloseable {
     startLocalShard();
     announceStart();
     maintenance.start(background);
+    fitness.start();
     groupsStarted = true;
     background.execute(membership::run); // this node may have to found the cluster
   }
@@ -720,6 +742,7 @@ public final class ClusterMember implements AutoCloseable {
           Alarm.toPing(flowControl.alarms(config.nodeId())).toBuilder()
               .addAllProblems(problems.report())
               .setClockMs(System.currentTimeMillis())
+              .setFitness(fitness.report(config.nodeId()).toMessage())
               .setFreeDiskBytes(diskAlarm.bytesUntilAlarm());
       for (int group : links.ledGroups()) {
         ShardReplica replica = replicas.get(group);
@@ -736,6 +759,7 @@ public final class ClusterMember implements AutoCloseable {
     public void pinged(int node, Ping ping) {
       flowControl.setAlarms(node, Alarm.fromPing(ping));
       diskSpace.read(node, ping);
+      fitness.onPing(node, ping);
       problems.read(node, ping);
     }
 
@@ -754,6 +778,15 @@ public final class ClusterMember implements AutoCloseable {
    */
   public void checkTransformations(Function<String, @Nullable String> problem) {
     catalog.checkTransformations(problem);
+  }
+
+  /**
+   * Sets what learns that this node has been unfit for so long that its clients should move.
+   *
+   * @param listener receives the reason, and null when the node serves again. It must not block
+   */
+  public void onTurningClientsAway(Consumer<@Nullable String> listener) {
+    fitness.setClientListener(listener);
   }
 
   public Broker broker() {
@@ -804,6 +837,7 @@ public final class ClusterMember implements AutoCloseable {
       return;
     }
     closed = true;
+    fitness.close();
     clients.values().forEach(ShardClient::close);
     links.peers().forEach(PeerLink::close);
     linkServer.close();

@@ -47,9 +47,13 @@ final class ClusterMetrics {
         PublisherFlowControl::inFlightBytes);
     gauge("quorate.disk.free.bytes", "Free space under data.dir", diskAlarm, DiskAlarm::freeBytes);
     for (Alarm alarm : Alarm.values()) {
-      Gauge.builder("quorate.alarm", flowControl, f -> f.alarms(node).contains(alarm) ? 1 : 0)
+      Gauge.builder(
+              "quorate.alarm",
+              flowControl,
+              f ->
+                  (alarm == Alarm.DISK ? diskAlarm.isOn() : f.alarms(node).contains(alarm)) ? 1 : 0)
           .tag("reason", alarm.label())
-          .description("1 while an alarm of this node blocks publishers")
+          .description("1 while this node has an alarm")
           .register(registry);
     }
   }

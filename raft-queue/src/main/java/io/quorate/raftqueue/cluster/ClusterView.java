@@ -8,12 +8,14 @@ import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.shard.ReplicaDigest;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -35,6 +37,7 @@ final class ClusterView implements ClusterStatus {
   private final PublisherFlowControl flowControl;
   private final DiskSpace diskSpace;
   private final Members members;
+  private final FitnessMonitor fitness;
   private final Problems problems;
   private final Supplier<Backup> backups;
 
@@ -51,6 +54,7 @@ final class ClusterView implements ClusterStatus {
       ShardReplicas replicas,
       PublisherFlowControl flowControl,
       DiskSpace diskSpace,
+      FitnessMonitor fitness,
       Problems problems,
       Supplier<Backup> backups) {
     this.config = config;
@@ -62,6 +66,7 @@ final class ClusterView implements ClusterStatus {
     this.flowControl = flowControl;
     this.diskSpace = diskSpace;
     this.members = members;
+    this.fitness = fitness;
     this.problems = problems;
     this.backups = backups;
   }
@@ -98,8 +103,27 @@ final class ClusterView implements ClusterStatus {
                     node.state(),
                     links.isReachable(node.id()),
                     release(node.id()),
-                    Alarm.labels(flowControl.alarms(node.id()))))
+                    Alarm.labels(alarms(node.id()))))
         .toList();
+  }
+
+  /** Flow control knows only those that block publishers. */
+  private Set<Alarm> alarms(int node) {
+    Set<Alarm> alarms = new HashSet<>(flowControl.alarms(node));
+    if (fitness.report(node).ailments().contains(Ailment.LOW_DISK)) {
+      alarms.add(Alarm.DISK);
+    }
+    return alarms;
+  }
+
+  @Override
+  public boolean isBlockingPublishers(Node node) {
+    return !flowControl.alarms(node.id()).isEmpty();
+  }
+
+  @Override
+  public boolean isSittingOut(int node, int group) {
+    return fitness.report(node).groupsSatOut().contains(group);
   }
 
   private @Nullable Release release(int node) {
@@ -163,6 +187,12 @@ final class ClusterView implements ClusterStatus {
           Reason.PRECONDITION_FAILED,
           "node %d has no replica of group %d: expected one of the nodes %s"
               .formatted(toNode, group, nodes));
+    }
+    if (isSittingOut(toNode, group)) {
+      return RefusedException.future(
+          Reason.PRECONDITION_FAILED,
+          "node %d cannot lead group %d: expected a fit node, got one that sits out"
+              .formatted(toNode, group));
     }
     LeaderDirectory.Leader leader = leaders.leader(group);
     if (leader == null) {

@@ -2,19 +2,21 @@ package io.quorate.raftqueue.cluster;
 
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
-import java.util.HashMap;
+import io.quorate.raftqueue.fitness.FitnessReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Balances leaders: transfers a shard that this node leads to its preferred leader, the first
- * active member. A node that is drained or loses its replica hands over at once. That node must
- * have been reachable for some time and up to date. For one thread.
+ * active member. That node must have been reachable for some time, must have earned its shards back
+ * if it was unfit, and must be level with this one. A node that is drained or loses its replica
+ * hands over at once, to the first active member that is fit. For one thread.
  *
  * <p>Raft priorities are no alternative: deliveries must stop before the leadership moves.
  */
@@ -28,16 +30,44 @@ final class LeaderBalancer {
   /** The same after failed transfers, during which proposals wait: it doubles up to this. */
   private static final int MAX_TICKS = 600;
 
+  /** Ticks without a commit after which a shard is idle: nobody waits for its transfer. */
+  private static final int IDLE_TICKS = 5;
+
+  /**
+   * Ticks for which a busy shard stays while a node is under strain, where a transfer can take
+   * seconds. Not for ever: leading too many shards may be the very cause of the strain.
+   */
+  private static final int MAX_STRAINED_TICKS = 300;
+
+  /** A shard that this node leads and should not. */
+  private static final class Misplaced {
+
+    /** Ticks in a row for which the preferred leader was reachable. */
+    int ticks;
+
+    int idleTicks;
+
+    /** As of the last tick. */
+    long commitIndex;
+
+    Misplaced(long commitIndex) {
+      this.commitIndex = commitIndex;
+    }
+  }
+
   private final ClusterConfig config;
   private final ClusterStatus status;
-
-  /** Ticks in a row for which the preferred leader was reachable, by shard. */
-  private final Map<Integer, Integer> reachableTicks = new HashMap<>();
+  private final IntFunction<FitnessReport> reports;
+  private final Map<Integer, Misplaced> misplaced = new ConcurrentHashMap<>();
 
   /** Ticks that are required after failed transfers, by shard. */
   private final Map<Integer, Integer> requiredTicks = new ConcurrentHashMap<>();
 
-  LeaderBalancer(ClusterConfig config, ClusterStatus status) {
+  /**
+   * @param reports by node, also of this one
+   */
+  LeaderBalancer(ClusterConfig config, ClusterStatus status, IntFunction<FitnessReport> reports) {
+    this.reports = reports;
     this.config = config;
     this.status = status;
   }
@@ -54,19 +84,49 @@ final class LeaderBalancer {
       boolean mayLead =
           active.contains(config.nodeId()) && group.members().contains(config.nodeId());
       Integer preferred =
-          group.members().stream().filter(active::contains).findFirst().orElse(null);
+          group.members().stream()
+              .filter(active::contains)
+              .filter(node -> mayLead || isFit(node))
+              .findFirst()
+              .orElse(null);
       if (!group.role().equals("LEADER")
           || (id < 0 && mayLead)
           || preferred == null
           || preferred == config.nodeId()
           || !group.voters().contains(preferred) // Raft has not added it yet
           || !status.isReachable(preferred)) {
-        reachableTicks.remove(id);
-      } else if (reachableTicks.merge(id, 1, Integer::sum) >= requiredTicks(id, mayLead)) {
-        reachableTicks.remove(id);
-        transferIfUpToDate(group, preferred);
+        misplaced.remove(id);
+      } else {
+        tick(group, preferred, mayLead);
       }
     }
+  }
+
+  private void tick(ClusterStatus.Group group, int preferred, boolean mayLead) {
+    Misplaced shard =
+        misplaced.computeIfAbsent(group.id(), id -> new Misplaced(group.commitIndex()));
+    long earlierIndex = shard.commitIndex;
+    shard.commitIndex = group.commitIndex();
+    shard.idleTicks = shard.commitIndex == earlierIndex ? shard.idleTicks + 1 : 0;
+    if (++shard.ticks >= requiredTicks(group.id(), mayLead)
+        && (!mayLead || isGoodTime(shard, preferred))) {
+      // Under load a follower always trails a little. One whose disk hangs stays where it is.
+      long levelIndex = Math.max(earlierIndex, group.commitIndex() - ClusterStatus.MAX_LAG_ENTRIES);
+      transferIfLevel(group.id(), shard, preferred, levelIndex);
+    }
+  }
+
+  private boolean isFit(int node) {
+    return reports.apply(node).ailments().isEmpty();
+  }
+
+  private boolean isGoodTime(Misplaced shard, int preferred) {
+    FitnessReport target = reports.apply(preferred);
+    boolean isCalm =
+        target.strains().isEmpty() && reports.apply(config.nodeId()).strains().isEmpty();
+    return isFit(preferred)
+        && !target.isOnProbation()
+        && (isCalm || shard.idleTicks >= IDLE_TICKS || shard.ticks >= MAX_STRAINED_TICKS);
   }
 
   private int requiredTicks(int shard, boolean mayLead) {
@@ -74,24 +134,20 @@ final class LeaderBalancer {
     return mayLead ? required : Math.min(required, MIN_TICKS);
   }
 
-  private void transferIfUpToDate(ClusterStatus.Group group, int preferred) {
+  private void transferIfLevel(int group, Misplaced shard, int preferred, long levelIndex) {
     status
-        .replicas(group.id())
+        .replicas(group)
         .thenAccept(
             replicas -> {
-              if (isUpToDate(replicas, preferred, group.commitIndex())) {
-                transfer(group.id(), preferred);
+              // Replies to the questions of several ticks may arrive together.
+              if (isLevel(replicas, preferred, levelIndex) && misplaced.remove(group, shard)) {
+                transfer(group, preferred);
               }
             });
   }
 
-  private static boolean isUpToDate(
-      List<ClusterStatus.Replica> replicas, int node, long commitIndex) {
-    return replicas.stream()
-        .anyMatch(
-            r ->
-                r.node() == node
-                    && r.appliedIndex() + ClusterStatus.MAX_LAG_ENTRIES >= commitIndex);
+  private static boolean isLevel(List<ClusterStatus.Replica> replicas, int node, long index) {
+    return replicas.stream().anyMatch(r -> r.node() == node && r.appliedIndex() >= index);
   }
 
   private void transfer(int shard, int preferred) {

@@ -35,6 +35,7 @@ final class MaintenanceTasks {
   private final ShardReplicas replicas;
   private final PublisherFlowControl flowControl;
   private final DiskAlarm diskAlarm;
+  private final FitnessMonitor fitness;
   private final MemoryAlarm memoryAlarm;
   private final LeaderBalancer balancer;
   private final Members members;
@@ -49,7 +50,8 @@ final class MaintenanceTasks {
       Map<Integer, ShardClient> clients,
       ShardReplicas replicas,
       PublisherFlowControl flowControl,
-      DiskAlarm diskAlarm) {
+      DiskAlarm diskAlarm,
+      FitnessMonitor fitness) {
     this.config = config;
     this.members = members;
     this.membership = membership;
@@ -58,9 +60,10 @@ final class MaintenanceTasks {
     this.replicas = replicas;
     this.flowControl = flowControl;
     this.diskAlarm = diskAlarm;
+    this.fitness = fitness;
     this.memoryAlarm =
         new MemoryAlarm(replicas::residentBytes, LimitSettings.memoryAlarmBytes(config.settings()));
-    this.balancer = new LeaderBalancer(config, status);
+    this.balancer = new LeaderBalancer(config, status, fitness::report);
   }
 
   void start(ScheduledExecutorService background) {
@@ -94,6 +97,7 @@ final class MaintenanceTasks {
   }
 
   void checkDisk() {
-    flowControl.setAlarm(config.nodeId(), Alarm.DISK, diskAlarm.check());
+    flowControl.setAlarm(
+        config.nodeId(), Alarm.DISK, diskAlarm.check() && !fitness.isSparedMessages());
   }
 }

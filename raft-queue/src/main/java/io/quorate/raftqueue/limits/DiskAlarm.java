@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The disk alarm of a node: on if there is less free space than the limit, off if there is an
- * eighth more. One thread calls {@link #check}, any thread {@link #freeBytes}.
+ * eighth more. One thread calls {@link #check}, any thread the rest.
  */
 public final class DiskAlarm {
 
@@ -87,13 +87,18 @@ public final class DiskAlarm {
     switch (alarm.update(free)) {
       case ON ->
           LOG.warn(
-              "disk alarm on: {} MiB free, disk.free-limit is {} MiB;"
-                  + " publishers in the whole cluster are blocked",
+              "disk alarm on: {} MiB free, disk.free-limit is {} MiB; this node sits out if the"
+                  + " others can go on without it, else publishers in the whole cluster are blocked",
               free >> 20,
               limitBytes >> 20);
       case OFF -> LOG.info("disk alarm off: {} MiB free", free >> 20);
       case NONE -> {}
     }
+  }
+
+  /** As of the last check. */
+  public boolean isOn() {
+    return alarm.isOn();
   }
 
   /** What can be stored until the alarm turns on, as of the last check. */

@@ -2,7 +2,10 @@ package io.quorate.raftqueue.limits;
 
 import java.util.function.LongPredicate;
 
-/** A switch with different thresholds for on and off, so that it does not flap. For one thread. */
+/**
+ * A switch with different thresholds for on and off, so that it does not flap. One thread updates
+ * it.
+ */
 final class Hysteresis {
 
   /** The effect of a new value. */
@@ -14,7 +17,7 @@ final class Hysteresis {
 
   private final LongPredicate turnsOn;
   private final LongPredicate turnsOff;
-  private boolean on;
+  private volatile boolean on;
 
   /**
    * @param turnsOn values that turn it on

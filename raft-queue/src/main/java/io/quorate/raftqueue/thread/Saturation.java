@@ -59,6 +59,19 @@ public final class Saturation {
     if (longest == 0) {
       return 0;
     }
+    double busy = averageLoad();
+    double part =
+        SHORT_PART * between(IDLE_LOAD, busy, BUSY_LOAD)
+            + (1 - SHORT_PART) * between(HIGH_LOAD, busy, 1);
+    return (long) (longest * part);
+  }
+
+  /** Whether the processors have had next to no idle time for the last seconds. */
+  public boolean isSaturated() {
+    return averageLoad() > HIGH_LOAD;
+  }
+
+  private double averageLoad() {
     long now = nanoTime.getAsLong();
     long before = sampledAt.get();
     if (now - before >= SAMPLE_NANOS && sampledAt.compareAndSet(before, now)) {
@@ -68,11 +81,7 @@ public final class Saturation {
         average += weight * (sample - average);
       }
     }
-    double busy = average;
-    double part =
-        SHORT_PART * between(IDLE_LOAD, busy, BUSY_LOAD)
-            + (1 - SHORT_PART) * between(HIGH_LOAD, busy, 1);
-    return (long) (longest * part);
+    return average;
   }
 
   /** How far a load is from the one to the other: 0 to 1. */

@@ -5,22 +5,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.fitness.Ailment;
+import io.quorate.raftqueue.fitness.FitnessReport;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Node 1 leads shard 0, whose replicas are to be on nodes 4, 2 and 3: node 4 should lead. */
+/**
+ * Node 1 leads shard 0, which node 4 should lead. Unless a test keeps it, node 1 loses its replica.
+ */
 class LeaderBalancerTest {
 
   private static final long COMMIT_INDEX = 5_000;
+  private static final FitnessReport SICK =
+      new FitnessReport(Set.of(Ailment.HANGING_DISK), Set.of(), Set.of(), false);
 
   /** The Raft members that the leader knows. */
   private List<Integer> voters = List.of(1, 2, 3, 4);
 
+  private List<Integer> members = List.of(4, 2, 3);
+  private final Map<Integer, FitnessReport> reports = new HashMap<>();
+  private long commitIndex = COMMIT_INDEX;
   private boolean refuses;
   private long newLeadersIndex = COMMIT_INDEX;
   private final List<Integer> transfers = new ArrayList<>();
@@ -40,10 +54,13 @@ class LeaderBalancerTest {
                         case "groups" ->
                             List.of(
                                 new ClusterStatus.Group(
-                                    0, 1, "LEADER", 1, COMMIT_INDEX, 0, List.of(4, 2, 3), voters));
+                                    0, 1, "LEADER", 1, commitIndex, 0, members, voters));
                         case "replicas" ->
                             CompletableFuture.completedFuture(
-                                List.of(replica(1, COMMIT_INDEX), replica(4, newLeadersIndex)));
+                                List.of(
+                                    replica(1, commitIndex),
+                                    replica(2, commitIndex),
+                                    replica(4, newLeadersIndex)));
                         case "transferLeadership" -> {
                           transfers.add((Integer) arguments[1]);
                           yield refuses
@@ -51,7 +68,8 @@ class LeaderBalancerTest {
                               : CompletableFuture.completedFuture(null);
                         }
                         default -> throw new UnsupportedOperationException(method.getName());
-                      }));
+                      }),
+          node -> reports.getOrDefault(node, FitnessReport.FIT));
 
   @Test
   void aNodeThatLosesItsReplicaHandsOverAtOnce() {
@@ -86,6 +104,74 @@ class LeaderBalancerTest {
     newLeadersIndex = 0;
     balancer.tick();
     assertThat(transfers).isEmpty();
+  }
+
+  @Test
+  void aReplicaThatStandsStillDoesNotLeadHoweverCloseItIs() {
+    members = List.of(4, 1, 2);
+    newLeadersIndex = COMMIT_INDEX - 1;
+    tick(20, 0);
+    assertThat(transfers).isEmpty();
+
+    newLeadersIndex = COMMIT_INDEX;
+    tick(1, 0);
+    assertThat(transfers).containsExactly(4);
+  }
+
+  @Test
+  void aNodeThatWasNeverSickGetsItsBusyShardAfterTenSeconds() {
+    members = List.of(4, 1, 2);
+    tick(9, 100);
+    assertThat(transfers).isEmpty();
+    tick(1, 100);
+    assertThat(transfers).containsExactly(4);
+  }
+
+  @Test
+  void aSickNodeGetsNothingUntilItsProbationIsOver() {
+    members = List.of(4, 1, 2);
+    reports.put(4, SICK);
+    tick(400, 0);
+    reports.put(4, new FitnessReport(Set.of(), Set.of(), Set.of(), true));
+    tick(400, 0);
+    assertThat(transfers).isEmpty();
+
+    reports.clear();
+    tick(1, 0);
+    assertThat(transfers).containsExactly(4);
+  }
+
+  @Test
+  void aNodeThatLosesItsReplicaPassesOverASickNode() {
+    reports.put(4, SICK);
+    balancer.tick();
+    assertThat(transfers).containsExactly(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void aBusyShardStaysForFiveMinutesWhileEitherNodeIsUnderStrain(int strained) {
+    members = List.of(4, 1, 2);
+    reports.put(strained, FitnessReport.FIT.withStrains(Set.of(Ailment.PAUSES)));
+    tick(299, 1);
+    assertThat(transfers).isEmpty();
+    tick(1, 1);
+    assertThat(transfers).containsExactly(4);
+
+    newLeadersIndex = commitIndex;
+    tick(10, 0); // an idle one does not
+    assertThat(transfers).containsExactly(4, 4);
+  }
+
+  /** Under load, node 4 is one entry behind. */
+  private void tick(int ticks, int entriesEach) {
+    for (int tick = 0; tick < ticks; tick++) {
+      commitIndex += entriesEach;
+      if (entriesEach > 0) {
+        newLeadersIndex = commitIndex - 1;
+      }
+      balancer.tick();
+    }
   }
 
   private ClusterStatus.Replica replica(int node, long index) {

@@ -1,0 +1,158 @@
+package io.quorate.raftqueue.fitness;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which replicas of an unfit node sit out. A replica does so only while the rest of its
+ * group is a majority that does better. For one thread.
+ *
+ * <p>To begin, it takes proof: reports that have arrived since the ailment began, and that do not
+ * name the same strain. The mere absence of bad news would not do, since a stall that all nodes
+ * share reaches one of them first.
+ */
+public final class Attendance {
+
+  /** The time for one write after which a disk counts as failed. */
+  public static final long DISK_LOST_MS = 60_000;
+
+  /** The time of sitting out after which a node closes the connections of its clients. */
+  private static final long TURN_AWAY_MS = 10_000;
+
+  /** Limits of {@link Fitness} after which a group without a leader gets its replica back. */
+  private static final int LEADERLESS_LIMITS = 5;
+
+  /** For how long the replica then takes part, whatever ails it. */
+  private static final long NEEDED_MS = 30_000;
+
+  /**
+   * A group with a replica on this node.
+   *
+   * @param leader null if this node knows none
+   * @param isWorthItsRoom whether the replica should take part on a disk that is low: it needs
+   *     little room, or it would free some by catching up
+   */
+  public record Group(
+      int id, List<Integer> voters, @Nullable Integer leader, boolean isWorthItsRoom) {}
+
+  /** The last report of a node that can be reached. */
+  public record Heard(FitnessReport report, long receivedMs) {}
+
+  private final int node;
+  private final Fitness fitness;
+  private final Probation probation = new Probation();
+
+  /** The groups that are sat out, with the last time at which another node led them. */
+  private final Map<Integer, Long> satOut = new HashMap<>();
+
+  private final Map<Integer, Long> neededUntil = new HashMap<>();
+
+  /** The last time at which this node did not sit out, or only for lack of room. */
+  private long servedMs;
+
+  public Attendance(int node, Fitness fitness) {
+    this.node = node;
+    this.fitness = fitness;
+    this.servedMs = fitness.nowMs();
+  }
+
+  /**
+   * Decides after an observation of {@link Fitness}.
+   *
+   * @param groups may be empty while this node is fit
+   * @param others by node
+   */
+  public FitnessReport decide(List<Group> groups, Map<Integer, Heard> others) {
+    long nowMs = fitness.nowMs();
+    neededUntil.values().removeIf(endMs -> endMs <= nowMs);
+    satOut.keySet().retainAll(groups.stream().map(Group::id).toList());
+    for (Group group : groups) {
+      Long ledMs = satOut.remove(group.id());
+      if (ledMs == null ? canLeave(group, others) : canStayOut(group, others)) {
+        boolean isLed = group.leader() != null && group.leader() != node;
+        long lastLedMs = ledMs == null || isLed ? nowMs : ledMs;
+        if (nowMs - lastLedMs < LEADERLESS_LIMITS * fitness.limitMs()) {
+          satOut.put(group.id(), lastLedMs);
+        } else {
+          // Fit nodes may still be unable to elect: one has lost its log, or they are cut apart.
+          neededUntil.put(group.id(), nowMs + NEEDED_MS);
+        }
+      }
+    }
+    if (!satOut.isEmpty()) {
+      probation.restart(nowMs);
+    }
+    if (satOut.isEmpty() || fitness.ailments().equals(Set.of(Ailment.LOW_DISK))) {
+      servedMs = nowMs;
+    }
+    Set<Ailment> strains = fitness.strains();
+    if (probation.isOn(nowMs)) {
+      // Work that stalls every leader must not be passed round in a circle.
+      strains.add(Ailment.STALLED_LOOP);
+    }
+    return new FitnessReport(fitness.ailments(), strains, satOut.keySet(), probation.isOn(nowMs));
+  }
+
+  /** Whether clients should move to other nodes. One that is only low on disk serves them well. */
+  public boolean isTurningClientsAway() {
+    return fitness.nowMs() - servedMs >= TURN_AWAY_MS;
+  }
+
+  /** Whether the node should end. Never while its disk may be the one that all nodes share. */
+  public boolean isDiskLost() {
+    return isTurningClientsAway() && fitness.diskWaitMs() >= DISK_LOST_MS;
+  }
+
+  private boolean canLeave(Group group, Map<Integer, Heard> others) {
+    return !neededUntil.containsKey(group.id())
+        && fitness.acuteSince().entrySet().stream()
+            .filter(acute -> isReason(acute.getKey(), group))
+            // A node that is low on disk can still help to elect.
+            .filter(acute -> acute.getKey() != Ailment.LOW_DISK || group.leader() != null)
+            .anyMatch(
+                acute ->
+                    isMajority(
+                        group, others, heard -> isProof(heard, acute.getKey(), acute.getValue())));
+  }
+
+  private boolean isProof(Heard heard, Ailment ailment, long sinceMs) {
+    return heard.receivedMs() >= Math.max(sinceMs, fitness.nowMs() - fitness.limitMs())
+        && heard.report().ailments().isEmpty()
+        && !heard.report().strains().contains(ailment);
+  }
+
+  /**
+   * Another node that runs low on disk does not bring this replica back. That node still works, and
+   * its alarm blocks the publishers, whereas this one may have no room for what it has missed.
+   */
+  private boolean canStayOut(Group group, Map<Integer, Heard> others) {
+    return fitness.ailments().stream().anyMatch(ailment -> isReason(ailment, group))
+        && isMajority(
+            group,
+            others,
+            heard -> heard.report().ailments().stream().allMatch(Ailment.LOW_DISK::equals));
+  }
+
+  private static boolean isReason(Ailment ailment, Group group) {
+    return ailment != Ailment.LOW_DISK || !group.isWorthItsRoom();
+  }
+
+  /** Whether the other voters that take part and pass a test are a majority of all voters. */
+  private boolean isMajority(Group group, Map<Integer, Heard> others, Predicate<Heard> test) {
+    int count = 0;
+    for (int voter : group.voters()) {
+      Heard heard = others.get(voter);
+      if (voter != node
+          && heard != null
+          && !heard.report().groupsSatOut().contains(group.id())
+          && test.test(heard)) {
+        count++;
+      }
+    }
+    return count > group.voters().size() / 2;
+  }
+}

@@ -1,0 +1,66 @@
+package io.quorate.raftqueue.fitness;
+
+import io.quorate.link.v1.NodeFitness;
+import io.quorate.link.v1.Ping;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What a node says of itself in its pings.
+ *
+ * @param ailments empty if the node is fit
+ * @param strains the ailments that the node has, or has come near to a moment ago
+ * @param groupsSatOut the groups whose replica on the node sits out
+ * @param isOnProbation whether the node sits out, or has done so too recently to be given a shard
+ */
+public record FitnessReport(
+    Set<Ailment> ailments, Set<Ailment> strains, Set<Integer> groupsSatOut, boolean isOnProbation) {
+
+  public static final FitnessReport FIT = new FitnessReport(Set.of(), Set.of(), Set.of(), false);
+
+  public FitnessReport {
+    ailments = Set.copyOf(ailments);
+    strains = Set.copyOf(strains);
+    groupsSatOut = Set.copyOf(groupsSatOut);
+  }
+
+  /** A node of release 0.1.0 sends no report. It counts as fit unless it has a disk alarm. */
+  public static FitnessReport fromPing(Ping ping) {
+    if (!ping.hasFitness()) {
+      Set<Ailment> ailments = ping.getDiskAlarm() ? Set.of(Ailment.LOW_DISK) : Set.of();
+      return new FitnessReport(ailments, ailments, Set.of(), false);
+    }
+    NodeFitness sent = ping.getFitness();
+    return new FitnessReport(
+        decode(sent.getAilmentsList()),
+        decode(sent.getStrainsList()),
+        Set.copyOf(sent.getGroupsSatOutList()),
+        sent.getOnProbation());
+  }
+
+  public NodeFitness toMessage() {
+    return NodeFitness.newBuilder()
+        .addAllAilments(encode(ailments))
+        .addAllStrains(encode(strains))
+        .addAllGroupsSatOut(groupsSatOut)
+        .setOnProbation(isOnProbation)
+        .build();
+  }
+
+  private static List<NodeFitness.Ailment> encode(Set<Ailment> ailments) {
+    return ailments.stream().map(ailment -> NodeFitness.Ailment.valueOf(ailment.name())).toList();
+  }
+
+  /** Leaves out what only a later release knows. */
+  private static Set<Ailment> decode(List<NodeFitness.Ailment> sent) {
+    Set<Ailment> known = EnumSet.allOf(Ailment.class);
+    known.removeIf(ailment -> !sent.contains(NodeFitness.Ailment.valueOf(ailment.name())));
+    return known;
+  }
+
+  /** The same report with other strains. */
+  public FitnessReport withStrains(Set<Ailment> others) {
+    return new FitnessReport(ailments, others, groupsSatOut, isOnProbation);
+  }
+}
