@@ -45,10 +45,6 @@ final class PeerAddresses {
     return Objects.requireNonNull(routes.get(peer), () -> peer + " has no address, see addPeer");
   }
 
-  String address(RaftPeerId peer) {
-    return route(peer).address();
-  }
-
   /** Returns all nodes, for a configuration of a group. */
   List<RaftPeer> all() {
     return List.copyOf(peers.values());

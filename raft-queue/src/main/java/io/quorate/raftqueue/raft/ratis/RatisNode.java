@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
 import io.quorate.raftqueue.raft.ReplicatedState;
@@ -165,6 +166,11 @@ public final class RatisNode implements RaftNode {
   public void addPeer(int node, String host, int port) {
     RatisProperties.onPeerAdded(server.getProperties(), config.limits());
     addresses.put(node, host, port);
+  }
+
+  /** Changes the way to a node, and closes the connections on the earlier one. Thread-safe. */
+  public void setRoute(int node, Route route) {
+    addresses.setRoute(node, route);
   }
 
   @Override

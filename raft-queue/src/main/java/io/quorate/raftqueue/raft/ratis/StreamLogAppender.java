@@ -6,7 +6,6 @@ import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PeriodicTask;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +26,6 @@ import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.NetUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -198,17 +196,14 @@ final class StreamLogAppender extends LogAppenderBase
 
   @Override
   public LeaderStream openStream(String name, LeaderStream.Listener listener) throws IOException {
-    return LeaderStream.open(address(), config.key(), config.excludesOldBuilds(), name, listener);
+    return LeaderStream.open(
+        addresses.route(getFollowerId()), config.key(), config.excludesOldBuilds(), name, listener);
   }
 
   /** The snapshot that this appender is sending; null for none. Any thread. */
   ClusterStatus.@Nullable Copy copy() {
     SnapshotTransfer current = transfer;
     return current == null ? null : current.progress();
-  }
-
-  private InetSocketAddress address() {
-    return NetUtils.createSocketAddr(addresses.address(getFollowerId()));
   }
 
   /** Logs the first of several consecutive failures. */

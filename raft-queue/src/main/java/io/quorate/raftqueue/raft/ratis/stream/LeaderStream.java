@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis.stream;
 
 import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.EOFException;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.nio.channels.ByteChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
-import javax.net.ssl.SSLSocket;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -36,9 +36,6 @@ public final class LeaderStream implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
 
   private static final int CONNECT_TIMEOUT_MS = 1_000;
-
-  /** For each read of the TLS handshake. The first handshake of a busy node takes seconds. */
-  private static final int HANDSHAKE_TIMEOUT_MS = 10_000;
 
   private static final int INITIAL_BUFFER_BYTES = 64 << 10;
 
@@ -79,16 +76,18 @@ public final class LeaderStream implements AutoCloseable {
   public static LeaderStream open(
       InetSocketAddress address, @Nullable ClusterKey key, String name, Listener listener)
       throws IOException {
-    return open(address, key, false, name, listener);
+    return open(
+        Route.direct(address.getHostString(), address.getPort()), key, false, name, listener);
   }
 
   /**
    * Connects to a follower and starts to read replies.
    *
+   * @param route closes the stream when another route replaces it
    * @param excludesOldBuilds whether a follower of release 0.1.0 or earlier must not understand it
    */
   public static LeaderStream open(
-      InetSocketAddress address,
+      Route route,
       @Nullable ClusterKey key,
       boolean excludesOldBuilds,
       String name,
@@ -98,11 +97,15 @@ public final class LeaderStream implements AutoCloseable {
     SocketChannel channel = SocketChannel.open();
     LeaderStream stream;
     try {
+      route.attach(channel::isOpen, channel);
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      channel.socket().connect(address, CONNECT_TIMEOUT_MS);
+      Socket socket = channel.socket();
+      socket.connect(route.resolve(), CONNECT_TIMEOUT_MS);
+      Socket entered = route.enter(socket, key);
       stream =
           new LeaderStream(
-              key == null ? channel : encrypted(channel.socket(), address, key), listener);
+              key == null ? channel : new TlsChannel(socket, route.encrypt(entered, key)),
+              listener);
       writeFully(stream.connection, StandardCharsets.ISO_8859_1.encode(magic));
     } catch (IOException | RuntimeException e) {
       channel.close();
@@ -110,19 +113,6 @@ public final class LeaderStream implements AutoCloseable {
     }
     DaemonThreads.of(stream::readReplies, name).start();
     return stream;
-  }
-
-  private static TlsChannel encrypted(Socket socket, InetSocketAddress address, ClusterKey key)
-      throws IOException {
-    SSLSocket tls =
-        (SSLSocket)
-            key.context()
-                .getSocketFactory()
-                .createSocket(socket, address.getHostString(), address.getPort(), false);
-    tls.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
-    tls.startHandshake();
-    tls.setSoTimeout(0);
-    return new TlsChannel(socket, tls);
   }
 
   public void send(AppendEntriesRequestProto request) throws IOException {
