@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -53,8 +54,8 @@ public final class Cluster implements AutoCloseable {
 
   // Other brokers of this machine may listen on all addresses, so not the usual ports. Nodes have
   // different ones, by which clients can tell them apart.
-  private static final int AMQP_PORT = 20_000;
-  private static final int RAFT_PORT = 21_000;
+  static final int AMQP_PORT = 20_000;
+  static final int RAFT_PORT = 21_000;
   private static final int ADMIN_PORT = 22_000;
   private static final int HTTP_PORT = 23_000;
   private static final int API_PORT = 24_000;
@@ -93,7 +94,13 @@ public final class Cluster implements AutoCloseable {
     this.network = hasNetworkFaults ? new Network(subnet) : null;
     this.runner =
         switch (options.provider()) {
-          case PROCESSES -> new ProcessNodes(directory, subnet, distribution);
+          case PROCESSES ->
+              new ProcessNodes(
+                  directory,
+                  subnet,
+                  node -> List.of(distribution.resolve("bin/quorate-node").toString()));
+          case RABBITMQ ->
+              new ProcessNodes(directory, subnet, new RabbitMqProgram(subnet, options.nodes()));
           case CONTAINERS -> new ContainerNodes(directory, subnet);
         };
     this.nodes =
@@ -102,6 +109,13 @@ public final class Cluster implements AutoCloseable {
 
   /** Starts a cluster and returns when all its nodes are ready. */
   public static Cluster start(ClusterOptions options) {
+    return start(options, cluster -> {});
+  }
+
+  /**
+   * @param beforeNodes is called when the disks and the network exist, before any node runs
+   */
+  public static Cluster start(ClusterOptions options, Consumer<Cluster> beforeNodes) {
     ClusterDirectory directory = ClusterDirectory.create(options.name());
     Cluster cluster;
     try {
@@ -113,6 +127,7 @@ public final class Cluster implements AutoCloseable {
     OPEN.add(cluster);
     try {
       cluster.nodes.forEach(node -> cluster.prepare(node, Map.of()));
+      beforeNodes.accept(cluster);
       cluster.heal();
       return cluster;
     } catch (RuntimeException | Error e) {
@@ -373,7 +388,9 @@ public final class Cluster implements AutoCloseable {
 
   /** Whether a node answers that clients may connect to it. */
   public boolean isReady(int node) {
-    return NodeMetrics.isReady(host(node) + ":" + (HTTP_PORT + node));
+    return options.provider() == Provider.RABBITMQ
+        ? RabbitMqProgram.isReady(host(node), amqpPort(node))
+        : NodeMetrics.isReady(host(node) + ":" + (HTTP_PORT + node));
   }
 
   /** Waits until all nodes are ready. */

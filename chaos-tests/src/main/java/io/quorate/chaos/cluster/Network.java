@@ -20,6 +20,13 @@ public final class Network {
       iptables -F LOSS
       """;
 
+  private static final String LIMIT_LINK =
+      """
+      class=1:%d
+      tc class add dev eth0 parent 1: classid $class htb rate %dmbit burst 256k cburst 256k quantum 60000
+      tc filter add dev eth0 parent 1: protocol ip u32 match ip dst %s flowid $class
+      """;
+
   private final Subnet subnet;
   private final Map<Integer, Path> namespaces = new ConcurrentSkipListMap<>();
 
@@ -80,6 +87,30 @@ public final class Network {
         node,
         "tc qdisc replace dev eth0 root tbf burst 4kb latency 400ms rate %dkbit"
             .formatted(kilobitsPerSecond));
+  }
+
+  /** Gives each direction between two nodes its own bandwidth. Clients are not slowed down. */
+  public void limitLinks(int megabitsPerSecond) {
+    for (int from : namespaces.keySet()) {
+      StringBuilder script = new StringBuilder("tc qdisc replace dev eth0 root handle 1: htb\n");
+      for (int to : namespaces.keySet()) {
+        script.append(LIMIT_LINK.formatted(to, megabitsPerSecond, address(to)));
+      }
+      run(from, script.toString());
+    }
+  }
+
+  /** The address of this machine, as the nodes see it. */
+  String clientAddress() {
+    return subnet.prefix() + 1;
+  }
+
+  /** Leads a node's new connections to another node's port to a port of this machine, for good. */
+  void divert(int from, int to, int port, int ownPort) {
+    run(
+        from,
+        "iptables -t nat -A OUTPUT -d %s -p tcp --dport %d -j DNAT --to %s:%d"
+            .formatted(address(to), port, clientAddress(), ownPort));
   }
 
   /** Takes everything back. */

@@ -38,15 +38,24 @@ final class ProcessNodes implements Nodes {
       ip -n $id-$node link set eth0 up
       """;
 
+  /** What runs as a node. It gets the arguments {@code --data-dir DIRECTORY}. */
+  interface Program {
+    List<String> command(int node);
+
+    default Map<String, String> environment(int node, Launch launch) {
+      return launch.environment();
+    }
+  }
+
   private final String id;
   private final Subnet subnet;
-  private final Path distribution;
+  private final Program program;
   private final Map<Integer, NodeProcess> processes = new ConcurrentHashMap<>();
 
-  ProcessNodes(ClusterDirectory directory, Subnet subnet, Path distribution) {
+  ProcessNodes(ClusterDirectory directory, Subnet subnet, Program program) {
     this.id = directory.id();
     this.subnet = subnet;
-    this.distribution = distribution;
+    this.program = program;
     if (subnet.isPrivate()) {
       Command.of("sh", "-ec", CREATE_BRIDGE.formatted(id, subnet.prefix())).runSuccessfully();
     }
@@ -60,10 +69,11 @@ final class ProcessNodes implements Nodes {
           .runSuccessfully();
       command.addAll(List.of("nsenter", "--net=" + namespace(node)));
     }
-    command.add(distribution.resolve("bin/quorate-node").toString());
+    command.addAll(program.command(node));
     command.addAll(List.of("--data-dir", launch.data().toString())); // see ClusterDirectory
     processes.put(
-        node, new NodeProcess("node " + node, command, launch.environment(), launch.log()));
+        node,
+        new NodeProcess("node " + node, command, program.environment(node, launch), launch.log()));
   }
 
   private NodeProcess process(int node) {

@@ -7,7 +7,8 @@ import java.util.stream.Stream;
 /** What the nodes of a cluster run in. */
 public enum Provider {
   PROCESSES("the distribution, as processes of this machine"),
-  CONTAINERS("the image of deploy/docker, started by Testcontainers on a private network");
+  CONTAINERS("the image of deploy/docker, started by Testcontainers on a private network"),
+  RABBITMQ("the rabbitmq-server in the path, for comparison; only with --suite partial");
 
   private final String description;
 
@@ -26,7 +27,11 @@ public enum Provider {
 
   /** Why this machine does not allow it; empty if it does. */
   public Optional<String> obstacle() {
-    return this == CONTAINERS ? DockerEngine.obstacle() : Optional.empty();
+    return switch (this) {
+      case PROCESSES -> Optional.empty();
+      case CONTAINERS -> DockerEngine.obstacle();
+      case RABBITMQ -> Machine.obstacle("rabbitmq-server", "epmd", "setpriv");
+    };
   }
 
   /**
@@ -41,6 +46,6 @@ public enum Provider {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "no provider '" + name + "'; expected processes or containers"));
+                    "no provider '" + name + "'; expected processes, containers or rabbitmq"));
   }
 }

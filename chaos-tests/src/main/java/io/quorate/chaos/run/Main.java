@@ -5,6 +5,7 @@ import io.quorate.chaos.cluster.Provider;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.history.HistoryWriter;
+import io.quorate.chaos.partial.PartialSuite;
 import io.quorate.chaos.report.ReportWriter;
 import io.quorate.chaos.report.SummaryWriter;
 import io.quorate.chaos.workload.Workloads;
@@ -41,6 +42,7 @@ import picocli.CommandLine.Option;
 public final class Main implements Callable<Integer> {
 
   private static final int USAGE = 2;
+  private static final String USUAL_FAULTS = "network,pause,crash";
 
   @Option(names = "--list", description = "shows providers, workloads and faults")
   private boolean list;
@@ -48,7 +50,8 @@ public final class Main implements Callable<Integer> {
   @Option(
       names = "--provider",
       defaultValue = "processes",
-      description = "what the nodes run in: processes or containers; default: ${DEFAULT-VALUE}")
+      description =
+          "what the nodes run in: processes, containers or rabbitmq; default: ${DEFAULT-VALUE}")
   private String provider = "";
 
   @Option(
@@ -61,10 +64,11 @@ public final class Main implements Callable<Integer> {
 
   @Option(
       names = "--faults",
-      defaultValue = "network,pause,crash",
       description =
-          "faults or groups of them with commas between, all, or none; default: ${DEFAULT-VALUE}")
-  private String faults = "";
+          "faults or groups of them with commas between, all, or none; default: "
+              + USUAL_FAULTS
+              + ", and all with --suite partial")
+  private @Nullable String faults;
 
   @Option(
       names = "--minutes",
@@ -90,7 +94,7 @@ public final class Main implements Callable<Integer> {
   @Option(
       names = "--suite",
       description =
-          "runs of many workloads and faults: short, long, or its parts long-1 to long-10")
+          "runs of many workloads and faults: short, partial, long, or its parts long-1 to long-10")
   private @Nullable String suite;
 
   @Option(
@@ -148,6 +152,9 @@ public final class Main implements Callable<Integer> {
       printList();
       return 0;
     }
+    if ("partial".equals(suite)) {
+      return exitCode(runPartial());
+    }
     return exitCode(recheck == null ? runAll(plans()) : recheck(recheck));
   }
 
@@ -176,6 +183,8 @@ public final class Main implements Callable<Integer> {
       }
       print(fault.text(), fault.description() + notHere(fault.obstacle()));
     }
+    System.out.println(
+        "\nFaults of the suite partial\n  " + String.join(", ", PartialSuite.faults()));
   }
 
   private static String notHere(Optional<String> obstacle) {
@@ -201,7 +210,7 @@ public final class Main implements Callable<Integer> {
   }
 
   private List<RunPlan> workloadPlans(long first, Provider chosen) {
-    String faultList = EarlierNames.translate(faults);
+    String faultList = EarlierNames.translate(faults == null ? USUAL_FAULTS : faults);
     List<Suite> entries = new ArrayList<>();
     if (suite != null) {
       entries.addAll(Suite.named(suite));
@@ -218,17 +227,43 @@ public final class Main implements Callable<Integer> {
     }
     List<RunPlan> plans = new ArrayList<>();
     for (Suite entry : entries) {
-      Duration time = minutes == null ? entry.time() : Duration.ofMillis((long) (minutes * 60_000));
+      Duration time = timeOr(entry.time());
       long next = first + (suite == null ? 0 : plans.size());
       plans.add(new RunPlan(entry.workload(), entry.faults(), time, next, rate, mutant, chosen));
     }
     return plans;
   }
 
+  private Path directory() {
+    return output == null ? Repository.module().resolve("target/runs") : output.toAbsolutePath();
+  }
+
+  private static String stamp() {
+    return DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(LocalDateTime.now());
+  }
+
+  private Duration timeOr(Duration usual) {
+    return minutes == null ? usual : Duration.ofMillis((long) (minutes * 60_000));
+  }
+
+  private Verdict runPartial() {
+    Path folder = directory().resolve(stamp() + "-partial");
+    PartialSuite.Result result =
+        PartialSuite.run(
+            faults == null ? "all" : faults,
+            Provider.named(provider),
+            timeOr(PartialSuite.USUAL_TIME),
+            folder);
+    System.out.println("The logs of the nodes: " + folder);
+    if (!result.complaints().isEmpty()) {
+      return Verdict.INVALID;
+    }
+    return result.withoutResult().isEmpty() ? Verdict.VALID : Verdict.UNKNOWN;
+  }
+
   private Verdict runAll(List<RunPlan> plans) {
-    Path directory =
-        output == null ? Repository.module().resolve("target/runs") : output.toAbsolutePath();
-    String stamp = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(LocalDateTime.now());
+    Path directory = directory();
+    String stamp = stamp();
     Verdict worst = Verdict.VALID;
     for (RunPlan plan : plans) {
       System.out.println(plan.command());

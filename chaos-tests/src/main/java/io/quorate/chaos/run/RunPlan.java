@@ -65,6 +65,9 @@ record RunPlan(
       return;
     }
     String refusal = "the provider " + provider.text();
+    if (provider == Provider.RABBITMQ) {
+      throw new IllegalArgumentException(refusal + " runs only with --suite partial");
+    }
     if (!mutant.isEmpty()) {
       throw new IllegalArgumentException(
           refusal + " cannot run the mutant " + mutant + "; use --provider processes");

@@ -44,7 +44,8 @@ record Suite(Workloads workload, String faults, Duration time) {
     }
     if (entries.isEmpty()) {
       throw new IllegalArgumentException(
-          "no suite '%s'; expected short, long, or long-1 to long-%d".formatted(name, parts));
+          "no suite '%s'; expected short, partial, long, or long-1 to long-%d"
+              .formatted(name, parts));
     }
     return entries;
   }

@@ -32,6 +32,6 @@ class SuiteTest {
   void anUnknownPartIsRefused() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Suite.named("long-11"))
-        .withMessage("no suite 'long-11'; expected short, long, or long-1 to long-10");
+        .withMessage("no suite 'long-11'; expected short, partial, long, or long-1 to long-10");
   }
 }
