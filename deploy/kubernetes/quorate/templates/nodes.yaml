@@ -55,7 +55,7 @@ spec:
   serviceName: {{ $name }}-nodes
   # A new cluster is ready when a majority of its nodes runs.
   podManagementPolicy: Parallel
-  # After a restart, the replicas of a node catch up before the next node stops.
+  # A ready pod has caught up. Its clients reconnect before the next pod stops.
   minReadySeconds: 30
   selector:
     matchLabels: {{ toJson $pods }}
@@ -148,10 +148,13 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 9
+          # Ready means that the replicas have caught up: updates and evictions wait for that.
           readinessProbe:
-            tcpSocket:
-              port: amqp
+            httpGet:
+              path: /health/ready?scope=node
+              port: http
             periodSeconds: 5
+            timeoutSeconds: 5
           lifecycle:
             preStop:
               # Until the services send new connections to other nodes. Then the node hands over its leaderships.

@@ -165,7 +165,7 @@ final class NodeAssembly implements AutoCloseable {
     started("cluster member", member);
     member.checkTransformations(Transformation::problem);
     member.failed().whenComplete((nothing, failure) -> onMemberFailed(failure));
-    health.memberStarted(member::ready, member.status());
+    health.memberStarted(member::ready, member::unreadyReplicas, member.status());
     ShardMetrics shardMetrics = new ShardMetrics(member.status(), metrics.registry());
     metrics.beforeScrape(shardMetrics::refresh);
     started("queue metrics", queueMetrics(member, metrics));
@@ -310,7 +310,7 @@ final class NodeAssembly implements AutoCloseable {
                 "/metrics/detailed", query -> metrics.detailedPage(rabbitMq, query),
                 "/health/cluster", query -> health.clusterPage(),
                 "/health/live", query -> health.livePage(),
-                "/health/ready", query -> health.readyPage()));
+                "/health/ready", health::readyPage));
     started("HTTP", http);
     httpPort = http.port();
   }

@@ -63,8 +63,11 @@ class ReturningNodeIT {
       cluster.kill(away);
 
       publish(cluster, leader, TRAFFIC_MB);
+      long missed = cluster.replicas(shard).get(leader).commit();
       cluster.stop(leader);
       cluster.start(leader, away);
+      Await.until("node " + away + " is ready", Duration.ofMinutes(5), () -> cluster.isReady(away));
+      assertThat(cluster.replicas(shard).get(away).applied()).isGreaterThanOrEqualTo(missed);
       cluster.awaitReady();
       awaitAgreement(cluster, shard);
 

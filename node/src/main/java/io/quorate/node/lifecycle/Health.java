@@ -3,10 +3,13 @@ package io.quorate.node.lifecycle;
 import io.quorate.node.http.Page;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Problem;
+import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +24,8 @@ public final class Health {
     STOPPING
   }
 
-  private record Member(BooleanSupplier ready, ClusterStatus status) {}
+  private record Member(
+      BooleanSupplier ready, Supplier<List<String>> unreadyReplicas, ClusterStatus status) {}
 
   /** With other problems a node still serves its clients, or no other node does it better. */
   private static final Set<Problem.Kind> UNFIT =
@@ -30,9 +34,14 @@ public final class Health {
   private volatile Phase phase = Phase.STARTING;
   private volatile @Nullable Member member;
 
-  /** The node has started to take part in its Raft groups. */
-  public void memberStarted(BooleanSupplier ready, ClusterStatus status) {
-    member = new Member(ready, status);
+  /**
+   * The node has started to take part in its Raft groups.
+   *
+   * @param unreadyReplicas supplies one line for each of its replicas that is behind or sits out
+   */
+  public void memberStarted(
+      BooleanSupplier ready, Supplier<List<String>> unreadyReplicas, ClusterStatus status) {
+    member = new Member(ready, unreadyReplicas, status);
   }
 
   /** Clients can connect. */
@@ -44,9 +53,12 @@ public final class Health {
     phase = Phase.STOPPING;
   }
 
-  /** Whether clients can connect, the node is fit, and all Raft groups have a leader. */
+  /**
+   * Whether clients can connect, the node is fit, its replicas have caught up, and all Raft groups
+   * have a leader.
+   */
   public boolean isReady() {
-    return problems().isEmpty();
+    return problems(clusterProblems()).isEmpty();
   }
 
   /** Status 200 while the process runs. */
@@ -54,9 +66,18 @@ public final class Health {
     return Page.text(200, "live");
   }
 
-  /** Status 200, or 503 with one line for each problem. */
-  public Page readyPage() {
-    List<String> problems = problems();
+  /**
+   * Status 200, or 503 with one line for each problem.
+   *
+   * @param query with {@code scope=node} a shard without a leader does not count, since it would
+   *     take all nodes out of a load balancer at once
+   */
+  public Page readyPage(Map<String, List<String>> query) {
+    List<String> scope = query.get("scope");
+    if (scope != null && !scope.equals(List.of("node"))) {
+      return Page.text(400, "invalid scope: expected node, got " + String.join(", ", scope));
+    }
+    List<String> problems = problems(scope == null ? clusterProblems() : catalogProblems());
     return problems.isEmpty()
         ? Page.text(200, "ready")
         : Page.text(503, "not ready\n" + String.join("\n", problems));
@@ -88,14 +109,27 @@ public final class Health {
         .toList();
   }
 
-  private List<String> problems() {
+  /** A node that is cut off from the majority knows no leader of the catalog. */
+  private List<String> catalogProblems() {
+    Member current = member;
+    boolean hasLeader =
+        current != null
+            && current.status.groups().stream()
+                .anyMatch(group -> group.id() == RaftGroup.CATALOG && group.leader() != null);
+    return hasLeader ? List.of() : clusterProblems();
+  }
+
+  private List<String> problems(List<String> ofCluster) {
     if (phase == Phase.STOPPING) {
       return List.of("the node is stopping");
     }
-    List<String> problems = new ArrayList<>(clusterProblems());
+    List<String> problems = new ArrayList<>(ofCluster);
     Member current = member;
     if (current != null) {
       problems.addAll(unfitness(current.status.nodeId(), current.status.problems()));
+      if (problems.isEmpty()) { // else these follow from them
+        problems.addAll(current.unreadyReplicas.get());
+      }
     }
     return problems.isEmpty() && phase == Phase.STARTING
         ? List.of("the node is starting: the AMQP port is not open yet")

@@ -47,6 +47,7 @@ import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -104,6 +105,7 @@ public final class ClusterMember implements AutoCloseable {
 
   // Shards
   private final ShardReplicas replicas;
+  private final ReplicaReadiness readiness;
   private final LedgerMetrics ledgers = new LedgerMetrics();
   private final Map<Integer, ShardClient> clients = new ConcurrentHashMap<>();
   private final Session session;
@@ -249,6 +251,9 @@ public final class ClusterMember implements AutoCloseable {
         new BackupSnapshots(config, groups, readBarrier, raft, replicas.snapshotWriter());
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
     raft.refuse(lost.nodes());
+    raft.reserveDiskSpace(config.settings().get(LimitSettings.DISK_FREE_LIMIT));
+    this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders);
+    problems.add(readiness);
     this.fitness =
         new FitnessMonitor(
             config,
@@ -398,13 +403,15 @@ public final class ClusterMember implements AutoCloseable {
     boolean founds = !config.joins() && !raft.isStored(RaftGroup.CATALOG);
     raft.startGroup(
         catalogGroup, config.joins() ? List.of() : List.copyOf(founders.nodes().keySet()));
+    Map<RaftGroup, List<Integer>> shards = new LinkedHashMap<>();
     for (int shard = 0; shard < ClusterSettings.MAX_SHARDS; shard++) {
       if (founds ? founders.shardsOf(config.nodeId()).contains(shard) : raft.isStored(shard)) {
         // Without effect if the log has the members, which it may not after a crash in the first
         // second.
-        addShard(shard, founders.groups().getOrDefault(shard, List.of()));
+        shards.put(addShard(shard), founders.groups().getOrDefault(shard, List.of()));
       }
     } // MembershipTask starts the others, when the catalog is known.
+    raft.startGroups(shards);
   }
 
   /** Opens the port, and connects to the other nodes. */
@@ -440,16 +447,14 @@ public final class ClusterMember implements AutoCloseable {
     link.start();
   }
 
-  /**
-   * @param founders see {@link RatisNode#startGroup}
-   */
-  private void addShard(int shard, List<Integer> founders) throws IOException {
+  /** Creates the replica of a shard. Returns its group, which is not started yet. */
+  private RaftGroup addShard(int shard) {
     ShardReplica replica = replicas.create(shard, config.settings());
     ledgers.add(shard, replica, meters);
     RaftGroup group = raft.addGroup(shard, replica);
     groups.put(shard, group);
     replica.join(new MeteredGroup(group, meters));
-    raft.startGroup(group, founders);
+    return group;
   }
 
   /** The parts that follow the membership of the cluster. */
@@ -469,7 +474,7 @@ public final class ClusterMember implements AutoCloseable {
     public void addReplica(int shard, List<Integer> founders) {
       LOG.info("shard {}: this node gets a replica", shard);
       try {
-        addShard(shard, founders);
+        raft.startGroup(addShard(shard), founders);
       } catch (IOException e) {
         fail(e);
       }
@@ -812,6 +817,14 @@ public final class ClusterMember implements AutoCloseable {
                 group ->
                     leaders.leader(group) != null
                         && (group == RaftGroup.CATALOG || clients.containsKey(group)));
+  }
+
+  /**
+   * One line for each replica of this node that is behind or takes no part. While there is one, no
+   * other node should be stopped. Clients can be served all the same.
+   */
+  public List<String> unreadyReplicas() {
+    return readiness.obstacles();
   }
 
   /** The state that {@link #ready} depends on. */

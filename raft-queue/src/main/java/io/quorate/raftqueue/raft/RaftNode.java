@@ -3,11 +3,15 @@ package io.quorate.raftqueue.raft;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** The Raft server of this node, with the node's replicas of all groups. */
 public interface RaftNode extends AutoCloseable {
+
+  /** Leaves this much of the disk free when logs are kept for other members. Before the groups. */
+  void reserveDiskSpace(long bytes);
 
   /** Adds this node's replica of a group, which {@link #startGroup} starts. */
   RaftGroup addGroup(int id, ReplicatedState state);
@@ -43,6 +47,13 @@ public interface RaftNode extends AutoCloseable {
    * @throws IOException if the files of the group are invalid; the node must be closed then
    */
   void startGroup(RaftGroup group, List<Integer> founders) throws IOException;
+
+  /**
+   * As {@link #startGroup}, for several replicas side by side.
+   *
+   * @param founders of each group
+   */
+  void startGroups(Map<RaftGroup, List<Integer>> founders) throws IOException;
 
   /** Closes this node's replica of a group and deletes its files. The state is not notified. */
   void removeGroup(RaftGroup group) throws IOException;

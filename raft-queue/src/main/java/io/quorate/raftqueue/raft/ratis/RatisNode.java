@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +55,7 @@ public final class RatisNode implements RaftNode {
   private final RatisConfig config;
   private final RaftServer server;
   private final GroupRegistry registry;
-  private final List<RatisGroup> groups = new ArrayList<>();
+  private final List<RatisGroup> groups = new CopyOnWriteArrayList<>();
 
   private final PeerAddresses addresses;
   private final VoteChannels channels;
@@ -64,6 +63,7 @@ public final class RatisNode implements RaftNode {
   private final List<ElectionCandidate> candidates = new CopyOnWriteArrayList<>();
   private final Patience patience;
   private final ElectionTimer electionTimer;
+  private long reservedBytes;
   private boolean started;
   private boolean closed;
 
@@ -157,6 +157,7 @@ public final class RatisNode implements RaftNode {
             .setParameters(parameters)
             .build();
     receiver.setServer(server);
+    GroupStarter.prepare(server);
     RatisProperties.onServerBuilt(server.getProperties(), config.limits());
     RatisProperties.setStorage(server.getProperties(), config.dataDirectory());
     return new RatisNode(config, addresses, channels, server, registry);
@@ -174,16 +175,32 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
+  public synchronized void reserveDiskSpace(long bytes) {
+    reservedBytes = bytes;
+  }
+
+  @Override
   public synchronized RaftGroup addGroup(int id, ReplicatedState state) {
     RatisGroup group =
         new RatisGroup(id, groupId(id), config, addresses, server, state, patience, background);
+    group.setReservedBytes(reservedBytes);
     registry.add(group);
     return group;
   }
 
   @Override
   public synchronized void startGroup(RaftGroup added, List<Integer> founders) throws IOException {
-    RatisGroup group = (RatisGroup) added;
+    load((RatisGroup) added, founders);
+  }
+
+  @Override
+  public synchronized void startGroups(Map<RaftGroup, List<Integer>> founders) throws IOException {
+    GroupStarter.startAll(
+        founders.entrySet(), group -> load((RatisGroup) group.getKey(), group.getValue()));
+  }
+
+  /** Runs on several threads at once, while the caller of all holds this node's lock. */
+  private void load(RatisGroup group, List<Integer> founders) throws IOException {
     files(group.id()).repair();
     group.setJoins(founders.isEmpty());
     // With all nodes as members a replica that joins can vote before it is a member. The leader may
