@@ -94,11 +94,7 @@ public final class Cluster implements AutoCloseable {
     this.network = hasNetworkFaults ? new Network(subnet) : null;
     this.runner =
         switch (options.provider()) {
-          case PROCESSES ->
-              new ProcessNodes(
-                  directory,
-                  subnet,
-                  node -> List.of(distribution.resolve("bin/quorate-node").toString()));
+          case PROCESSES -> new ProcessNodes(directory, subnet, this::command);
           case RABBITMQ ->
               new ProcessNodes(directory, subnet, new RabbitMqProgram(subnet, options.nodes()));
           case CONTAINERS -> new ContainerNodes(directory, subnet);
@@ -107,12 +103,28 @@ public final class Cluster implements AutoCloseable {
         new CopyOnWriteArrayList<>(IntStream.rangeClosed(1, options.nodes()).boxed().toList());
   }
 
+  private List<String> command(int node) {
+    Path archive = options.earlierRelease();
+    Path program =
+        archive != null && node == 1
+            ? Repository.prepare(archive, directory.path().resolve("earlier"))
+            : distribution;
+    return List.of(program.resolve("bin/quorate-node").toString());
+  }
+
+  /** Whether a node runs an earlier release, which keeps the cluster at its feature level. */
+  public boolean isMixed() {
+    return options.earlierRelease() != null;
+  }
+
   /** Starts a cluster and returns when all its nodes are ready. */
   public static Cluster start(ClusterOptions options) {
     return start(options, cluster -> {});
   }
 
   /**
+   * As {@link #start(ClusterOptions)}.
+   *
    * @param beforeNodes is called when the disks and the network exist, before any node runs
    */
   public static Cluster start(ClusterOptions options, Consumer<Cluster> beforeNodes) {

@@ -1,8 +1,10 @@
 package io.quorate.chaos.cluster;
 
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a cluster is to be.
@@ -13,6 +15,8 @@ import java.util.TreeMap;
  * @param javaOptions of each node's JVM
  * @param capabilities what will be done to it, beyond killing nodes and changing their files
  * @param provider what its nodes run in
+ * @param earlierRelease the archive that node 1 runs instead of the distribution under test; null
+ *     for none
  */
 public record ClusterOptions(
     String name,
@@ -20,7 +24,8 @@ public record ClusterOptions(
     Map<String, String> settings,
     String javaOptions,
     Set<Capability> capabilities,
-    Provider provider) {
+    Provider provider,
+    @Nullable Path earlierRelease) {
 
   /** Most nodes live for a minute: the second JIT compiler would take more time than it saves. */
   private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
@@ -29,11 +34,12 @@ public record ClusterOptions(
   public static ClusterOptions named(String name) {
     String given = System.getenv("QUORATE_JAVA_OPTS");
     return new ClusterOptions(
-        name, 3, Map.of(), given == null ? SHORT_LIVED : given, Set.of(), Provider.PROCESSES);
+        name, 3, Map.of(), given == null ? SHORT_LIVED : given, Set.of(), Provider.PROCESSES, null);
   }
 
   public ClusterOptions withNodes(int count) {
-    return new ClusterOptions(name, count, settings, javaOptions, capabilities, provider);
+    return new ClusterOptions(
+        name, count, settings, javaOptions, capabilities, provider, earlierRelease);
   }
 
   public ClusterOptions with(String setting, String value) {
@@ -43,19 +49,27 @@ public record ClusterOptions(
   public ClusterOptions with(Map<String, String> more) {
     Map<String, String> all = new TreeMap<>(settings);
     all.putAll(more);
-    return new ClusterOptions(name, nodes, Map.copyOf(all), javaOptions, capabilities, provider);
+    return new ClusterOptions(
+        name, nodes, Map.copyOf(all), javaOptions, capabilities, provider, earlierRelease);
   }
 
   /** With these options of the JVM instead of others. */
   public ClusterOptions withJavaOptions(String options) {
-    return new ClusterOptions(name, nodes, settings, options, capabilities, provider);
+    return new ClusterOptions(
+        name, nodes, settings, options, capabilities, provider, earlierRelease);
   }
 
   public ClusterOptions withCapabilities(Set<Capability> wanted) {
-    return new ClusterOptions(name, nodes, settings, javaOptions, Set.copyOf(wanted), provider);
+    return new ClusterOptions(
+        name, nodes, settings, javaOptions, Set.copyOf(wanted), provider, earlierRelease);
   }
 
   public ClusterOptions withProvider(Provider other) {
-    return new ClusterOptions(name, nodes, settings, javaOptions, capabilities, other);
+    return new ClusterOptions(
+        name, nodes, settings, javaOptions, capabilities, other, earlierRelease);
+  }
+
+  public ClusterOptions withEarlierRelease(@Nullable Path archive) {
+    return new ClusterOptions(name, nodes, settings, javaOptions, capabilities, provider, archive);
   }
 }

@@ -93,9 +93,9 @@ public final class DelayLine implements AutoCloseable {
         () -> {
           try (from;
               to) {
-            for (Chunk chunk; (chunk = chunks.take()).bytes.hasRemaining(); ) {
+            for (Chunk chunk = chunks.take(); chunk.bytes.hasRemaining(); chunk = chunks.take()) {
               LockSupport.parkNanos(chunk.dueNanos - System.nanoTime());
-              out.write(chunk.bytes.array());
+              out.write(chunk.bytes.array(), chunk.bytes.arrayOffset(), chunk.bytes.limit());
             }
           }
           return null;

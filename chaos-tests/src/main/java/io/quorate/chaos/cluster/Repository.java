@@ -70,13 +70,18 @@ public final class Repository {
    * @return the directory with {@code bin} and {@code lib}
    */
   public static Path prepareDistribution(Path directory) {
+    return prepare(distribution(), directory);
+  }
+
+  /** As {@link #prepareDistribution}, for any archive. */
+  static Path prepare(Path archive, Path directory) {
     Command.of(
             launcher().toString(),
             "prepare",
             "--data",
             directory.toString(),
             "--dist",
-            distribution().toString())
+            archive.toString())
         .withTimeout(PREPARE_LIMIT)
         .runSuccessfully();
     return directory.resolve("dist");

@@ -15,6 +15,8 @@ public final class PartialSuite {
   public static final Duration USUAL_TIME = Duration.ofSeconds(20);
 
   /**
+   * What came of the runs.
+   *
    * @param complaints the broken promises, each with the name of its fault
    * @param withoutResult the faults that could not be run
    */
@@ -28,6 +30,8 @@ public final class PartialSuite {
   }
 
   /**
+   * Runs faults.
+   *
    * @param names of faults with commas between them, or {@code all}
    * @param folder gets a folder with the nodes' logs for each fault
    * @throws IllegalArgumentException for an unknown name, or if this machine lacks something

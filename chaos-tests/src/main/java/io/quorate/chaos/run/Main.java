@@ -124,6 +124,12 @@ public final class Main implements Callable<Integer> {
               + " names with commas between them, control for the same runs without defects, or all")
   private @Nullable String mutants;
 
+  @Option(
+      names = "--earlier",
+      paramLabel = "ARCHIVE",
+      description = "node 1 runs this archive of an earlier release; give its absolute path")
+  private @Nullable Path earlier;
+
   private Main() {}
 
   /** The runs that a command line asks for. */
@@ -229,7 +235,8 @@ public final class Main implements Callable<Integer> {
     for (Suite entry : entries) {
       Duration time = timeOr(entry.time());
       long next = first + (suite == null ? 0 : plans.size());
-      plans.add(new RunPlan(entry.workload(), entry.faults(), time, next, rate, mutant, chosen));
+      plans.add(
+          new RunPlan(entry.workload(), entry.faults(), time, next, rate, mutant, chosen, earlier));
     }
     return plans;
   }

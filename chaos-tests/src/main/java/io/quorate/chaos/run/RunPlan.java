@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run.
@@ -27,6 +28,7 @@ import java.util.TreeMap;
  * @param mutant a defect that the nodes get on purpose, see {@code chaos-tests/mutants}; empty for
  *     none
  * @param provider what the nodes run in
+ * @param earlierRelease the archive that node 1 runs; null for the distribution under test
  */
 record RunPlan(
     Workloads workload,
@@ -35,7 +37,8 @@ record RunPlan(
     long seed,
     int ratePerSecond,
     String mutant,
-    Provider provider) {
+    Provider provider,
+    @Nullable Path earlierRelease) {
 
   static final int USUAL_RATE = 600;
 
@@ -50,7 +53,7 @@ record RunPlan(
       long seed,
       int ratePerSecond,
       String mutant) {
-    this(workload, faultList, time, seed, ratePerSecond, mutant, Provider.PROCESSES);
+    this(workload, faultList, time, seed, ratePerSecond, mutant, Provider.PROCESSES, null);
   }
 
   /**
@@ -67,6 +70,9 @@ record RunPlan(
     String refusal = "the provider " + provider.text();
     if (provider == Provider.RABBITMQ) {
       throw new IllegalArgumentException(refusal + " runs only with --suite partial");
+    }
+    if (earlierRelease != null) {
+      throw new IllegalArgumentException(refusal + " cannot run an earlier release");
     }
     if (!mutant.isEmpty()) {
       throw new IllegalArgumentException(
@@ -103,7 +109,8 @@ record RunPlan(
             .with(SETTINGS)
             .with(workload.settings())
             .withCapabilities(needs)
-            .withProvider(provider);
+            .withProvider(provider)
+            .withEarlierRelease(earlierRelease);
     if (mutant.isEmpty()) {
       return options;
     }
@@ -125,6 +132,7 @@ record RunPlan(
                 seed)
         + (ratePerSecond == USUAL_RATE ? "" : " --rate " + ratePerSecond)
         + (provider == Provider.PROCESSES ? "" : " --provider " + provider.text())
+        + (earlierRelease == null ? "" : " --earlier " + earlierRelease)
         + (mutant.isEmpty() ? "" : " --mutant " + mutant);
   }
 }

@@ -212,7 +212,9 @@ public final class Workload implements AutoCloseable {
     }
     new DrainProof(cluster, history, queues.keySet()).drain(consumers, DRAIN_LIMIT);
     stop(consumers);
-    BalanceReading.record(cluster, history);
+    if (!cluster.isMixed()) { // release 0.1.0 does not count messages
+      BalanceReading.record(cluster, history);
+    }
     history.record(Event.phase("end"));
   }
 

@@ -110,7 +110,7 @@ public final class ClusterSettings {
           ValueTypes.duration(Duration.ofMillis(50), Duration.ofMinutes(1)),
           "200ms",
           "How long replicas wait before they elect a new leader when the leader's process "
-              + "has ended. Use the same value on every node.");
+              + "has ended. Nodes wait longer on a slow network.");
 
   public static final Setting<Duration> ELECTION_TIMEOUT_MAX =
       GROUP.declare(
@@ -118,7 +118,7 @@ public final class ClusterSettings {
           ValueTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(2)),
           "400ms",
           "How long replicas wait before they elect a new leader when the leader is "
-              + "connected but silent. Use the same value on every node.");
+              + "connected but silent. Nodes wait longer after pauses and late heartbeats.");
 
   public static final Setting<Long> APPEND_BYTES =
       GROUP.declare(
