@@ -34,8 +34,7 @@ public record Problem(
     SHARD_OVER_BUDGET,
     REPLICA_FAILED,
     REPLICA_CATCHING_UP,
-    OPERATION_FAILED,
-    QUEUE_QUARANTINED;
+    OPERATION_FAILED;
 
     public String label() {
       return name().toLowerCase(Locale.ROOT);

@@ -234,6 +234,7 @@ public final class ClusterMember implements AutoCloseable {
             links,
             rpc,
             this::fail);
+    problems.add(replicas.defects());
     this.session =
         Session.newBuilder().setNode(config.nodeId()).setIncarnation(incarnation).build();
     createClients();
@@ -800,6 +801,10 @@ public final class ClusterMember implements AutoCloseable {
 
   public ClusterStatus status() {
     return status;
+  }
+
+  ShardReplicas replicas() {
+    return replicas;
   }
 
   /** This node's copy of the catalog. */

@@ -123,7 +123,7 @@ final class ClusterView implements ClusterStatus {
 
   @Override
   public boolean isSittingOut(int node, int group) {
-    return fitness.report(node).groupsSatOut().contains(group);
+    return fitness.report(node).groupsSatOut().contains(group) || problems.hasFailed(node, group);
   }
 
   private @Nullable Release release(int node) {

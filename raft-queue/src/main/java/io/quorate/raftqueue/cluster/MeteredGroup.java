@@ -75,6 +75,11 @@ final class MeteredGroup implements RaftGroup {
   }
 
   @Override
+  public void sitOutForGood() {
+    group.sitOutForGood();
+  }
+
+  @Override
   public void takeSnapshot() {
     group.takeSnapshot();
   }

@@ -74,6 +74,12 @@ final class Problems {
     return all;
   }
 
+  /** Whether the replica of a group on a node has stopped after an exception. */
+  boolean hasFailed(int node, int group) {
+    Subject failed = new Subject(Problem.Kind.REPLICA_FAILED, node, group);
+    return group >= 0 && all().stream().map(Subject::of).anyMatch(failed::equals);
+  }
+
   /** What this node tells the others; if not all fit, then the failures. */
   List<ProblemReport> report() {
     return own()

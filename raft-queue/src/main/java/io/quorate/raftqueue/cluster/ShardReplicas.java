@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster;
 import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -61,6 +62,7 @@ final class ShardReplicas implements ReplicaServices {
   private final NodeLinks links;
   private final NodeRpc rpc;
   private final Consumer<Throwable> onFailed;
+  private final ShardDefects defects;
   private final PageBudget pageBudget;
   private final Map<Integer, ShardReplica> replicas = new ConcurrentHashMap<>();
   private final List<EventLoopThread> loops = new CopyOnWriteArrayList<>();
@@ -101,6 +103,7 @@ final class ShardReplicas implements ReplicaServices {
     this.links = links;
     this.rpc = rpc;
     this.onFailed = onFailed;
+    this.defects = new ShardDefects(config.nodeId(), definitions::find, System::nanoTime);
     this.pageBudget = new PageBudget(config.settings(), () -> Math.max(1, replicas.size()));
   }
 
@@ -124,6 +127,7 @@ final class ShardReplicas implements ReplicaServices {
       loops.remove(replica.loop());
       ((EventLoopThread) replica.loop()).close();
       replica.close();
+      defects.onReplicaRemoved(shard);
     }
   }
 
@@ -133,6 +137,10 @@ final class ShardReplicas implements ReplicaServices {
 
   void forEach(Consumer<ShardReplica> action) {
     replicas.values().forEach(action);
+  }
+
+  Problem.Source defects() {
+    return defects;
   }
 
   // ---- ReplicaServices
@@ -155,6 +163,20 @@ final class ShardReplicas implements ReplicaServices {
   @Override
   public void onDefect(int shard, String finding) {
     LOG.error("shard {}: {}; this is a defect, and the leadership begins again", shard, finding);
+  }
+
+  @Override
+  public void onLeaderFailed(int shard, List<Long> queueIds, RuntimeException cause) {
+    defects.onLeaderFailed(shard, queueIds, cause);
+  }
+
+  @Override
+  public void onReplicaStopped(int shard, long index, List<Long> queueIds, RuntimeException cause) {
+    if (new QueueRef(0, shard).replicated()) {
+      defects.onReplicaStopped(shard, index, queueIds, cause);
+    } else {
+      onFailed.accept(cause); // nobody else serves its queues, and a new process has none of them
+    }
   }
 
   @Override

@@ -70,6 +70,9 @@ public final class ShardState {
   /** See {@code Batch.departed_nodes}. */
   private int departedNodes;
 
+  /** No part of the state: it only tells the operator where an entry has failed. */
+  private long reachedQueueId;
+
   /** A state whose messages stay in memory. */
   public ShardState() {
     this(Pages.NONE);
@@ -158,6 +161,7 @@ public final class ShardState {
 
   /** Applies one Raft entry and notifies the listener of each change, in order. */
   public void apply(Batch batch, ApplyListener listener) {
+    reachedQueueId = 0;
     raiseLevel(batch.getLevel());
     departedNodes = Math.max(departedNodes, batch.getDepartedNodes());
     for (Run run : batch.getRunsList()) {
@@ -185,7 +189,18 @@ public final class ShardState {
     }
   }
 
+  /** The queue at which {@link #apply} has thrown an exception; empty if it was at none. */
+  public List<Long> reachedQueueIds() {
+    return reachedQueueId == 0 ? List.of() : List.of(reachedQueueId);
+  }
+
+  private @Nullable QueueState reach(long queueId) {
+    reachedQueueId = queueId;
+    return queues.get(queueId);
+  }
+
   private Outcome apply(Operation operation, ApplyListener listener) {
+    reachedQueueId = 0;
     switch (operation.getKindCase()) {
       case ENQUEUE -> {
         return applyEnqueue(operation.getEnqueue(), false, listener);
@@ -195,21 +210,21 @@ public final class ShardState {
       case DROP -> applyDrop(operation.getDrop(), listener);
       case PURGE -> applyPurge(operation.getPurge(), listener);
       case DELIVERY_WATERMARK -> {
-        QueueState queue = queues.get(operation.getDeliveryWatermark().getQueueId());
+        QueueState queue = reach(operation.getDeliveryWatermark().getQueueId());
         if (queue != null) {
           queue.raiseDeliveryWatermark(operation.getDeliveryWatermark().getPosition());
           listener.onWatermarkRaised(queue);
         }
       }
       case SET_HAD_CONSUMER -> {
-        QueueState queue = queues.get(operation.getSetHadConsumer().getQueueId());
+        QueueState queue = reach(operation.getSetHadConsumer().getQueueId());
         if (queue != null) {
           queue.setHadConsumer(operation.getSetHadConsumer().getHadConsumer());
         }
       }
       case CREATE_QUEUE -> createQueue(operation.getCreateQueue().getQueueId());
       case CLOSE_QUEUE -> {
-        QueueState queue = queues.get(operation.getCloseQueue().getQueueId());
+        QueueState queue = reach(operation.getCloseQueue().getQueueId());
         if (queue != null) {
           applyClose(queue, operation.getCloseQueue());
           listener.onCloseDecided(queue);
@@ -254,7 +269,7 @@ public final class ShardState {
         MessageStore.content(enqueue.getMessage(), enqueue.getQueueIdsCount());
     Outcome outcome = Outcome.UNROUTED;
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
-      QueueState queue = queues.get(enqueue.getQueueIds(i));
+      QueueState queue = reach(enqueue.getQueueIds(i));
       if (queue == null || queue.closed()) {
         ledger.add(enqueue.getQueueIds(i), Item.NO_QUEUE, 1);
         continue;
@@ -338,7 +353,7 @@ public final class ShardState {
   }
 
   private void applyAck(DeliveredMessages ack, ApplyListener listener) {
-    QueueState queue = queues.get(ack.getQueueId());
+    QueueState queue = reach(ack.getQueueId());
     if (queue == null) {
       return;
     }
@@ -364,7 +379,7 @@ public final class ShardState {
   }
 
   private void applyPark(ParkLetters park, ApplyListener listener) {
-    QueueState queue = queues.get(park.getQueueId());
+    QueueState queue = reach(park.getQueueId());
     if (queue == null) {
       return;
     }
@@ -376,7 +391,7 @@ public final class ShardState {
   }
 
   private void applyDrop(Drop drop, ApplyListener listener) {
-    QueueState queue = queues.get(drop.getQueueId());
+    QueueState queue = reach(drop.getQueueId());
     if (queue == null) {
       return;
     }
@@ -397,7 +412,7 @@ public final class ShardState {
   }
 
   private void applyRequeue(DeliveredMessages requeue, ApplyListener listener) {
-    QueueState queue = queues.get(requeue.getQueueId());
+    QueueState queue = reach(requeue.getQueueId());
     if (queue == null) {
       return;
     }
@@ -413,7 +428,7 @@ public final class ShardState {
   }
 
   private void applyPurge(Purge purge, ApplyListener listener) {
-    QueueState queue = queues.get(purge.getQueueId());
+    QueueState queue = reach(purge.getQueueId());
     if (queue != null) {
       NavigableSet<Long> unacked = new TreeSet<>(purge.getExceptPositionsList());
       holds.addPositions(queue.id(), unacked);
@@ -472,7 +487,7 @@ public final class ShardState {
       return true;
     }
     for (long id : enqueue.getQueueIdsList()) {
-      QueueState queue = queues.get(id);
+      QueueState queue = reach(id);
       if (queue != null && !queue.closed()) {
         Producers.Answer answer = ask(queue, enqueue, false);
         if (answer != Producers.Answer.NEW && answer != Producers.Answer.TAKEN) {
@@ -550,10 +565,11 @@ public final class ShardState {
     if (!queues.containsKey(id)) {
       restoreQueue(QueueRecord.newBuilder().setQueueId(id).setNextPosition(1).build());
     }
-    return Objects.requireNonNull(queues.get(id));
+    return Objects.requireNonNull(reach(id));
   }
 
   private void applyDelete(long id, ApplyListener listener) {
+    reachedQueueId = id;
     QueueState queue = queues.remove(id);
     if (queue != null) {
       listener.onQueueDeleted(queue);

@@ -100,6 +100,9 @@ public interface RaftGroup {
    */
   default void setSittingOut(boolean sitsOut) {}
 
+  /** As {@link #setSittingOut}, for a replica whose state has failed: it never takes part again. */
+  default void sitOutForGood() {}
+
   /** Returns the standing of this replica. Load alone does not change it. Never blocks. */
   default Standing standing() {
     return Standing.CAUGHT_UP;

@@ -5,11 +5,13 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.leader.ShardLeader;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -33,6 +35,8 @@ final class LeadingReplica implements LeaderContext {
   private final Runnable restart;
   private final BatchPipeline pipeline;
   private final ShardLeader leader;
+  private final GuardedListener reactions;
+  private final FailedDecisions failedDecisions;
 
   /** When the clock was read in this burst, if it was. */
   private long burstNanos;
@@ -51,6 +55,7 @@ final class LeadingReplica implements LeaderContext {
       EventLoop loop,
       ReplicaServices services,
       SettingValues settings,
+      FailedDecisions failedDecisions,
       BooleanSupplier stillLeads,
       Runnable restart) {
     this.shard = shard;
@@ -59,11 +64,13 @@ final class LeadingReplica implements LeaderContext {
     this.loop = loop;
     this.services = services;
     this.options = ShardSettings.leaderOptions(settings);
+    this.failedDecisions = failedDecisions;
     this.stillLeads = stillLeads;
     this.restart = restart;
     this.pipeline =
         new BatchPipeline(group, loop, settings, services.definitions()::level, stillLeads);
     this.leader = new ShardLeader(this, services.connectedFrontends());
+    this.reactions = new GuardedListener(leader, e -> onException(state.reachedQueueIds(), e));
     refreshCatalog();
   }
 
@@ -97,7 +104,7 @@ final class LeadingReplica implements LeaderContext {
    * @param proposer the pipeline that proposed the entry on this replica, else null
    */
   void apply(Batch batch, @Nullable BatchPipeline proposer) {
-    state.apply(batch, leader);
+    state.apply(batch, reactions);
     if (proposer == pipeline) {
       pipeline.applied();
     }
@@ -159,6 +166,21 @@ final class LeadingReplica implements LeaderContext {
       services.onDefect(shard, finding);
       restart.run();
     }
+  }
+
+  @Override
+  public FailedDecisions failedDecisions() {
+    return failedDecisions;
+  }
+
+  @Override
+  public boolean onException(List<Long> queueIds, RuntimeException cause) {
+    if (!stillLeads.getAsBoolean()) {
+      return false;
+    }
+    services.onLeaderFailed(shard, queueIds, cause);
+    restart.run();
+    return true;
   }
 
   @Override

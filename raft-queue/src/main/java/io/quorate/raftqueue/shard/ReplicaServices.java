@@ -98,6 +98,20 @@ public interface ReplicaServices {
   /** The memory of a leader contradicts the replicated state. Its leadership begins again. */
   void onDefect(int shard, String finding);
 
-  /** A replica cannot continue: the node must stop. */
+  /**
+   * A leader has thrown an exception. Its leadership begins again.
+   *
+   * @param queueIds the queues that may have caused it
+   */
+  void onLeaderFailed(int shard, List<Long> queueIds, RuntimeException cause);
+
+  /**
+   * An entry has thrown an exception. The replica has stopped and sits out; the node can go on.
+   *
+   * @param queueIds the queue that has caused it, if one has
+   */
+  void onReplicaStopped(int shard, long index, List<Long> queueIds, RuntimeException cause);
+
+  /** The disk, the heap or the release fails a replica: the node must stop. */
   void onFailed(Throwable cause);
 }

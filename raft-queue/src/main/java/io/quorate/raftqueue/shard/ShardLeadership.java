@@ -3,6 +3,7 @@ package io.quorate.raftqueue.shard;
 import io.quorate.log.v1.Batch;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.raft.Epochs;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -49,6 +50,7 @@ final class ShardLeadership {
   private final AtomicLong ended = new AtomicLong();
 
   // Event loop only.
+  private final FailedDecisions failedDecisions = new FailedDecisions();
   private @Nullable RaftGroup group;
   private @Nullable LeadingReplica leader;
   private @Nullable Start beginning;
@@ -159,6 +161,7 @@ final class ShardLeadership {
             loop,
             services,
             settings,
+            failedDecisions,
             () -> isCurrent(start),
             () -> restart(start));
     leader = next;
@@ -173,8 +176,11 @@ final class ShardLeadership {
     if (old != null) {
       leader = null;
       LOG.info("shard {}: this node no longer leads", shard);
-      old.stop();
-      services.onNotLeading(shard, epoch);
+      try {
+        old.stop();
+      } finally { // after a defect, its memory may fail here too
+        services.onNotLeading(shard, epoch);
+      }
     }
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
@@ -60,6 +61,9 @@ public final class ShardReplica implements ReplicatedState {
 
   /** Whether the state is no longer reliable. Then the replica does nothing. */
   private boolean failed;
+
+  /** Whether it has {@link #failed} in a way that its node survives. */
+  private boolean stopped;
 
   public ShardReplica(int shard, EventLoop loop, ReplicaServices services, SettingValues settings) {
     this.shard = shard;
@@ -152,7 +156,7 @@ public final class ShardReplica implements ReplicatedState {
   /** Verifies the next {@code bytes} of pages. */
   public void scrub(long bytes) {
     if (stats.pagedMessages() > 0) {
-      loop.execute(() -> scrubbedBytes.addAndGet(state.store().scrub(bytes)));
+      loop.execute(() -> scrubbedBytes.addAndGet(failed ? 0 : state.store().scrub(bytes)));
     }
   }
 
@@ -260,6 +264,10 @@ public final class ShardReplica implements ReplicatedState {
       @Nullable BatchPipeline proposer,
       ShardLeadership.@Nullable Start start,
       CompletableFuture<Void> done) {
+    if (stopped) {
+      done.complete(null); // see stop
+      return;
+    }
     if (failed) {
       done.completeExceptionally(failure());
       return;
@@ -275,10 +283,31 @@ public final class ShardReplica implements ReplicatedState {
       appliedIndex = index;
       done.complete(null);
       leadership.applied(start, state);
-    } catch (RuntimeException | Error e) {
+    } catch (ReleaseException | UncheckedIOException | Error e) {
       done.completeExceptionally(e);
       fail(e);
+    } catch (RuntimeException e) {
+      done.complete(null);
+      stop(index, e);
     }
+  }
+
+  /**
+   * Ends this replica, and not its node. The group takes a failed entry for a failed log, so it is
+   * told that the entries are applied. It keeps them all the same: only a snapshot lets it drop
+   * entries, and a failed replica writes none. So the next start of the node tries them again.
+   */
+  private void stop(long index, RuntimeException cause) {
+    failed = true;
+    stopped = true;
+    if (group != null) {
+      group.sitOutForGood();
+    }
+    services.onReplicaStopped(shard, index, state.reachedQueueIds(), cause);
+    abandonSnapshot();
+    repairer.stop();
+    leadership.onLeadershipLost(); // first: no leader may decide or deliver from now on
+    leadership.stop();
   }
 
   private IllegalStateException failure() {
@@ -315,7 +344,7 @@ public final class ShardReplica implements ReplicatedState {
         () -> {
           QueueState queue = state.queue(queueId);
           AtomicLong bytes = new AtomicLong();
-          if (queue == null) {
+          if (queue == null || failed) {
             reply.complete(found);
             return;
           }

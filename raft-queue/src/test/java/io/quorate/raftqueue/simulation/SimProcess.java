@@ -115,6 +115,16 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   }
 
   @Override
+  public void onLeaderFailed(int shard, List<Long> queueIds, RuntimeException cause) {
+    throw new AssertionError("the leader has failed", cause);
+  }
+
+  @Override
+  public void onReplicaStopped(int shard, long index, List<Long> queueIds, RuntimeException cause) {
+    onFailed(cause);
+  }
+
+  @Override
   public void onDefect(int shard, String finding) {
     throw new Violation("q" + finding.split(" ")[1], finding);
   }

@@ -42,6 +42,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +69,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   private Bounds bounds = Bounds.DEFAULT;
   private int departedNodes;
   private long timeMs;
+  private @Nullable LongPredicate throwsFor;
 
   private final Consumer<String> events;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -289,6 +291,24 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     events.accept("defect: " + finding);
   }
 
+  /** From now on exceptions are expected, and the definitions of these queues throw one. */
+  void throwFor(LongPredicate queueIds) {
+    throwsFor = queueIds;
+  }
+
+  @Override
+  public void onLeaderFailed(int shard, List<Long> queueIds, RuntimeException cause) {
+    if (throwsFor == null) {
+      throw new AssertionError(cause);
+    }
+    events.accept("leader failed in " + queueIds);
+  }
+
+  @Override
+  public void onReplicaStopped(int shard, long index, List<Long> queueIds, RuntimeException cause) {
+    throw new AssertionError(cause);
+  }
+
   Map<String, Long> ledger() {
     return replica.stats().ledger().toRecord();
   }
@@ -408,6 +428,9 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public @Nullable QueueDefinition find(long queueId) {
+    if (throwsFor != null && throwsFor.test(queueId)) {
+      throw new IllegalStateException("a defect in queue " + queueId);
+    }
     return queues.contains(queueId)
         ? new QueueDefinition(
             new QueueRef(queueId, SimRaft.SHARD),

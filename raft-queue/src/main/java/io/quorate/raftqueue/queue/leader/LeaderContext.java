@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.Producers;
 import io.quorate.raftqueue.queue.ShardState;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +79,17 @@ public interface LeaderContext {
 
   /** This leader's memory contradicts the replicated state: a new leadership has to rebuild it. */
   void onDefect(String finding);
+
+  /** What has thrown exceptions in this leadership and in earlier ones of this replica. */
+  FailedDecisions failedDecisions();
+
+  /**
+   * This leader has thrown an exception: as {@link #onDefect}.
+   *
+   * @param queueIds the queues that may have caused it
+   * @return false if the leadership had ended before, perhaps with the same cause
+   */
+  boolean onException(List<Long> queueIds, RuntimeException cause);
 
   long nanoTime();
 

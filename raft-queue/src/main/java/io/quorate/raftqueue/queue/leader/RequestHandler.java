@@ -6,6 +6,7 @@ import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.StatsRequest;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestHandler {
 
+  private final LeaderContext context;
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
   private final Peeks peeks;
 
-  RequestHandler(QueueDefinitions definitions, QueueLeaders queues, Peeks peeks) {
-    this.definitions = definitions;
+  RequestHandler(LeaderContext context, QueueLeaders queues, Peeks peeks) {
+    this.context = context;
+    this.definitions = context.definitions();
     this.queues = queues;
     this.peeks = peeks;
   }
@@ -30,10 +33,30 @@ final class RequestHandler {
   void run(FrontendSession frontend) {
     Request request;
     while ((request = frontend.requests.peek()) != null) {
-      if (request.getAfterSequence() > frontend.appliedSequence() || !run(frontend, request)) {
+      if (request.getAfterSequence() > frontend.appliedSequence()
+          || !runOrRefuse(frontend, request)) {
         return;
       }
       frontend.requests.remove();
+    }
+  }
+
+  /** False if the request has to wait; after an exception, for the next leadership. */
+  private boolean runOrRefuse(FrontendSession frontend, Request request) {
+    FailedDecisions failures = context.failedDecisions();
+    if (!failures.isEmpty()
+        && failures.isRefused(Attempt.of(frontend.session(), request), context.nanoTime())) {
+      frontend.refuse(
+          request.getId(),
+          Reason.UNAVAILABLE,
+          "the request fails because of a defect of the broker: see 'quorate cluster status'");
+      return true;
+    }
+    try {
+      return run(frontend, request);
+    } catch (RuntimeException e) {
+      failures.add(Attempt.of(frontend.session(), request), e, context);
+      return false;
     }
   }
 

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ public final class ShardLeader implements ApplyListener {
     this.handover = new ConsumerHandover(context, queues, connected);
     this.frontends = new FrontendSessions(context, queues, handover);
     this.peeks = new Peeks(context);
-    this.requests = new RequestHandler(definitions, queues, peeks);
+    this.requests = new RequestHandler(context, queues, peeks);
     this.transactions = new Transactions(context, queues);
     handover.begin();
     applySettings();
@@ -136,6 +137,22 @@ public final class ShardLeader implements ApplyListener {
     if (operation.getSequence() != frontend.lastReceived + 1) {
       return true; // received before
     }
+    FailedDecisions failures = context.failedDecisions();
+    if (!failures.isEmpty()
+        && failures.isRefused(Attempt.of(frontend.session(), operation), context.nanoTime())) {
+      frontend.resent.remove(operation.getSequence());
+      append(frontend, refusal(operation));
+      return true;
+    }
+    try {
+      return decideNext(frontend, operation);
+    } catch (RuntimeException e) {
+      failures.add(Attempt.of(frontend.session(), operation), e, context);
+      return true; // the frontend sends it to the next leadership
+    }
+  }
+
+  private boolean decideNext(FrontendSession frontend, Operation operation) {
     Operation decided = operation;
     switch (operation.getKindCase()) {
       case ENQUEUE -> {
@@ -191,9 +208,13 @@ public final class ShardLeader implements ApplyListener {
     if (decided.getSerializedSize() > context.bounds().operationBytes()) {
       decided = refuseOversized(decided, operation.getSequence() > frontend.proposedBefore);
     }
-    frontend.lastReceived = operation.getSequence();
-    context.append(frontend.session(), decided);
+    append(frontend, decided);
     return true;
+  }
+
+  private void append(FrontendSession frontend, Operation decided) {
+    frontend.lastReceived = decided.getSequence();
+    context.append(frontend.session(), decided);
   }
 
   /**
@@ -214,6 +235,10 @@ public final class ShardLeader implements ApplyListener {
           context.bounds().operationBytes(),
           operation.getSerializedSize());
     }
+    return refusal(operation);
+  }
+
+  private static Operation refusal(Operation operation) {
     // Each release answers a refused transaction with a nack, whatever the operation was.
     return Operation.newBuilder()
         .setSequence(operation.getSequence())

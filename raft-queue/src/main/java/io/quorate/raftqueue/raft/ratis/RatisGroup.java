@@ -77,6 +77,11 @@ final class RatisGroup implements RaftGroup {
   private volatile @Nullable LogDirectory logDirectory;
   private volatile @Nullable FailedElection failedElection;
   private volatile boolean sitsOut;
+
+  /** Guards the changes of {@link #sitsOut}. Nobody waits for the disk while holding it. */
+  private final Object sitOutLock = new Object();
+
+  private boolean sitsOutForGood;
   private volatile boolean joins;
   private volatile long reservedBytes;
   private volatile boolean started;
@@ -221,7 +226,21 @@ final class RatisGroup implements RaftGroup {
   }
 
   @Override
+  public void sitOutForGood() {
+    synchronized (sitOutLock) {
+      sitsOutForGood = true;
+      changeSittingOut(true);
+    }
+  }
+
+  @Override
   public void setSittingOut(boolean sitsOut) {
+    synchronized (sitOutLock) {
+      changeSittingOut(sitsOut || sitsOutForGood);
+    }
+  }
+
+  private void changeSittingOut(boolean sitsOut) {
     if (this.sitsOut && !sitsOut) {
       machine.onSatOut();
     }

@@ -1,0 +1,112 @@
+package io.quorate.raftqueue.shard;
+
+import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.Operation;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.queue.ApplyListener;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.SessionState;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Keeps an exception of the leader's reactions out of the entry that is being applied. It then
+ * costs the leadership, which can begin again, and not the replica. Event loop only.
+ */
+final class GuardedListener implements ApplyListener {
+
+  private final Consumer<RuntimeException> onException;
+
+  /** Nobody after an exception: a leader that has missed a refusal would confirm that operation. */
+  private ApplyListener leader;
+
+  GuardedListener(ApplyListener leader, Consumer<RuntimeException> onException) {
+    this.leader = leader;
+    this.onException = onException;
+  }
+
+  private void guard(Runnable reaction) {
+    try {
+      reaction.run();
+    } catch (RuntimeException e) {
+      leader = ApplyListener.NONE;
+      onException.accept(e);
+    }
+  }
+
+  @Override
+  public void onSessionAdvanced(int node, SessionState session, long before) {
+    guard(() -> leader.onSessionAdvanced(node, session, before));
+  }
+
+  @Override
+  public void onEnqueued(QueueState queue, long position) {
+    guard(() -> leader.onEnqueued(queue, position));
+  }
+
+  @Override
+  public void onAcked(QueueState queue, long position) {
+    guard(() -> leader.onAcked(queue, position));
+  }
+
+  @Override
+  public void onNotEnqueued(QueueState queue, Message message) {
+    guard(() -> leader.onNotEnqueued(queue, message));
+  }
+
+  @Override
+  public void onDropped(QueueState queue, long position, Drop.Reason reason) {
+    guard(() -> leader.onDropped(queue, position, reason));
+  }
+
+  @Override
+  public void onDeadLettered(QueueState queue, long position) {
+    guard(() -> leader.onDeadLettered(queue, position));
+  }
+
+  @Override
+  public void onLetterLeaving(QueueState queue, long position) {
+    guard(() -> leader.onLetterLeaving(queue, position));
+  }
+
+  @Override
+  public void onLetterParked(QueueState queue, long position, boolean parked) {
+    guard(() -> leader.onLetterParked(queue, position, parked));
+  }
+
+  @Override
+  public void onRequeued(QueueState queue, long position, long readyAtMs) {
+    guard(() -> leader.onRequeued(queue, position, readyAtMs));
+  }
+
+  @Override
+  public void onPurged(QueueState queue, long messages) {
+    guard(() -> leader.onPurged(queue, messages));
+  }
+
+  @Override
+  public void onRefused(List<Operation> operations) {
+    guard(() -> leader.onRefused(operations));
+  }
+
+  @Override
+  public void onHeld(Hold hold) {
+    guard(() -> leader.onHeld(hold));
+  }
+
+  @Override
+  public void onWatermarkRaised(QueueState queue) {
+    guard(() -> leader.onWatermarkRaised(queue));
+  }
+
+  @Override
+  public void onCloseDecided(QueueState queue) {
+    guard(() -> leader.onCloseDecided(queue));
+  }
+
+  @Override
+  public void onQueueDeleted(QueueState queue) {
+    guard(() -> leader.onQueueDeleted(queue));
+  }
+}
