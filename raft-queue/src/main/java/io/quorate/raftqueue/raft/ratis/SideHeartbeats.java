@@ -4,6 +4,7 @@ import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +39,7 @@ final class SideHeartbeats implements LeaderStream.Listener {
 
   private final Appender appender;
   private final int intervalMs;
-  private volatile @Nullable LeaderStream stream;
+  private final AtomicReference<@Nullable LeaderStream> stream = new AtomicReference<>();
   private volatile long repliedNanos = System.nanoTime() - LINGER_NANOS;
 
   // Guarded by this.
@@ -50,7 +51,32 @@ final class SideHeartbeats implements LeaderStream.Listener {
     this.intervalMs = intervalMs;
   }
 
-  /** A large append is about to be sent, or is still on its way. */
+  /**
+   * Opens the stream before a large append is sent. Afterwards each step of the handshake would
+   * wait in the queues of the network, which the append fills.
+   */
+  void prepare() {
+    activate();
+    try {
+      connect();
+    } catch (IOException e) {
+      LOG.debug("{}: no second stream: {}", appender, e.toString());
+    }
+  }
+
+  private LeaderStream connect() throws IOException {
+    LeaderStream current = stream.get();
+    if (current != null) {
+      return current;
+    }
+    LeaderStream opened = appender.openStream(appender + "-heartbeat-replies", this);
+    if (!stream.compareAndSet(null, opened) || !appender.isRunning()) {
+      opened.close(); // the other thread was faster, or has ended
+    }
+    return opened;
+  }
+
+  /** A large append is on its way. */
   synchronized void activate() {
     neededNanos = System.nanoTime();
     if (!isActive) {
@@ -77,12 +103,7 @@ final class SideHeartbeats implements LeaderStream.Listener {
       try {
         Thread.sleep(intervalMs);
         if (appender.isHeartbeatOverdue()) {
-          LeaderStream current = stream;
-          if (current == null) {
-            current = appender.openStream(appender + "-heartbeat-replies", this);
-            stream = current;
-          }
-          appender.sendSideHeartbeat(current);
+          appender.sendSideHeartbeat(connect());
         }
       } catch (IOException | InterruptedException | RuntimeException e) {
         LOG.debug("{}: no heartbeat beside a large append: {}", appender, e.toString());
@@ -93,8 +114,7 @@ final class SideHeartbeats implements LeaderStream.Listener {
 
   /** Closes the stream. The next heartbeat opens another one. */
   void disconnect() {
-    LeaderStream old = stream;
-    stream = null;
+    LeaderStream old = stream.getAndSet(null);
     if (old != null) {
       old.close();
     }
@@ -111,7 +131,8 @@ final class SideHeartbeats implements LeaderStream.Listener {
     from.close(); // never requested
   }
 
-  /** The next heartbeat fails, and the one after it reconnects. */
   @Override
-  public void onEnd(LeaderStream ended, IOException cause) {}
+  public void onEnd(LeaderStream ended, IOException cause) {
+    stream.compareAndSet(ended, null);
+  }
 }

@@ -252,7 +252,7 @@ final class StreamLogAppender extends LogAppenderBase
       resetHeartbeatTrigger();
     }
     if (pending.bytes() >= SideHeartbeats.LARGE_BYTES) {
-      sideHeartbeats.activate();
+      sideHeartbeats.prepare();
     }
     current.send(completed(request).build());
     getFollower().updateLastRpcSendTime(request.getEntriesCount() == 0);
