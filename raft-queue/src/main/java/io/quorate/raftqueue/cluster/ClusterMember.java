@@ -37,6 +37,9 @@ import io.quorate.raftqueue.link.LinkIdentity;
 import io.quorate.raftqueue.link.LinkListener;
 import io.quorate.raftqueue.link.LinkServer;
 import io.quorate.raftqueue.link.PeerLink;
+import io.quorate.raftqueue.link.Router;
+import io.quorate.raftqueue.link.route.Relay;
+import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
@@ -88,6 +91,7 @@ public final class ClusterMember implements AutoCloseable {
   private final LinkIdentity identity;
   private final LinkListener linkEvents = new LinkEvents();
   private final LinkServer linkServer;
+  private final Router router;
   private final NodeRpc rpc;
   private final ReplicaRequests replicaRequests;
   private final RatisNode raft;
@@ -243,11 +247,13 @@ public final class ClusterMember implements AutoCloseable {
 
     this.identity = new LinkIdentity(config.cluster(), config.nodeId(), incarnation);
     this.linkServer = new LinkServer(identity, linkEvents, config.settings());
+    this.router = new Router(config.nodeId(), links::peers, this::setRoute, config.settings());
+    problems.add(router);
     this.raft =
         RatisNode.create(
             ratisConfig(),
             List.of(linkServer.service()),
-            Map.of(LinkServer.MAGIC, linkServer::accept));
+            Map.of(LinkServer.MAGIC, linkServer::accept, Relay.MAGIC, router.relay()::accept));
     BackupSnapshots snapshots =
         new BackupSnapshots(config, groups, readBarrier, raft, replicas.snapshotWriter());
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
@@ -446,6 +452,11 @@ public final class ClusterMember implements AutoCloseable {
     PeerLink link = new PeerLink(node, host, port, key, identity, linkEvents, config.settings());
     links.addPeer(link);
     link.start();
+    router.start();
+  }
+
+  private void setRoute(int node, Route route) {
+    raft.setRoute(node, route);
   }
 
   /** Creates the replica of a shard. Returns its group, which is not started yet. */
@@ -747,6 +758,7 @@ public final class ClusterMember implements AutoCloseable {
       Ping.Builder ping =
           Alarm.toPing(flowControl.alarms(config.nodeId())).toBuilder()
               .addAllProblems(problems.report())
+              .putAllSilentMs(router.heardNodes())
               .setClockMs(System.currentTimeMillis())
               .setFitness(fitness.report(config.nodeId()).toMessage())
               .setFreeDiskBytes(diskAlarm.bytesUntilAlarm());
@@ -857,6 +869,7 @@ public final class ClusterMember implements AutoCloseable {
     closed = true;
     fitness.close();
     clients.values().forEach(ShardClient::close);
+    router.close();
     links.peers().forEach(PeerLink::close);
     linkServer.close();
     raft.close();
