@@ -58,7 +58,7 @@ public final class NodeMetrics implements AutoCloseable {
         .tag("node", Integer.toString(nodeId))
         .register(registry);
     Gauge.builder("quorate.ready", () -> ready.getAsBoolean() ? 1 : 0)
-        .description("1 if the node accepts clients and all Raft groups have a leader, otherwise 0")
+        .description("1 if /health/ready says that the node is ready, otherwise 0")
         .register(registry);
   }
 
