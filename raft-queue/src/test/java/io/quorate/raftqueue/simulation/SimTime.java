@@ -4,7 +4,7 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
 /** Virtual time in microseconds, with its events, and the only source of random numbers. */
-final class SimTime {
+public final class SimTime {
 
   private record Event(long at, long number, Runnable task) {}
 
@@ -19,21 +19,21 @@ final class SimTime {
   private long now;
   private long numbers;
 
-  SimTime(long seed, int batchDelayUs) {
+  public SimTime(long seed, int batchDelayUs) {
     this.random = new SplittableRandom(~seed);
     this.batchDelayUs = batchDelayUs;
   }
 
-  long now() {
+  public long now() {
     return now;
   }
 
-  void after(long delayUs, Runnable task) {
+  public void after(long delayUs, Runnable task) {
     events.add(new Event(now + Math.max(0, delayUs), ++numbers, task));
   }
 
   /** Lets {@code us} microseconds pass. */
-  void pass(long us) {
+  public void pass(long us) {
     long end = now + us;
     while (!events.isEmpty() && events.peek().at() <= end) {
       Event event = events.remove();
@@ -49,7 +49,7 @@ final class SimTime {
   }
 
   /** From {@code from}, included, to {@code to}, not included. */
-  int between(int from, int to) {
+  public int between(int from, int to) {
     return from + random.nextInt(to - from);
   }
 

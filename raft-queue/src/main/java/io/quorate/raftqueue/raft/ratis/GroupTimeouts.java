@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
@@ -29,6 +30,7 @@ final class GroupTimeouts implements DivisionProperties {
   private final int minMs;
   private final int spreadMs;
   private final Patience patience;
+  private final LongSupplier clockMs;
 
   /** Ratis draws from the range of two calls, which must not be empty if the patience falls. */
   private final ThreadLocal<int[]> lastMinMs = ThreadLocal.withInitial(() -> new int[1]);
@@ -42,6 +44,11 @@ final class GroupTimeouts implements DivisionProperties {
   private volatile long heardMs;
 
   GroupTimeouts(RatisConfig.Limits limits, Patience patience) {
+    this(limits, patience, GroupTimeouts::nowMs);
+  }
+
+  GroupTimeouts(RatisConfig.Limits limits, Patience patience, LongSupplier clockMs) {
+    this.clockMs = clockMs;
     this.minMs = limits.electionTimeoutMinMs();
     this.spreadMs = limits.electionTimeoutMaxMs() - minMs;
     this.patience = patience;
@@ -53,13 +60,18 @@ final class GroupTimeouts implements DivisionProperties {
    * @param isAlone whether the first election keeps its own, very short timeouts
    */
   void install(RaftServer.Division division, boolean isAlone) throws IOException {
-    info = division.getInfo();
+    observe(division.getInfo());
     try {
       field(division, "divisionProperties").set(division, this);
       ((AtomicBoolean) field(division, "firstElectionSinceStartup").get(division)).set(isAlone);
     } catch (ReflectiveOperationException e) {
       throw new IOException("unsupported version of Ratis: " + e, e);
     }
+  }
+
+  /** Names the source of the replica's role and leader. */
+  void observe(DivisionInfo replica) {
+    info = replica;
   }
 
   private static Field field(Object owner, String name) throws NoSuchFieldException {
@@ -74,7 +86,7 @@ final class GroupTimeouts implements DivisionProperties {
 
   /** An append or a heartbeat has arrived, for which this replica makes a promise. */
   void onAppend(long term, int promisedMs) {
-    long now = nowMs();
+    long now = clockMs.getAsLong();
     if (term < leaderTerm) {
       return;
     }
@@ -100,7 +112,7 @@ final class GroupTimeouts implements DivisionProperties {
 
   /** This replica has waited for a reply that it still needed as a candidate. */
   void onVoteReply(long waitedMs, boolean isRefusal) {
-    patience.recordDelay(waitedMs, nowMs());
+    patience.recordDelay(waitedMs, clockMs.getAsLong());
     isLeaderUnreachable = false;
     if (isRefusal) { // the votes may be split, and then there is no election to wait for
       electionTerm = -1;
