@@ -502,8 +502,7 @@ final class PublisherLink extends Link {
   private EndpointError refusal(List<QueueRef> queues) {
     var queue = queues.size() == 1 ? broker.catalog().queue(queues.get(0).id()) : null;
     return queue == null
-        ? EndpointError.of(
-            Condition.RESOURCE_LIMIT_EXCEEDED, "a queue refused the message: it is full")
+        ? EndpointError.of(Condition.RESOURCE_LIMIT_EXCEEDED, Outcome.WHY_REJECTED)
         : new EndpointError(
             Condition.RESOURCE_LIMIT_EXCEEDED.text(),
             "queue '" + queue.name() + "' exceeded maximum length",

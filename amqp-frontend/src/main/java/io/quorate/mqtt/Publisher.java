@@ -99,7 +99,7 @@ final class Publisher {
         case REJECTED -> {
           context.metrics().refused(1);
           if (message.qos() > 0) {
-            refuse(this, ReasonCode.QUOTA_EXCEEDED, "a queue refused the message: it is full");
+            refuse(this, ReasonCode.QUOTA_EXCEEDED, Outcome.WHY_REJECTED);
           } else {
             context.metrics().dropped(DropReason.QUEUE_REFUSED);
           }

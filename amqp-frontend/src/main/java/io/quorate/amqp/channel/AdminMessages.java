@@ -135,8 +135,7 @@ public final class AdminMessages implements Messages {
         .thenApply(
             outcome -> {
               if (outcome == Outcome.REJECTED) {
-                throw new RefusedException(
-                    Reason.PRECONDITION_FAILED, "a queue refused the message: it is full");
+                throw new RefusedException(Reason.PRECONDITION_FAILED, Outcome.WHY_REJECTED);
               }
               return outcome == Outcome.ACCEPTED ? queues : List.<QueueRef>of();
             });
