@@ -63,7 +63,7 @@ final class ClusterReadiness {
   boolean await(CompletableFuture<ExitCode> stop) throws StartException {
     long nextReport = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPORT_MS);
     while (!stopped(stop)) {
-      if (member.ready() && ensureUser(stop)) {
+      if (member.canServe() && ensureUser(stop)) {
         return true;
       }
       if (System.nanoTime() - nextReport > 0) {

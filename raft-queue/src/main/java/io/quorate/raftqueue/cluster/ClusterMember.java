@@ -61,6 +61,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -259,7 +260,7 @@ public final class ClusterMember implements AutoCloseable {
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
     raft.refuse(lost.nodes());
     raft.reserveDiskSpace(config.settings().get(LimitSettings.DISK_FREE_LIMIT));
-    this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders);
+    this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders, problems);
     problems.add(readiness);
     this.fitness =
         new FitnessMonitor(
@@ -826,13 +827,29 @@ public final class ClusterMember implements AutoCloseable {
 
   /** Whether every group has a leader that this node can reach, and the catalog is current. */
   public boolean ready() {
+    return isReady(group -> leaders.leader(group) != null);
+  }
+
+  /**
+   * As {@link #ready}, but does not wait for a shard with a failed replica: it may never get a
+   * leader, and the clients of the other shards must not wait for that.
+   */
+  public boolean canServe() {
+    return isReady(
+        group ->
+            leaders.leader(group) != null
+                || members.replicas(group).stream()
+                    .anyMatch(node -> problems.hasFailed(node, group)));
+  }
+
+  private boolean isReady(IntPredicate isSettled) {
     return announced.isDone()
         && !announced.isCompletedExceptionally()
         && catalog.membership().version() > 0
         && members.current().groups().keySet().stream()
             .allMatch(
                 group ->
-                    leaders.leader(group) != null
+                    isSettled.test(group)
                         && (group == RaftGroup.CATALOG || clients.containsKey(group)));
   }
 

@@ -19,6 +19,7 @@ final class ReplicaReadiness implements Problem.Source {
   private final int node;
   private final Map<Integer, RaftGroup> groups;
   private final LeaderDirectory leaders;
+  private final Problems known;
 
   /** Since when replicas are behind a leader, by group. */
   private Map<Integer, Long> behindNanos = Map.of();
@@ -26,10 +27,12 @@ final class ReplicaReadiness implements Problem.Source {
   /**
    * @param groups the groups with a replica on this node, by number
    */
-  ReplicaReadiness(int node, Map<Integer, RaftGroup> groups, LeaderDirectory leaders) {
+  ReplicaReadiness(
+      int node, Map<Integer, RaftGroup> groups, LeaderDirectory leaders, Problems known) {
     this.node = node;
     this.groups = groups;
     this.leaders = leaders;
+    this.known = known;
   }
 
   /** One line for each replica that could not stand in for one of another node. */
@@ -37,11 +40,19 @@ final class ReplicaReadiness implements Problem.Source {
     List<String> obstacles = new ArrayList<>();
     for (RaftGroup group : new TreeMap<>(groups).values()) {
       Standing standing = group.standing();
-      if (standing != Standing.CAUGHT_UP) {
+      if (standing != Standing.CAUGHT_UP && !hasFailedWithItsShard(group.id())) {
         obstacles.add(describe(group.id(), standing));
       }
     }
     return obstacles;
+  }
+
+  /**
+   * An entry that fails on one replica likely fails on the others too. That must not take their
+   * nodes out of a load balancer at once, and no majority is left that a restart could cost.
+   */
+  private boolean hasFailedWithItsShard(int shard) {
+    return leaders.leader(shard) == null && known.hasFailed(node, shard);
   }
 
   /** Whatever makes a replica sit out names that problem itself. */

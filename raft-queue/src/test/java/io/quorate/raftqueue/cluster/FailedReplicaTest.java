@@ -55,6 +55,15 @@ class FailedReplicaTest {
         publish(cluster, node, other);
       }
 
+      TestCluster.await(
+          () ->
+              cluster
+                  .member(first)
+                  .unreadyReplicas()
+                  .contains("shard 0: the replica on node %d takes no part".formatted(first)));
+      assertThat(cluster.member(first).status().transferLeadership(0, first))
+          .isCompletedExceptionally();
+
       // Without a majority the shard waits, and its nodes serve the other shards.
       int second = 1 + first % 3;
       fail(cluster, second, bad);
@@ -84,18 +93,23 @@ class FailedReplicaTest {
       QueueRef bad = ClusterMemberTest.declare(cluster.broker(1), "bad", 0);
       QueueRef other = ClusterMemberTest.declare(cluster.broker(1), "other", 1);
       cluster.member(1).replicas().send(0, failing(bad), done -> {});
-      // The leader stops first, and the next one commits the entry for the last replica.
+      // Without the other two, the last replica may never learn that the entry is committed.
       TestCluster.await(() -> failedReplicas(cluster, 1).size() >= 2);
       publish(cluster, 1, other);
 
-      int restarted = Objects.requireNonNull(failedReplicas(cluster, 1).get(0).node());
-      cluster.stop(restarted);
-      cluster.start(restarted);
-      // Whether it learns that the entry is committed depends on who is left.
-      publish(cluster, restarted, other);
+      NODES.forEach(cluster::stop);
       for (int node : NODES) {
-        assertThat(cluster.member(node).failed()).isNotDone();
+        cluster.start(node);
       }
+      for (int node : NODES) {
+        ClusterMember member = cluster.member(node);
+        TestCluster.await(() -> failedReplicas(cluster, node).size() >= 2 && member.canServe());
+        publish(cluster, node, other);
+        assertThat(member.failed()).isNotDone();
+      }
+      ClusterMember failed =
+          cluster.member(Objects.requireNonNull(failedReplicas(cluster, 1).get(0).node()));
+      TestCluster.await(() -> !failed.ready() && failed.unreadyReplicas().isEmpty());
     }
   }
 
