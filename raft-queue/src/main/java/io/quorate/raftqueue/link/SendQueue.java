@@ -52,8 +52,9 @@ final class SendQueue<M extends MessageLite> {
   /** What is left of the message that is sent in parts. Changed on the event loop only. */
   private volatile @Nullable ByteBuf unsent;
 
-  /** Event loop only. */
-  private long writtenNanos = System.nanoTime();
+  // Event loop only.
+  private long writtenNanos;
+  private boolean hasWritten;
 
   /**
    * @param limitBytes queued bytes above which the queue is full
@@ -196,6 +197,7 @@ final class SendQueue<M extends MessageLite> {
   private int write(ChannelHandlerContext open, ByteBuf bytes) {
     int length = bytes.readableBytes();
     writtenNanos = System.nanoTime();
+    hasWritten = true;
     open.write(bytes, open.voidPromise());
     return length;
   }
@@ -223,7 +225,10 @@ final class SendQueue<M extends MessageLite> {
    * event loop.
    */
   void showProgress(ChannelHandlerContext open) {
-    if (hasParts && System.nanoTime() - writtenNanos > QUIET_NANOS && open.channel().isWritable()) {
+    if (hasParts
+        && hasWritten // the hello must be the first frame
+        && System.nanoTime() - writtenNanos > QUIET_NANOS
+        && open.channel().isWritable()) {
       write(open, partHeader(open, 0));
       open.flush();
     }

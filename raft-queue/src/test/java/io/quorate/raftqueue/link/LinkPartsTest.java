@@ -130,6 +130,16 @@ class LinkPartsTest {
   }
 
   @Test
+  void theFirstFrameIsTheHelloAlsoAfterALongHandshake() throws Exception {
+    try (TestLinkServer server = new TestLinkServer(events, PATIENT);
+        StalledSocket<FromNode> slow = StalledSocket.open(server.port(), FromNode.parser())) {
+      Thread.sleep(1_000); // longer than a link is quiet before it shows progress
+      slow.send(ToNode.newBuilder().setHello(HELLO).build());
+      assertThat(slow.next(any -> true).hasHello()).isTrue();
+    }
+  }
+
+  @Test
   void anInvalidPartClosesTheLink() throws Exception {
     int[][] invalid = {
       {PART | 2 * PART_BYTES}, // a part that is too long
