@@ -265,6 +265,7 @@ public final class ClusterMember implements AutoCloseable {
     this.fitness =
         new FitnessMonitor(
             config,
+            incarnation,
             new FitnessMonitor.Parts(
                 groups, replicas, members, leaders, links, diskAlarm, diskSpace),
             raft::patienceMs,

@@ -60,6 +60,7 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
       DiskSpace diskSpace) {}
 
   private final int node;
+  private final long incarnation;
   private final long maxLocalBytes;
   private final Parts parts;
   private final LongSupplier patienceMs;
@@ -91,12 +92,14 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
    */
   FitnessMonitor(
       ClusterConfig config,
+      long incarnation,
       Parts parts,
       LongSupplier patienceMs,
       BooleanSupplier isReady,
       Executor logger,
       Consumer<Throwable> onFailed) {
     this.node = config.nodeId();
+    this.incarnation = incarnation;
     this.maxLocalBytes = config.settings().get(LimitSettings.DISK_FREE_LIMIT) / 4;
     this.parts = parts;
     this.patienceMs = patienceMs;
@@ -167,7 +170,7 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
     Map<Integer, Attendance.Heard> others = new HashMap<>(heard);
     others.keySet().removeIf(other -> !parts.links().isReachable(other));
     FitnessReport before = report;
-    FitnessReport now = attendance.decide(groups, others);
+    FitnessReport now = attendance.decide(groups, others).withIncarnation(incarnation);
     carryOut(now);
     report = now;
     reportedMs = nowMs;

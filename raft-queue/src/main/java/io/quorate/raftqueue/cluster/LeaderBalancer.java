@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.fitness.FitnessReport;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +28,9 @@ final class LeaderBalancer {
   /** Ticks in a row for which the preferred leader must be reachable. */
   private static final int MIN_TICKS = 10;
 
-  /** The same after failed transfers, during which proposals wait: it doubles up to this. */
+  /**
+   * It doubles up to this with each transfer that fails or does not last: clients wait for both.
+   */
   private static final int MAX_TICKS = 600;
 
   /** Ticks without a commit after which a shard is idle: nobody waits for its transfer. */
@@ -59,6 +62,7 @@ final class LeaderBalancer {
   private final ClusterStatus status;
   private final IntFunction<FitnessReport> reports;
   private final Map<Integer, Misplaced> misplaced = new ConcurrentHashMap<>();
+  private final Map<Integer, Relapses> relapses = new HashMap<>();
 
   /** Ticks that are required after failed transfers, by shard. */
   private final Map<Integer, Integer> requiredTicks = new ConcurrentHashMap<>();
@@ -89,6 +93,9 @@ final class LeaderBalancer {
               .filter(node -> mayLead || isFit(node))
               .findFirst()
               .orElse(null);
+      if (preferred != null) {
+        relapses(id).observe(group.leader(), preferred, reports.apply(preferred).incarnation());
+      }
       if (!group.role().equals("LEADER")
           || (id < 0 && mayLead)
           || preferred == null
@@ -131,7 +138,12 @@ final class LeaderBalancer {
 
   private int requiredTicks(int shard, boolean mayLead) {
     int required = requiredTicks.getOrDefault(shard, mayLead ? MIN_TICKS : 1);
-    return mayLead ? required : Math.min(required, MIN_TICKS);
+    int afterRelapses = (int) Math.min(MIN_TICKS * Math.pow(2, relapses(shard).count()), MAX_TICKS);
+    return mayLead ? Math.max(required, afterRelapses) : Math.min(required, MIN_TICKS);
+  }
+
+  private Relapses relapses(int shard) {
+    return relapses.computeIfAbsent(shard, id -> new Relapses());
   }
 
   private void transferIfLevel(int group, Misplaced shard, int preferred, long levelIndex) {

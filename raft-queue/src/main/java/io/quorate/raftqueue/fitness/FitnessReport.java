@@ -13,9 +13,14 @@ import java.util.Set;
  * @param strains the ailments that the node has, or has come near to a moment ago
  * @param groupsSatOut the groups whose replica on the node sits out
  * @param isOnProbation whether the node sits out, or has done so too recently to be given a shard
+ * @param incarnation rises with every start of the node; 0 if it is unknown
  */
 public record FitnessReport(
-    Set<Ailment> ailments, Set<Ailment> strains, Set<Integer> groupsSatOut, boolean isOnProbation) {
+    Set<Ailment> ailments,
+    Set<Ailment> strains,
+    Set<Integer> groupsSatOut,
+    boolean isOnProbation,
+    long incarnation) {
 
   public static final FitnessReport FIT = new FitnessReport(Set.of(), Set.of(), Set.of(), false);
 
@@ -23,6 +28,14 @@ public record FitnessReport(
     ailments = Set.copyOf(ailments);
     strains = Set.copyOf(strains);
     groupsSatOut = Set.copyOf(groupsSatOut);
+  }
+
+  public FitnessReport(
+      Set<Ailment> ailments,
+      Set<Ailment> strains,
+      Set<Integer> groupsSatOut,
+      boolean isOnProbation) {
+    this(ailments, strains, groupsSatOut, isOnProbation, 0);
   }
 
   /** A node of release 0.1.0 sends no report. It counts as fit unless it has a disk alarm. */
@@ -36,7 +49,8 @@ public record FitnessReport(
         decode(sent.getAilmentsList()),
         decode(sent.getStrainsList()),
         Set.copyOf(sent.getGroupsSatOutList()),
-        sent.getOnProbation());
+        sent.getOnProbation(),
+        sent.getIncarnation());
   }
 
   public NodeFitness toMessage() {
@@ -45,6 +59,7 @@ public record FitnessReport(
         .addAllStrains(encode(strains))
         .addAllGroupsSatOut(groupsSatOut)
         .setOnProbation(isOnProbation)
+        .setIncarnation(incarnation)
         .build();
   }
 
@@ -61,6 +76,10 @@ public record FitnessReport(
 
   /** The same report with other strains. */
   public FitnessReport withStrains(Set<Ailment> others) {
-    return new FitnessReport(ailments, others, groupsSatOut, isOnProbation);
+    return new FitnessReport(ailments, others, groupsSatOut, isOnProbation, incarnation);
+  }
+
+  public FitnessReport withIncarnation(long number) {
+    return new FitnessReport(ailments, strains, groupsSatOut, isOnProbation, number);
   }
 }

@@ -35,6 +35,7 @@ class LeaderBalancerTest {
   private List<Integer> members = List.of(4, 2, 3);
   private final Map<Integer, FitnessReport> reports = new HashMap<>();
   private long commitIndex = COMMIT_INDEX;
+  private int leader = 1;
   private boolean refuses;
   private long newLeadersIndex = COMMIT_INDEX;
   private final List<Integer> transfers = new ArrayList<>();
@@ -54,7 +55,14 @@ class LeaderBalancerTest {
                         case "groups" ->
                             List.of(
                                 new ClusterStatus.Group(
-                                    0, 1, "LEADER", 1, commitIndex, 0, members, voters));
+                                    0,
+                                    leader,
+                                    leader == 1 ? "LEADER" : "FOLLOWER",
+                                    1,
+                                    commitIndex,
+                                    0,
+                                    members,
+                                    voters));
                         case "replicas" ->
                             CompletableFuture.completedFuture(
                                 List.of(
@@ -161,6 +169,42 @@ class LeaderBalancerTest {
     newLeadersIndex = commitIndex;
     tick(10, 0); // an idle one does not
     assertThat(transfers).containsExactly(4, 4);
+  }
+
+  @Test
+  void aNodeThatKeepsLosingItsShardWaitsLongerEachTime() {
+    members = List.of(4, 1, 2);
+    List<Integer> waits = new ArrayList<>();
+    for (int round = 0; round < 8; round++) {
+      waits.add(handOverFor(5));
+    }
+    assertThat(waits).containsExactly(10, 20, 40, 80, 160, 320, 600, 600);
+
+    handOverFor(200);
+    assertThat(handOverFor(5)).isEqualTo(10);
+  }
+
+  @Test
+  void aNodeThatIsRestartedAgainAndAgainWaitsNoLonger() {
+    members = List.of(4, 1, 2);
+    for (int start = 1; start < 5; start++) {
+      tick(1, 0); // it is gone
+      reports.put(4, FitnessReport.FIT.withIncarnation(start));
+      assertThat(1 + handOverFor(5)).isEqualTo(10);
+    }
+  }
+
+  /** Returns the ticks until the transfer. Node 4 then loses the shard after some ticks. */
+  private int handOverFor(int ledTicks) {
+    transfers.clear();
+    int ticks = 0;
+    for (; transfers.isEmpty() && ticks < 1_000; ticks++) {
+      balancer.tick();
+    }
+    leader = 4;
+    tick(ledTicks, 0);
+    leader = 1;
+    return ticks;
   }
 
   /** Under load, node 4 is one entry behind. */
