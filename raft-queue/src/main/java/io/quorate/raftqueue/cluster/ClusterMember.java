@@ -262,6 +262,11 @@ public final class ClusterMember implements AutoCloseable {
     raft.reserveDiskSpace(config.settings().get(LimitSettings.DISK_FREE_LIMIT));
     this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders, problems);
     problems.add(readiness);
+    problems.add(
+        new SlowCluster(
+            config.nodeId(),
+            config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN),
+            raft::patienceMs));
     this.fitness =
         new FitnessMonitor(
             config,
