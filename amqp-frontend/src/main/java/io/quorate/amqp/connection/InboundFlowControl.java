@@ -30,6 +30,8 @@ public final class InboundFlowControl {
     BROKER_FULL,
     /** A shard that the connection has published to is over its budget. */
     AWAITED_TURN,
+    /** The other connections of this thread have waited long enough. */
+    YIELDED,
     /** Too many methods wait for an earlier one of their channel. */
     QUEUED_METHODS,
     /** The client does not read the answers to its methods. */
@@ -38,6 +40,12 @@ public final class InboundFlowControl {
 
   /** Publishers are not notified of shorter pauses. */
   private static final long BLOCKED_NOTICE_DELAY_MS = 500;
+
+  /** What a connection may publish in one go: some milliseconds of work for its thread. */
+  private static final int STEPS_IN_ONE_GO = 16_384;
+
+  /** Of a message, beside one step for each of its queues. */
+  private static final int MESSAGE_STEPS = 3;
 
   private final FrontendContext context;
   private final ClientSocket socket;
@@ -52,6 +60,7 @@ public final class InboundFlowControl {
   private final long maxTransactionBytes;
   private final long maxUnsentBytes;
   private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
+  private int steps;
   private long unconfirmedBytes;
   private long unfinishedBytes;
   private long transactionBytes;
@@ -100,7 +109,7 @@ public final class InboundFlowControl {
 
   /** Whether input has to wait although it was read: one read can hold seconds of work. */
   boolean isAwaitingTurn() {
-    return reasons.contains(Reason.AWAITED_TURN);
+    return reasons.contains(Reason.AWAITED_TURN) || reasons.contains(Reason.YIELDED);
   }
 
   // ---- reading
@@ -133,6 +142,7 @@ public final class InboundFlowControl {
 
   public void onReadComplete() {
     turns.onRead();
+    steps = 0;
     if (socket.unsentBytes() > maxUnsentBytes) {
       pause(Reason.UNSENT_BYTES);
     }
@@ -202,9 +212,20 @@ public final class InboundFlowControl {
     }
   }
 
-  /** Counts a message that the broker has got, and pauses if a shard is over its budget. */
+  /**
+   * Counts a message that the broker has got. Pauses if a shard is over its budget, or if the
+   * connection has had its thread for long.
+   */
   public void charge(Message message, List<QueueRef> queues) {
-    PublisherBudget.Pause pause = stopped ? null : turns.charge(message, queues);
+    if (stopped) {
+      return;
+    }
+    steps += MESSAGE_STEPS + queues.size();
+    if (steps >= STEPS_IN_ONE_GO && !reasons.contains(Reason.YIELDED)) {
+      pause(Reason.YIELDED);
+      socket.schedule(0, this::afterOthers); // unlike a task, a timer lets sockets be read first
+    }
+    PublisherBudget.Pause pause = turns.charge(message, queues);
     if (pause != null) {
       pause(Reason.AWAITED_TURN);
       if (pause.isShardFull() && !isBlocked()) {
@@ -216,6 +237,16 @@ public final class InboundFlowControl {
   /** As {@link #charge(Message, List)}, for the messages of a transaction. */
   public void charge(Commit commit) {
     commit.messages().forEach(publish -> charge(publish.message(), publish.queues()));
+  }
+
+  private void afterOthers() {
+    events.post(
+        () -> {
+          steps = 0;
+          turns.onRead();
+          resume(Reason.YIELDED);
+          resumeInput.run();
+        });
   }
 
   private void onTurn() {

@@ -116,6 +116,18 @@ class PublisherTurnsTest {
   }
 
   @Test
+  void aLongReadLetsOtherConnectionsGoFirst() {
+    connection.budget = PublisherBudget.UNLIMITED;
+    connection.sendInOneRead(5_000);
+    assertThat(published).isEqualTo(4_096);
+    assertThat(connection.reading).isFalse();
+    runTimers();
+    connection.runTasks();
+    assertThat(published).isEqualTo(5_000);
+    assertThat(connection.reading).isTrue();
+  }
+
+  @Test
   void aFullShardIsReportedAsBlocked() {
     isShardFull = true;
     connection.sendInOneRead(3);
