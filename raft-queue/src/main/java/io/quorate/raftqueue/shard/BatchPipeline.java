@@ -28,6 +28,12 @@ final class BatchPipeline {
   private static final long ARRIVALS_CHECK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   /**
+   * An entry is applied in one task, and a queue costs two bytes of it but far more time: so an
+   * entry ends when its messages have entered this many queues.
+   */
+  private static final int MAX_QUEUES_ENTERED = 16_384;
+
+  /**
    * @param awaited number of operations that clients wait for
    */
   private record FullBatch(Batch batch, int operations, int awaited) {}
@@ -46,6 +52,7 @@ final class BatchPipeline {
   private @Nullable Session runSession;
   private long openBytes;
   private int openOperations;
+  private int openQueuesEntered;
   private int inFlight;
 
   /** Number of operations in the entry that was proposed last. */
@@ -106,7 +113,8 @@ final class BatchPipeline {
     Objects.requireNonNull(run).addOperations(operation);
     openBytes += operation.getSerializedSize() + 4L;
     openOperations++;
-    if (openBytes >= batchBytes) {
+    openQueuesEntered += operation.getEnqueue().getQueueIdsCount();
+    if (openBytes >= batchBytes || openQueuesEntered >= MAX_QUEUES_ENTERED) {
       closeBatch();
     }
   }
@@ -127,6 +135,7 @@ final class BatchPipeline {
     run = null;
     openBytes = 0;
     openOperations = 0;
+    openQueuesEntered = 0;
     awaited = 0;
     flushRequested = false;
   }

@@ -137,6 +137,19 @@ class BatchPipelineTest {
   }
 
   @Test
+  void endsAnEntryWhoseMessagesEnterManyQueues() {
+    Enqueue.Builder wide = Enqueue.newBuilder();
+    for (int queue = 1; queue <= 2_048; queue++) {
+      wide.addQueueIds(queue);
+    }
+    for (int i = 0; i < 20; i++) {
+      pipeline.add(null, Operation.newBuilder().setEnqueue(wide).build());
+    }
+    pipeline.flush();
+    assertThat(group.entries).containsExactly(8, 8);
+  }
+
+  @Test
   void limitsEntriesInFlight() {
     for (int i = 0; i < 5; i++) {
       add(1, 10);
