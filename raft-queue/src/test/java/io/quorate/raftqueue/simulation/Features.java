@@ -70,7 +70,9 @@ record Features(
         pick(random, 1, 2, 2, 8),
         new Bounds(
             random.nextInt(3) == 0 ? random.nextInt(2_000, 5_000) : Bounds.DEFAULT.operationBytes(),
-            pick(random, 2, 8, 8, Bounds.DEFAULT.letterSpan())),
+            pick(random, 2, 8, 8, Bounds.DEFAULT.letterSpan()),
+            // not drawn, so that the seeds keep their other features
+            seed % 4 == 3 ? 1 + (int) (seed / 4 % 8) : Bounds.DEFAULT.burstSteps()),
         pick(random, 0, 3_000),
         pick(random, 0, 0, 2_000),
         random.nextInt(12) > 0,

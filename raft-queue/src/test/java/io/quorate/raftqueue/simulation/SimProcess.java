@@ -136,7 +136,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   public Bounds bounds() {
     Bounds drawn = sim.features().bounds();
     return sim.isMutated(Mutation.OVERSIZED_PROPOSED)
-        ? new Bounds(Integer.MAX_VALUE, drawn.letterSpan())
+        ? new Bounds(Integer.MAX_VALUE, drawn.letterSpan(), drawn.burstSteps())
         : drawn;
   }
 

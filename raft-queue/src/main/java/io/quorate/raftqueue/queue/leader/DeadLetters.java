@@ -370,7 +370,7 @@ final class DeadLetters {
             position,
             () -> {
               loading = false;
-              leaders.touch(queue);
+              leaders.onLoaded(queue);
             });
     context.state().store().readAhead(messages, position);
   }

@@ -66,6 +66,12 @@ final class DueMessages {
     return next == null ? Long.MAX_VALUE : next.atMs();
   }
 
+  /** Whether {@link #take} has yet to search a chunk for this time. */
+  boolean isDue(long chunk, long nowMs) {
+    Due due = current.get(chunk);
+    return due != null && due.atMs() <= nowMs;
+  }
+
   /**
    * Takes messages that are due.
    *

@@ -34,7 +34,7 @@ final class FrontendSession {
   private final long attachment;
   private final Session session;
   private final FrontendRoute route;
-  private final Map<Long, Consumer> consumers = new HashMap<>();
+  private final SessionConsumers consumers = new SessionConsumers();
 
   /** Operations from the first on that names a queue unknown to this node's catalog. */
   final ArrayDeque<Operation> blocked = new ArrayDeque<>();
@@ -104,7 +104,7 @@ final class FrontendSession {
     }
   }
 
-  Map<Long, Consumer> consumers() {
+  SessionConsumers consumers() {
     return consumers;
   }
 

@@ -195,11 +195,8 @@ final class FrontendSessions {
   /** A queue is deleted: its consumers end. */
   void endConsumers(long queueId) {
     for (FrontendSession session : sessions.values()) {
-      for (Consumer consumer : List.copyOf(session.consumers().values())) {
-        if (consumer.queueId() == queueId) {
-          session.consumers().remove(consumer.id());
-          session.consumerEnded(consumer.id());
-        }
+      for (Consumer consumer : session.consumers().removeAllOf(queueId)) {
+        session.consumerEnded(consumer.id());
       }
     }
   }

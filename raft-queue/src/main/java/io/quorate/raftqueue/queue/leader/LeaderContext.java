@@ -22,15 +22,16 @@ public interface LeaderContext {
       int holdTimeoutMs) {}
 
   /**
-   * Bounds that follow from the formats.
+   * Bounds that follow from the formats, and from the time that a burst may take.
    *
    * @param operationBytes maximum size of an operation, so that it fits into a Raft entry
    * @param letterSpan by how much a dead letter can overtake one that is not parked, so that the
    *     targets can remember which numbers they have taken
+   * @param burstSteps queues and messages after which deliveries go on in the next burst
    */
-  record Bounds(int operationBytes, int letterSpan) {
+  record Bounds(int operationBytes, int letterSpan, int burstSteps) {
     public static final Bounds DEFAULT =
-        new Bounds(MessageSize.MAX_OPERATION_BYTES, 2 * Producers.MAX_RANGES);
+        new Bounds(MessageSize.MAX_OPERATION_BYTES, 2 * Producers.MAX_RANGES, 4_096);
   }
 
   int shard();

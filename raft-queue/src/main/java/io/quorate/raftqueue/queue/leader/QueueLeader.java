@@ -86,6 +86,9 @@ final class QueueLeader {
   /** Whether the next message is being read from its page. */
   private boolean loading;
 
+  /** Messages that the current {@link #deliver(int)} has sent or dropped. */
+  private int steps;
+
   /** Whether it is listed in {@link QueueLeaders#touch}. */
   boolean touched;
 
@@ -366,7 +369,7 @@ final class QueueLeader {
       return;
     }
     Consumer consumer = new Consumer(frontend, state);
-    frontend.consumers().put(consumer.id(), consumer);
+    frontend.consumers().add(consumer);
     consumers.add(consumer);
     leaders.touch(this);
     frontend.confirm(requestId);
@@ -466,7 +469,7 @@ final class QueueLeader {
       consumer.cancelled = true;
       frontend.consumerEnded(consumer.id());
     }
-    frontend.consumers().put(consumer.id(), consumer);
+    frontend.consumers().add(consumer);
     state.getUnackedList().forEach(position -> handOver(consumer, position));
     for (PendingRelease release : state.getReleasesList()) {
       if (frontend.isRefused(release.getSequence())) { // the consumer keeps its messages
@@ -577,23 +580,34 @@ final class QueueLeader {
     return null;
   }
 
-  /** Sends ready messages to consumers and gets, as far as the watermark and memory allow. */
-  void deliver() {
+  /**
+   * Sends ready messages to consumers and gets, as far as the watermark and memory allow.
+   *
+   * @param maxSteps messages after which it stops, and touches the queue for a later burst
+   * @return how many messages it has released, sent or dropped
+   */
+  int deliver(int maxSteps) {
     QueueState state = state();
     if (state == null) {
       replyEmpty();
-      return;
+      return 0;
     }
     if (deletion.isPending() || purging) {
-      return; // the operation in the log names the ready messages
+      return 0; // the operation in the log names the ready messages
     }
-    rules.releaseDelayed(state.messages());
-    rules.afterDelivery(state.messages(), deliverReady(state));
+    int released = rules.releaseDelayed(state.messages(), maxSteps);
+    if (rules.isReleasing()) { // messages that are due together are delivered in their order
+      leaders.touch(this);
+      return released;
+    }
+    steps = 0;
+    rules.afterDelivery(state.messages(), deliverReady(state, maxSteps));
     deadLetters.forward(state.messages());
+    return released + steps;
   }
 
   /** True if a consumer or a get still waits for a message that is ready. */
-  private boolean deliverReady(QueueState state) {
+  private boolean deliverReady(QueueState state, int maxSteps) {
     while (anyCanReceive()) {
       long position = firstReady(state.messages());
       if (position == MessageGroups.PAUSED) {
@@ -604,6 +618,11 @@ final class QueueLeader {
         replyEmpty();
         return false;
       }
+      if (steps == maxSteps) {
+        leaders.touch(this);
+        return true;
+      }
+      steps++;
       if (rules.dropsInsteadOfDelivering(state.messages(), position)) {
         continue;
       }
@@ -681,14 +700,13 @@ final class QueueLeader {
   }
 
   private Consumer consumerOf(PendingGet get) {
-    return get.frontend()
-        .consumers()
-        .computeIfAbsent(
-            get.consumer(),
-            key ->
-                new Consumer(
-                    get.frontend(),
-                    ConsumerState.newBuilder().setId(key).setQueueId(id).setForGets(true).build()));
+    Consumer consumer = get.frontend().consumers().get(get.consumer());
+    if (consumer == null) {
+      ConsumerState.Builder state = ConsumerState.newBuilder().setId(get.consumer());
+      consumer = new Consumer(get.frontend(), state.setQueueId(id).setForGets(true).build());
+      get.frontend().consumers().add(consumer);
+    }
+    return consumer;
   }
 
   private boolean isRedelivered(QueuedMessage message) {
@@ -769,7 +787,7 @@ final class QueueLeader {
               position,
               () -> {
                 loading = false;
-                leaders.touch(this);
+                leaders.onLoaded(this);
               });
       context.state().store().readAhead(messages, position);
     }

@@ -37,6 +37,9 @@ final class QueueLeaders {
   /** Queues that may have something to deliver. */
   private final ArrayDeque<QueueLeader> touched = new ArrayDeque<>();
 
+  /** Those of {@link #touched} that do not wait for a later burst; see {@link #onLoaded}. */
+  private final Set<QueueLeader> loaded = new LinkedHashSet<>();
+
   /** Queues with consumers of an earlier leadership that the log may not record. */
   private final Set<QueueLeader> unrecorded = new HashSet<>();
 
@@ -52,6 +55,11 @@ final class QueueLeaders {
   private boolean delivering;
   private boolean suspended;
   private boolean retryScheduled;
+
+  /** Of this burst: a queue is a step, and so is each of its messages. */
+  private long stepsLeft;
+
+  private boolean isNextBurstScheduled;
 
   QueueLeaders(LeaderContext context) {
     this.context = context;
@@ -235,6 +243,15 @@ final class QueueLeaders {
     }
   }
 
+  /**
+   * The next message of a queue was read from its page. The queue delivers in this burst, however
+   * long that is: at its end the message may be paged out again, and the queue would never get on.
+   */
+  void onLoaded(QueueLeader queue) {
+    touch(queue);
+    loaded.add(queue);
+  }
+
   /** A link has room again. */
   void touchWaiting() {
     for (QueueLeader queue : queues.values()) {
@@ -271,21 +288,64 @@ final class QueueLeaders {
     suspended = suspend;
   }
 
+  void beginBurst() {
+    stepsLeft = context.bounds().burstSteps();
+  }
+
+  /** Lets the touched queues deliver, in turns. What exceeds this burst follows in the next. */
   void deliver() {
-    if (!delivering || suspended || touched.isEmpty()) {
-      return;
-    }
-    if (!context.mayDeliver()) {
-      retryLater();
+    if (touched.isEmpty() || !mayDeliver()) {
       return;
     }
     QueueLeader queue;
-    while ((queue = touched.poll()) != null) {
+    while (stepsLeft > 0 && (queue = touched.poll()) != null) {
       queue.touched = false;
-      if (queues.get(queue.id()) == queue // else it was deleted
-          && knows(queue.id())) {
-        queue.deliver();
+      if (!loaded.isEmpty()) {
+        loaded.remove(queue);
       }
+      stepsLeft -= 1L + deliver(queue, context.bounds().burstSteps());
+    }
+    if (!loaded.isEmpty()) {
+      List<QueueLeader> late = List.copyOf(loaded);
+      loaded.clear();
+      late.forEach(one -> deliver(one, context.bounds().burstSteps()));
+    }
+    if (!touched.isEmpty()) {
+      scheduleNextBurst();
+    }
+  }
+
+  /**
+   * As {@link #deliver()}, and one queue delivers all that it can, since a request is about to see
+   * it. The request cannot wait for a later burst instead: a busy queue may never be done.
+   */
+  void deliverAllOf(QueueLeader queue) {
+    deliver();
+    if (queue.touched && mayDeliver()) {
+      stepsLeft -= deliver(queue, Integer.MAX_VALUE);
+    }
+  }
+
+  private int deliver(QueueLeader queue, int maxSteps) {
+    boolean isDeleted = queues.get(queue.id()) != queue;
+    return isDeleted || !knows(queue.id()) ? 0 : queue.deliver(maxSteps);
+  }
+
+  private boolean mayDeliver() {
+    if (!delivering || suspended) {
+      return false;
+    }
+    if (!context.mayDeliver()) {
+      retryLater();
+      return false;
+    }
+    return true;
+  }
+
+  private void scheduleNextBurst() {
+    if (!isNextBurstScheduled) {
+      isNextBurstScheduled = true;
+      context.schedule(() -> isNextBurstScheduled = false, 0);
     }
   }
 

@@ -91,6 +91,12 @@ final class QueueRules {
   /** The delays up to this time have passed, in milliseconds since 1970. */
   private long releasedUpToMs;
 
+  /**
+   * Many delays are released over several bursts, chunk by chunk. Meanwhile this earlier time holds
+   * for the chunks that are still due; otherwise it equals {@link #releasedUpToMs}.
+   */
+  private long allReleasedUpToMs;
+
   private long lastUsedNanos;
   private boolean leaseScheduled;
 
@@ -103,6 +109,7 @@ final class QueueRules {
     this.leaders = leaders;
     this.lastUsedNanos = context.nanoTime();
     this.releasedUpToMs = context.clusterTimeMs();
+    this.allReleasedUpToMs = releasedUpToMs;
     QueueState state = queue.state();
     if (state != null) {
       expiring.addAll(state.messages());
@@ -289,7 +296,7 @@ final class QueueRules {
 
   /** Holds a message back until a time, in milliseconds since 1970; false if that has passed. */
   boolean delay(QueueMessages messages, long position, long readyAtMs) {
-    if (readyAtMs <= releasedUpToMs) {
+    if (readyAtMs <= releasedUpToMs(messages, position)) {
       return false;
     }
     delivered.remove(position);
@@ -341,15 +348,19 @@ final class QueueRules {
   /** Whether the delay of a message has not passed. */
   boolean isDelayed(QueueMessages messages, long position) {
     return delayedCount > 0
-        && messages.value(Column.READY_AT, position) > releasedUpToMs
+        && messages.value(Column.READY_AT, position) > releasedUpToMs(messages, position)
         && !delivered.contains(position);
   }
 
-  /** Makes the messages ready whose delay has passed. */
-  void releaseDelayed(QueueMessages messages) {
-    if (delayed.next() != Long.MAX_VALUE) {
-      releaseDelayed(messages, context.clusterTimeMs());
-    }
+  private long releasedUpToMs(QueueMessages messages, long position) {
+    return isReleasing() && delayed.isDue(messages.chunkOf(position), releasedUpToMs)
+        ? allReleasedUpToMs
+        : releasedUpToMs;
+  }
+
+  /** Whether {@link #releaseDelayed} has stopped at its limit. */
+  boolean isReleasing() {
+    return allReleasedUpToMs < releasedUpToMs;
   }
 
   /**
@@ -364,34 +375,54 @@ final class QueueRules {
     }
   }
 
-  private void releaseDelayed(QueueMessages messages, long now) {
-    if (delayed.next() > now) {
-      return;
+  /**
+   * Makes the messages ready whose delay has passed, and returns their number.
+   *
+   * @param max after which it stops, at the end of a chunk
+   */
+  int releaseDelayed(QueueMessages messages, int max) {
+    if (!isReleasing()) {
+      if (delayed.next() == Long.MAX_VALUE) {
+        return 0;
+      }
+      long now = context.clusterTimeMs();
+      if (delayed.next() > now) {
+        return 0;
+      }
+      releasedUpToMs = Math.max(releasedUpToMs, now);
     }
-    long before = releasedUpToMs;
-    releasedUpToMs = Math.max(before, now);
-    while (delayed.next() <= now) {
+    int count = 0;
+    while (delayed.next() <= releasedUpToMs && count < max) {
       for (long position :
           delayed.take(
               messages,
-              now,
-              position -> messages.value(Column.READY_AT, position) > before,
-              MessageSize.MAX_POSITIONS)) {
-        if (!delivered.remove(position)) {
-          delayedCount--;
-          delayedBytes -= messages.payload(position);
-          queue.release(messages, position);
-          if (messages.value(Column.EXPIRES_AT, position) != 0
-              && messages.deliveryCount(position) == 0) {
-            released.add(position);
-          }
-          watchExpiry(messages, position);
-          replaceEarlier(messages, position);
-        }
+              releasedUpToMs,
+              position -> messages.value(Column.READY_AT, position) > allReleasedUpToMs,
+              Math.min(max, MessageSize.MAX_POSITIONS))) {
+        count++;
+        release(messages, position);
       }
     }
-    if (!delivered.isEmpty()) {
-      delivered.removeIf(position -> !messages.has(position));
+    if (delayed.next() > releasedUpToMs) {
+      allReleasedUpToMs = releasedUpToMs;
+      if (!delivered.isEmpty()) {
+        delivered.removeIf(position -> !messages.has(position));
+      }
+    }
+    return count;
+  }
+
+  private void release(QueueMessages messages, long position) {
+    if (!delivered.remove(position)) {
+      delayedCount--;
+      delayedBytes -= messages.payload(position);
+      queue.release(messages, position);
+      if (messages.value(Column.EXPIRES_AT, position) != 0
+          && messages.deliveryCount(position) == 0) {
+        released.add(position);
+      }
+      watchExpiry(messages, position);
+      replaceEarlier(messages, position);
     }
   }
 

@@ -199,7 +199,7 @@ final class RequestHandler {
   /** Delivers what is ready; false while a consumer waits for the delivery watermark or a purge. */
   private boolean deliverPending(@Nullable QueueLeader queue) {
     if (queue != null) {
-      queues.deliver();
+      queues.deliverAllOf(queue);
     }
     return queue == null || !(queue.isPurging() || queue.waitsForWatermark());
   }

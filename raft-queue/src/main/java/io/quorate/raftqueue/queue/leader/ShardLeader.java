@@ -571,6 +571,7 @@ public final class ShardLeader implements ApplyListener {
 
   /** At the end of each burst: runs the requests that can run, and delivers. */
   public void deliver() {
+    queues.beginBurst();
     queues.recordAttachedConsumers();
     for (FrontendSession frontend : frontends.all()) {
       requests.run(frontend);

@@ -1,0 +1,70 @@
+package io.quorate.raftqueue.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Much work of one queue is spread over bursts. In these scripts {@code timer 0} starts the next.
+ */
+class BoundedBurstsTest {
+
+  private final List<String> script = new ArrayList<>(List.of("nodes n1", "bounds burst-steps=2"));
+
+  private void publish(int messages, String options) {
+    for (int i = 0; i < messages; i++) {
+      script.add("publish n1 m" + i + options);
+    }
+  }
+
+  /** Adds commands; returns the events of the last. */
+  private List<String> run(String... commands) {
+    script.addAll(List.of(commands));
+    List<String> lines = ShardScript.run(String.join("\n", script)).lines().toList();
+    int last = lines.lastIndexOf(commands[commands.length - 1]);
+    return lines.subList(last + 1, lines.size()).stream().map(String::strip).toList();
+  }
+
+  private static List<String> deliveries(int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> "c1 receives m" + i).toList();
+  }
+
+  @Test
+  void aBacklogIsDeliveredInParts() {
+    script.add("consume n1 c1 credit=0");
+    publish(5, "");
+    assertThat(run("grant c1 1000")).isEqualTo(deliveries(0, 2));
+    assertThat(run("timer 0")).isEqualTo(deliveries(2, 4));
+    assertThat(run("timer 0")).isEqualTo(deliveries(4, 5));
+  }
+
+  @Test
+  void aDrainGetsAllThatIsReady() {
+    script.add("consume n1 c1 credit=0");
+    publish(7, "");
+    assertThat(run("grant c1 1000")).isEqualTo(deliveries(0, 2));
+    assertThat(run("drain c1")).containsAll(deliveries(2, 7)).endsWith("drain c1: ok");
+  }
+
+  @Test
+  void manyDelaysEndInPartsAndKeepTheirOrder() {
+    script.addAll(List.of("bounds burst-steps=100", "consume n1 c1 credit=1000", "time 1000"));
+    publish(800, " delay=300");
+    assertThat(run("time 1400 &", "timer 301")).isEmpty();
+    // due within the time that is being released, in a chunk that was not searched yet
+    script.add("publish n1 m800 delay=300 committed=1050");
+    List<String> received = new ArrayList<>();
+    for (int burst = 0; burst < 20; burst++) {
+      script.add("timer 0");
+    }
+    ShardScript.run(String.join("\n", script))
+        .lines()
+        .filter(line -> line.contains(" receives "))
+        .forEach(line -> received.add(line.strip()));
+    assertThat(received).isEqualTo(deliveries(0, 801));
+    assertThat(run("stats n1")).containsExactly("stats: 0 ready, 801 unacked, 1 consumers");
+  }
+}
