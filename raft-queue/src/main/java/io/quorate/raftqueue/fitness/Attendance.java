@@ -120,8 +120,10 @@ public final class Attendance {
   }
 
   private boolean isProof(Heard heard, Ailment ailment, long sinceMs) {
+    // A node that pauses notices a stall of a shared disk late, so it gets one more limit.
+    boolean mayPause = outweighsPauses(ailment) && fitness.nowMs() - sinceMs >= fitness.limitMs();
     return heard.receivedMs() >= Math.max(sinceMs, fitness.nowMs() - fitness.limitMs())
-        && heard.report().ailments().isEmpty()
+        && heard.report().ailments().stream().allMatch(its -> mayPause && its == Ailment.PAUSES)
         && !heard.report().strains().contains(ailment);
   }
 
@@ -130,11 +132,19 @@ public final class Attendance {
    * its alarm blocks the publishers, whereas this one may have no room for what it has missed.
    */
   private boolean canStayOut(Group group, Map<Integer, Heard> others) {
-    return fitness.ailments().stream().anyMatch(ailment -> isReason(ailment, group))
-        && isMajority(
-            group,
-            others,
-            heard -> heard.report().ailments().stream().allMatch(Ailment.LOW_DISK::equals));
+    List<Ailment> reasons =
+        fitness.ailments().stream().filter(ailment -> isReason(ailment, group)).toList();
+    Set<Ailment> tolerated =
+        reasons.stream().anyMatch(Attendance::outweighsPauses)
+            ? Set.of(Ailment.LOW_DISK, Ailment.PAUSES)
+            : Set.of(Ailment.LOW_DISK);
+    return !reasons.isEmpty()
+        && isMajority(group, others, heard -> tolerated.containsAll(heard.report().ailments()));
+  }
+
+  /** Nodes that pause still get work done, whereas such a disk stops the clients of all nodes. */
+  private static boolean outweighsPauses(Ailment ailment) {
+    return ailment == Ailment.HANGING_DISK || ailment == Ailment.LOW_DISK;
   }
 
   private static boolean isReason(Ailment ailment, Group group) {

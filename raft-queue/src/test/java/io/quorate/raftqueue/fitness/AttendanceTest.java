@@ -235,6 +235,40 @@ class AttendanceTest {
   }
 
   @Test
+  void aSickDiskSitsOutAlsoWhileAllNodesPause() {
+    for (boolean isFull : List.of(false, true)) {
+      Node sick = start(3);
+      pauseAll(10);
+      sick.hasAlarm = isFull;
+      sick.disk.blockedUntil = isFull ? 0 : Long.MAX_VALUE;
+      pauseAll(5);
+      for (int pause = 0; pause < 20; pause++) {
+        pauseAll(1);
+        assertThat(nodes).allMatch(node -> node.report.ailments().contains(Ailment.PAUSES));
+        assertThat(nodes).filteredOn(Node::sitsOut).containsExactly(sick);
+      }
+    }
+  }
+
+  @Test
+  void aSharedDiskThatHangsWhileAllNodesPauseMovesNothing() {
+    for (int seed = 0; seed < 50; seed++) {
+      start(3, new Random(seed));
+      pauseAll(10);
+      nodes.forEach(node -> node.disk.blockedUntil = Long.MAX_VALUE);
+      pauseAll(10);
+      assertThat(nodes).as("seed %d", seed).noneMatch(node -> node.hasSatOut);
+    }
+  }
+
+  private void pauseAll(int times) {
+    for (int pause = 0; pause < times; pause++) {
+      nodes.forEach(node -> node.frozenUntil = now + 600);
+      run(1_100);
+    }
+  }
+
+  @Test
   void aStalledLoopCountsOnlyAtALeaderWhoseFollowersHaveTimeToSpare() {
     Node node = start(3);
     node.leads = false;
