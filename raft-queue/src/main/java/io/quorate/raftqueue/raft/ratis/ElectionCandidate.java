@@ -80,8 +80,7 @@ final class ElectionCandidate {
     long silentMs = follower.getLeaderInfo().getLastRpcElapsedTimeMs();
     nextCheckNanos = nowNanos + nanos(Math.max(0, minTimeoutMs - silentMs));
     // While this replica writes an append, the leader is not silent, even if the disk is slow.
-    if (follower.getOutstandingOp() == 0
-        && silentMs >= timeoutMs(leader, unreachableNodes.contains(leader))) {
+    if (follower.getOutstandingOp() == 0 && silentMs >= timeoutMs(leader)) {
       nextCheckNanos = nowNanos + nanos(minTimeoutMs);
       requestPreVotes(leader, silentMs);
     }
@@ -110,23 +109,11 @@ final class ElectionCandidate {
     }
   }
 
-  /**
-   * Returns the election timeout of this replica.
-   *
-   * <p>The range between the minimum and the maximum timeout is divided among the followers. So two
-   * of them do not start an election at the same time.
-   *
-   * <p>If the leader is unreachable, the timeout starts at the minimum, before which the other
-   * members refuse pre-votes. If it is reachable, it may only be slow. The timeout then starts at
-   * the maximum, to avoid an unnecessary election.
-   */
-  private long timeoutMs(int leader, boolean isUnreachable) {
+  /** Returns the election timeout of this replica. */
+  private long timeoutMs(int leader) {
     List<Integer> followers = new ArrayList<>(group.members());
     followers.remove((Integer) leader);
-    int rank = followers.indexOf(self);
-    return timeouts.electionMs()
-        + (isUnreachable ? 0L : timeouts.spreadMs())
-        + (long) timeouts.spreadMs() * rank / Math.max(1, followers.size());
+    return timeouts.candidateMs(followers.indexOf(self), followers.size());
   }
 
   private void requestPreVotes(int leader, long silentMs) {

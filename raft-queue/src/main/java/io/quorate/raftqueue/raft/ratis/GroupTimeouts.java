@@ -137,9 +137,28 @@ final class GroupTimeouts implements DivisionProperties {
     return electionTerm > leaderTerm ? Math.max(waitMs, ELECTION_FACTOR * minMs) : waitMs;
   }
 
-  /** Returns the difference between the configured maximum and minimum election timeouts. */
-  int spreadMs() {
-    return spreadMs;
+  /**
+   * Returns the silence of the leader after which a follower requests pre-votes.
+   *
+   * <p>If the leader is unreachable, the timeout starts at the minimum, before which the other
+   * members refuse pre-votes. If it is reachable, it may only be slow. The timeout then starts at
+   * the maximum, to avoid an unnecessary election. Each follower adds its part of a range, so that
+   * two of them do not start an election at the same time.
+   *
+   * @param rank of this replica among the followers, from 0
+   */
+  long candidateMs(int rank, int followers) {
+    return electionMs()
+        + (isLeaderUnreachable ? 0L : spreadMs)
+        + rangeMs() * rank / Math.max(1, followers);
+  }
+
+  /**
+   * Returns the range over which the timers of the replicas are spread. It grows with the round
+   * trip, as the promise does: candidates that start within half of one split the votes.
+   */
+  private long rangeMs() {
+    return (long) spreadMs + Math.max(0, promiseMs - minMs);
   }
 
   /** Returns how long a request may go without progress. */
@@ -158,7 +177,8 @@ final class GroupTimeouts implements DivisionProperties {
    */
   private long fallbackMs() {
     DivisionInfo current = info;
-    return electionMs() + (current != null && current.getLeaderId() != null ? 2L * spreadMs : 0);
+    return electionMs()
+        + (current != null && current.getLeaderId() != null ? spreadMs + rangeMs() : 0);
   }
 
   /** At a leader, Ratis derives the heartbeat interval from this timeout. */
@@ -175,7 +195,7 @@ final class GroupTimeouts implements DivisionProperties {
     long current =
         isLeader()
             ? Math.max((long) LEADER_FACTOR * (minMs + spreadMs), 2L * patience.millis())
-            : fallbackMs() + spreadMs;
+            : fallbackMs() + rangeMs();
     int[] last = lastMinMs.get();
     int atLeast = last[0];
     last[0] = 0;
