@@ -166,6 +166,24 @@ class ThrowingLeaderTest {
   }
 
   @Test
+  void aQueueThatThrowsWhenItDeliversHoldsUpNoOther() {
+    Shard shard = new Shard();
+    shard.stepped.throwFor(queue -> queue == BAD && isDelivering());
+    int number = shard.publish(1, List.of(1L, BAD));
+    shard.settle();
+    shard.stepped.loseLeadership(); // the next leader asks for the definition when it delivers
+    shard.stepped.becomeLeader(2);
+    shard.settle();
+    assertThat(shard.drain(1)).containsExactly(number);
+    assertThat(shard.count("leader failed in [3]")).isEqualTo(2);
+  }
+
+  private static boolean isDelivering() {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("deliver")));
+  }
+
+  @Test
   void aRequestThatAlwaysThrowsIsRefusedAndTheNextOneIsServed() {
     Shard shard = new Shard();
     CompletableFuture<Long> bad = shard.stepped.frontend(1).client.purge(ref(BAD));

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.StatsReply;
 import io.quorate.raftqueue.queue.Outbox;
+import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -328,7 +329,20 @@ final class QueueLeaders {
 
   private int deliver(QueueLeader queue, int maxSteps) {
     boolean isDeleted = queues.get(queue.id()) != queue;
-    return isDeleted || !knows(queue.id()) ? 0 : queue.deliver(maxSteps);
+    if (isDeleted || !knows(queue.id())) {
+      return 0;
+    }
+    FailedDecisions failures = context.failedDecisions();
+    if (!failures.isEmpty()
+        && failures.isRefused(Attempt.ofDelivery(queue.id()), context.nanoTime())) {
+      return 0; // it keeps throwing exceptions, and the other queues must go on
+    }
+    try {
+      return queue.deliver(maxSteps);
+    } catch (RuntimeException e) {
+      failures.add(Attempt.ofDelivery(queue.id()), e, context);
+      return 0;
+    }
   }
 
   private boolean mayDeliver() {
