@@ -68,6 +68,11 @@ final class Followers {
     }
     if (lease == null) {
       lease = new FollowerLease();
+      if (division.getRaftConf().getPeer(follower.getId()) == null) {
+        // Ratis dates the last reply back by the leader's timeout, which can exceed all the time
+        // that a new member has to reply.
+        follower.updateLastRpcResponseTime();
+      }
     }
     StreamLogAppender appender =
         new StreamLogAppender(division, leader, follower, lease, config, addresses, group);
