@@ -1,0 +1,26 @@
+package io.quorate.raftqueue.cluster;
+
+import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.fitness.FitnessReport;
+import io.quorate.raftqueue.limits.PublisherFlowControl;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/** Classes of this package for a simulation. */
+public final class ClusterParts {
+  private ClusterParts() {}
+
+  /** Returns the tick of a {@link LeaderBalancer}. */
+  public static Runnable balancer(
+      int node, ClusterStatus status, IntFunction<FitnessReport> reports) {
+    List<ClusterConfig.Node> nodes = List.of(new ClusterConfig.Node(node, "127.0.0.1", 1));
+    return new LeaderBalancer(ClusterConfig.of("test", node, nodes, Path.of("")), status, reports)
+        ::tick;
+  }
+
+  public static PublisherBudget connectionBudget(PublisherFlowControl flowControl) {
+    return new ConnectionBudget(flowControl);
+  }
+}

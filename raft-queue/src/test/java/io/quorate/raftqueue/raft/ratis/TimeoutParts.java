@@ -1,0 +1,153 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+
+/** One node's timeouts, promises and leases, for a simulation. Adds no rule of its own. */
+public final class TimeoutParts {
+  public static final int MIN_MS = 200;
+  private static final int MAX_MS = 400;
+  public static final int TICK_MS = ElectionTimer.TICK_MS;
+  public static final int LARGE_BYTES = SideHeartbeats.LARGE_BYTES;
+  public static final int REQUEST_MS = RatisProperties.REQUEST_TIMEOUT_MS;
+  public static final int FAILED_TRANSFER_MS =
+      RatisProperties.REQUEST_TIMEOUT_MS + RaftRpcServices.STALE_CHANNEL_MS;
+
+  private final LongSupplier nanos;
+  private final Patience patience;
+  private final boolean isPatient;
+
+  /**
+   * @param isPatient false if the patience never learns of a delay
+   */
+  public TimeoutParts(LongSupplier nanos, boolean isPatient) {
+    this.nanos = nanos;
+    this.isPatient = isPatient;
+    this.patience = new Patience(MIN_MS, nowMs());
+  }
+
+  private long nowMs() {
+    return nanos.getAsLong() / 1_000_000;
+  }
+
+  public void onTick(long lateMs) {
+    patience.advance(nowMs());
+    patience.recordDelay(isPatient ? lateMs : 0, nowMs());
+  }
+
+  public int patienceMs() {
+    return patience.millis();
+  }
+
+  public static int neededPromiseMs(long roundTripMs) {
+    return Promise.neededFor(roundTripMs, MIN_MS);
+  }
+
+  public static int grantedPromiseMs(int askedMs) {
+    return Promise.granted(
+        Promise.ask(AppendEntriesRequestProto.newBuilder(), askedMs).build(), MIN_MS);
+  }
+
+  /** The {@link GroupTimeouts} and the {@link VoteGuard} of a replica. */
+  public final class Group {
+    private final VoteGuard guard = new VoteGuard(0);
+    private final GroupTimeouts timeouts =
+        new GroupTimeouts(
+            new RatisConfig.Limits(MIN_MS, MAX_MS, 1 << 20, 1 << 20),
+            patience,
+            TimeoutParts.this::nowMs);
+
+    public Group(BooleanSupplier isLeader, BooleanSupplier knowsLeader) {
+      RaftPeerId anyone = RatisGroup.peerId(1);
+      InvocationHandler info =
+          (proxy, method, arguments) ->
+              switch (method.getName()) {
+                case "isLeader" -> isLeader.getAsBoolean();
+                case "getLeaderId" -> knowsLeader.getAsBoolean() ? anyone : null;
+                default -> throw new UnsupportedOperationException(method.getName());
+              };
+      timeouts.observe(
+          (DivisionInfo)
+              Proxy.newProxyInstance(
+                  getClass().getClassLoader(), new Class<?>[] {DivisionInfo.class}, info));
+    }
+
+    public void onAppend(long term, int promiseMs) {
+      if (!isPatient) {
+        timeouts.ignoreNextGap();
+      }
+      timeouts.onAppend(term, promiseMs);
+    }
+
+    public void onSittingOut() {
+      timeouts.ignoreNextGap();
+    }
+
+    public void onElection(long term) {
+      timeouts.onElection(term);
+    }
+
+    public void onVoteReply(long waitedMs, boolean isRefusal) {
+      timeouts.onVoteReply(isPatient ? waitedMs : 0, isRefusal);
+    }
+
+    public void onLeader(long term, boolean isUnreachable) {
+      timeouts.setLeaderUnreachable(isUnreachable);
+      timeouts.onLeader(term);
+    }
+
+    public int electionMs() {
+      return timeouts.electionMs();
+    }
+
+    public long candidateMs(int rank, int followers) {
+      return timeouts.candidateMs(rank, followers);
+    }
+
+    public int requestMs() {
+      return timeouts.requestMs();
+    }
+
+    public int minMs() {
+      return timeouts.minRpcTimeoutMs();
+    }
+
+    public int maxMs() {
+      return timeouts.maxRpcTimeoutMs();
+    }
+
+    public boolean isBound() {
+      return guard.isBound(nanos.getAsLong());
+    }
+
+    public boolean mayVote(long term, boolean isTransfer) {
+      return guard.mayVote(term, isTransfer, nanos.getAsLong());
+    }
+
+    public boolean mayAcknowledge(long term, int promiseMs) {
+      return guard.mayAcknowledge(term, promiseMs, nanos.getAsLong());
+    }
+  }
+
+  /** A {@link FollowerLease}. */
+  public final class Lease {
+    private final FollowerLease lease = new FollowerLease();
+
+    public void renew(long sentNanos, int promiseMs) {
+      lease.renew(sentNanos, promiseMs, nanos.getAsLong());
+    }
+
+    public boolean isValid() {
+      return lease.isValid(nanos.getAsLong());
+    }
+
+    public long roundTripMs() {
+      return lease.roundTripMs(nanos.getAsLong());
+    }
+  }
+}
