@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.FreePort;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.RandomAccessFile;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The output and the exit codes of the main class in its own process. */
-@Timeout(120)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // reads ignore interrupts
 class NodeProcessTest {
 
   @TempDir Path directory;
@@ -114,9 +115,14 @@ class NodeProcessTest {
   @Test
   @EnabledOnOs(OS.LINUX)
   void aLogFileOnAFullDiskIsReported() throws Exception {
-    Path file = Files.createSymbolicLink(directory.resolve("full.log"), Path.of("/dev/full"));
+    // Not a link to /dev/full: if the device is older than today, the log is rolled over and works.
+    Path file = directory.resolve("full.log");
+    try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "rw")) {
+      log.setLength(80 << 20);
+    }
     Process node =
         start(
+            List.of("sh", "-c", "ulimit -f 65536 && exec \"$@\"", "sh"),
             "--data-dir",
             directory.resolve("data").toString(),
             "--raft-port",
@@ -257,6 +263,10 @@ class NodeProcessTest {
 
   /** Any free ports, unless the arguments name others. */
   private Process start(String... arguments) throws IOException {
+    return start(List.of(), arguments);
+  }
+
+  private Process start(List<String> wrapper, String... arguments) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -269,6 +279,7 @@ class NodeProcessTest {
     for (String port : List.of("--amqp-port", "--admin-port", "--api-port", "--http-port")) {
       command.addAll(List.of(port, "0"));
     }
+    command.addAll(0, wrapper);
     command.addAll(List.of(arguments));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     processes.add(process);
