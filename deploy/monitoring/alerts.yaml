@@ -52,7 +52,7 @@ groups:
             its node as in docs/operations.md, and report the error with the logs of all nodes.
 
       - alert: QuorateDefect
-        expr: max by (job, kind) (quorate_problems{kind=~"replica_failed|operation_failed"}) > 0
+        expr: max by (job, kind) (quorate_problems{kind=~"replica_failed|operation_failed|queue_quarantined"}) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: a replica has stopped or an operation is refused because of a defect ({{ $labels.kind }})."

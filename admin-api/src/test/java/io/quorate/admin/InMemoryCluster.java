@@ -188,6 +188,12 @@ public final class InMemoryCluster {
   }
 
   private final class Status implements ClusterStatus {
+
+    @Override
+    public CompletableFuture<List<Integer>> quarantine(QueueRef queue) {
+      return CompletableFuture.completedFuture(List.of(1, 3));
+    }
+
     private final int self;
 
     Status(int self) {

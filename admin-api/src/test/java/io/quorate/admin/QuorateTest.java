@@ -256,6 +256,14 @@ class QuorateTest {
   }
 
   @Test
+  void quarantineNamesTheNodesToRestart() {
+    assertThat(cluster.quorate("queue", "quarantine", "orders"))
+        .isEqualTo(
+            new Result(
+                0, "to set queue orders aside, restart these nodes, one at a time: 1, 3\n", ""));
+  }
+
+  @Test
   void refusalsHaveOneLineAndExitCode1() {
     assertThat(cluster.quorate("shard", "transfer-leader", "7", "2"))
         .isEqualTo(

@@ -399,6 +399,9 @@ class CommandLineTest {
     assertThat(done("user", "list")).doesNotContain("bob");
     assertThat(done("vhost", "list")).contains("shop");
 
+    assertRefused("queue quarantine planned", "is not down because of this queue");
+    assertRefused("queue quarantine 7 --shard 0", "is not down because of this queue");
+    assertRefused("queue quarantine 7 --shard 99", "shard 99 does not exist");
     assertThat(done("queue", "purge", "planned"))
         .isEqualTo("queue planned is purged of 2 messages\n");
     assertThat(done("queue", "delete", "planned")).isEqualTo("queue planned is deleted\n");

@@ -14,6 +14,8 @@ import io.quorate.admin.v1.PeekMessagesRequest;
 import io.quorate.admin.v1.PeekMessagesResponse;
 import io.quorate.admin.v1.PeekedMessage;
 import io.quorate.admin.v1.PurgeQueueRequest;
+import io.quorate.admin.v1.QuarantineQueueRequest;
+import io.quorate.admin.v1.QuarantineQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.QueueStats;
@@ -273,6 +275,50 @@ final class QueueCommand extends CommandGroup {
                 ? null
                 : "remove %s of queue %s".formatted(count(plan.getMessages(), "message"), name),
         reply -> "queue %s is purged of %s".formatted(name, count(reply.getMessages(), "message")));
+  }
+
+  @Command(
+      name = "quarantine",
+      description = {
+        "Set a queue aside whose defect has stopped its shard.",
+        "",
+        "The other queues of the shard go on when you have restarted the nodes that the command"
+            + " names. The queue keeps its messages for 'queue peek', and refuses publishers and"
+            + " consumers until you delete it. This cannot be undone."
+      })
+  void quarantine(
+      @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
+      @Mixin VhostOption vhost,
+      @Option(
+              names = "--shard",
+              paramLabel = "SHARD",
+              description =
+                  "For a queue that is deleted already: its shard. QUEUE is then the number that 'cluster status' names.")
+          @Nullable Integer shard) {
+    QuarantineQueueRequest.Builder request =
+        QuarantineQueueRequest.newBuilder().setVhost(vhost.name).setName(name);
+    if (shard != null) {
+      if (!name.matches("[0-9]{1,18}")) {
+        throw new ParameterException(
+            spec.commandLine(), "with --shard: expected the number of a queue, got '" + name + "'");
+      }
+      request.setShard(shard).setNumber(Long.parseLong(name));
+    }
+    QuarantineQueueResponse reply;
+    try (AdminClient client = root.connect()) {
+      reply =
+          client.call(
+              channel ->
+                  QueueServiceGrpc.newBlockingStub(channel).quarantineQueue(request.build()));
+    }
+    String nodes =
+        reply.getRestartNodesList().stream().map(String::valueOf).collect(Collectors.joining(", "));
+    root.print(
+        out ->
+            out.println(
+                "to set queue %s aside, restart these nodes, one at a time: %s"
+                    .formatted(name, nodes)),
+        () -> ProtoJson.toJson(reply));
   }
 
   @Command(

@@ -120,7 +120,8 @@ public final class AdminServer implements AutoCloseable {
             new DefinitionsServiceImpl(definitions, settings, executor),
             new MessageServiceImpl(replies, broker, messages, settings),
             new ShardServiceImpl(replies, groups, status, maintenance),
-            new QueueServiceImpl(replies, groups, broker, definitions, stats, settings, executor),
+            new QueueServiceImpl(
+                replies, groups, broker, status, definitions, stats, settings, executor),
             new ExchangeServiceImpl(replies, broker, changes),
             new ClientServiceImpl(replies, broker, new Clients(broker, reports), executor))
         .map(service -> ServerInterceptors.interceptForward(service, interceptors))

@@ -55,6 +55,7 @@ public final class Authorization implements ServerInterceptor {
           Map.entry("QueueService/DeclareQueue", Right.MANAGEMENT),
           Map.entry("QueueService/PurgeQueue", Right.MANAGEMENT),
           Map.entry("QueueService/DeleteQueue", Right.MANAGEMENT),
+          Map.entry("QueueService/QuarantineQueue", Right.ADMINISTRATOR),
           Map.entry("MessageService/PeekMessages", Right.MANAGEMENT),
           Map.entry("MessageService/PublishMessage", Right.MANAGEMENT),
           Map.entry("MessageService/GetMessages", Right.MANAGEMENT),

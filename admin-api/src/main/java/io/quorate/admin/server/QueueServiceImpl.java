@@ -15,15 +15,19 @@ import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.PurgeQueueRequest;
 import io.quorate.admin.v1.PurgeQueueResponse;
+import io.quorate.admin.v1.QuarantineQueueRequest;
+import io.quorate.admin.v1.QuarantineQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.Shard;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ClusterStatus.Group;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.ExclusiveAccess;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -43,6 +47,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
   private final Replies replies;
   private final GroupViews groups;
   private final Broker broker;
+  private final ClusterStatus status;
   private final SettingValues settings;
   private final Executor executor;
   private final QueueStatsCollector stats;
@@ -52,6 +57,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
       Replies replies,
       GroupViews groups,
       Broker broker,
+      ClusterStatus status,
       Definitions definitions,
       QueueStatsCollector stats,
       SettingValues settings,
@@ -59,6 +65,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
     this.replies = replies;
     this.groups = groups;
     this.broker = broker;
+    this.status = status;
     this.settings = settings;
     this.executor = executor;
     this.stats = stats;
@@ -154,6 +161,23 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
                           : broker.purge(queue.ref()))
               .thenApply(ready -> PurgeQueueResponse.newBuilder().setMessages(ready).build());
         });
+  }
+
+  @Override
+  public void quarantineQueue(
+      QuarantineQueueRequest request, StreamObserver<QuarantineQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            (request.hasShard()
+                    ? CompletableFuture.completedFuture(
+                        new QueueRef(request.getNumber(), request.getShard()))
+                    : find(call.user(), Replies.vhost(request.getVhost()), request.getName())
+                        .thenApply(QueueDefinition::ref))
+                .thenCompose(status::quarantine)
+                .thenApply(
+                    nodes ->
+                        QuarantineQueueResponse.newBuilder().addAllRestartNodes(nodes).build()));
   }
 
   @Override

@@ -81,6 +81,14 @@ public interface ClusterStatus {
     return problems;
   }
 
+  /**
+   * Sets a queue aside at which so many replicas of its shard have stopped that the shard is down.
+   * Fails with {@link RefusedException} for any other queue.
+   *
+   * @return the nodes that have to be restarted
+   */
+  CompletableFuture<List<Integer>> quarantine(QueueRef queue);
+
   /** Transfers the leadership of a group to a node. Completes when the leader has done so. */
   CompletableFuture<Void> transferLeadership(int group, int toNode);
 

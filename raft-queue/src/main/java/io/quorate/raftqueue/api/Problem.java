@@ -34,7 +34,8 @@ public record Problem(
     SHARD_OVER_BUDGET,
     REPLICA_FAILED,
     REPLICA_CATCHING_UP,
-    OPERATION_FAILED;
+    OPERATION_FAILED,
+    QUEUE_QUARANTINED;
 
     public String label() {
       return name().toLowerCase(Locale.ROOT);

@@ -111,6 +111,7 @@ public final class ClusterMember implements AutoCloseable {
   // Shards
   private final ShardReplicas replicas;
   private final ReplicaReadiness readiness;
+  private final QueueQuarantine quarantine;
   private final LedgerMetrics ledgers = new LedgerMetrics();
   private final Map<Integer, ShardClient> clients = new ConcurrentHashMap<>();
   private final Session session;
@@ -258,6 +259,9 @@ public final class ClusterMember implements AutoCloseable {
     BackupSnapshots snapshots =
         new BackupSnapshots(config, groups, readBarrier, raft, replicas.snapshotWriter());
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
+    this.quarantine =
+        new QueueQuarantine(config.nodeId(), members, replicas, replicaRequests, rpc, background);
+    problems.add(quarantine);
     raft.refuse(lost.nodes());
     raft.reserveDiskSpace(config.settings().get(LimitSettings.DISK_FREE_LIMIT));
     this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders, problems);
@@ -291,6 +295,7 @@ public final class ClusterMember implements AutoCloseable {
             diskSpace,
             fitness,
             problems,
+            quarantine,
             () -> new ClusterBackup(config, catalog.membership(), leaders, links, snapshots, rpc));
     this.broker =
         new ClusterBroker(
@@ -442,6 +447,7 @@ public final class ClusterMember implements AutoCloseable {
     announceStart();
     maintenance.start(background);
     fitness.start();
+    quarantine.start();
     groupsStarted = true;
     background.execute(membership::run); // this node may have to found the cluster
   }
@@ -683,6 +689,7 @@ public final class ClusterMember implements AutoCloseable {
         case CATALOG_APPLIED ->
             propagation.setApplied(link.node(), message.getCatalogApplied().getIndex());
         case LOCATION -> membership.setLocation(link.node(), message.getLocation());
+        case QUARANTINE -> quarantine.onRequest(link, message.getQuarantine());
         case RECOVERY_QUERY ->
             link.send(
                 FromNode.newBuilder()
@@ -739,7 +746,7 @@ public final class ClusterMember implements AutoCloseable {
         }
         case REMOVED -> onRemoved();
         case CATALOG_CHANGE -> catalogReplica.handleReply(message.getCatalogChange());
-        case REPLICA, TRANSFER, MESSAGES, RECOVERY, SNAPSHOT, SNAPSHOT_DATA, ADMIN ->
+        case REPLICA, TRANSFER, MESSAGES, RECOVERY, SNAPSHOT, SNAPSHOT_DATA, ADMIN, QUARANTINE ->
             rpc.onReply(message);
         case HELLO, PONG, KIND_NOT_SET -> {}
       }

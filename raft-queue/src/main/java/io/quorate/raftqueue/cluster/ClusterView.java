@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.Backup;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Problem;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
@@ -39,6 +40,7 @@ final class ClusterView implements ClusterStatus {
   private final Members members;
   private final FitnessMonitor fitness;
   private final Problems problems;
+  private final QueueQuarantine quarantine;
   private final Supplier<Backup> backups;
 
   /**
@@ -56,6 +58,7 @@ final class ClusterView implements ClusterStatus {
       DiskSpace diskSpace,
       FitnessMonitor fitness,
       Problems problems,
+      QueueQuarantine quarantine,
       Supplier<Backup> backups) {
     this.config = config;
     this.leaders = leaders;
@@ -68,7 +71,13 @@ final class ClusterView implements ClusterStatus {
     this.members = members;
     this.fitness = fitness;
     this.problems = problems;
+    this.quarantine = quarantine;
     this.backups = backups;
+  }
+
+  @Override
+  public CompletableFuture<List<Integer>> quarantine(QueueRef queue) {
+    return quarantine.order(queue);
   }
 
   @Override

@@ -142,7 +142,9 @@ final class DeadLetterForwarder {
               } else if (settings.keepsDeadLetters()) {
                 done.accept(hasNone(targets, outcome) ? Fate.UNWANTED : Fate.UNSETTLED);
               } else {
-                done.accept(lost(source, exchange, Fate.REFUSED, "its queue is full or deleted"));
+                done.accept(
+                    lost(
+                        source, exchange, Fate.REFUSED, "its queue is full, set aside or deleted"));
               }
             });
   }

@@ -5,6 +5,8 @@ import io.quorate.link.v1.AdminRequest;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.MessagesQuery;
 import io.quorate.link.v1.MessagesReply;
+import io.quorate.link.v1.QuarantineReply;
+import io.quorate.link.v1.QuarantineRequest;
 import io.quorate.link.v1.RecoveryQuery;
 import io.quorate.link.v1.RecoveryReply;
 import io.quorate.link.v1.ReplicaQuery;
@@ -39,6 +41,7 @@ final class NodeRpc {
   private static final long MESSAGES_TIMEOUT_MS = 5_000;
   private static final long ADMIN_TIMEOUT_MS = 10_000;
   private static final long TRANSFER_TIMEOUT_MS = 10_000;
+  private static final long QUARANTINE_TIMEOUT_MS = 4_000;
   private static final long READ_TIMEOUT_MS = 60_000;
 
   private record Request(int other, CompletableFuture<FromNode> reply) {}
@@ -138,6 +141,19 @@ final class NodeRpc {
             });
   }
 
+  /** See {@link QueueQuarantine}. */
+  CompletableFuture<QuarantineReply> quarantine(int other, QuarantineRequest request) {
+    return request(
+            other,
+            id -> ToNode.newBuilder().setQuarantine(request.toBuilder().setId(id)).build(),
+            request.hasOrder() ? ADMIN_TIMEOUT_MS : QUARANTINE_TIMEOUT_MS)
+        .thenApply(
+            message -> {
+              requireSuccess(message.getQuarantine().getFailure());
+              return message.getQuarantine();
+            });
+  }
+
   /** See {@link BackupSnapshots#create}. */
   CompletableFuture<SnapshotReply> createSnapshot(int other, int group) {
     return request(
@@ -228,6 +244,7 @@ final class NodeRpc {
           case SNAPSHOT -> message.getSnapshot().getId();
           case SNAPSHOT_DATA -> message.getSnapshotData().getId();
           case RECOVERY -> message.getRecovery().getId();
+          case QUARANTINE -> message.getQuarantine().getId();
           case ADMIN -> message.getAdmin().getId();
           default -> throw new IllegalArgumentException("not a reply: " + message.getKindCase());
         };

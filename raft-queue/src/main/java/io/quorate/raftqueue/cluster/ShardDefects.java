@@ -7,6 +7,8 @@ import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -31,6 +33,7 @@ final class ShardDefects implements Problem.Source {
   // By shard.
   private final Map<Integer, Problem> stopped = new ConcurrentSkipListMap<>();
   private final Map<Integer, Recent> ofLeaders = new ConcurrentSkipListMap<>();
+  private final Set<Integer> awaitingRestart = ConcurrentHashMap.newKeySet();
 
   ShardDefects(int node, LongFunction<@Nullable QueueDefinition> queues, LongSupplier nanoTime) {
     this.node = node;
@@ -59,7 +62,21 @@ final class ShardDefects implements Problem.Source {
     ofLeaders.put(shard, new Recent(problem, nanoTime.getAsLong()));
   }
 
+  /** The order to set a queue aside is stored. A stopped replica needs a restart to follow it. */
+  void onOrdered(int shard) {
+    Problem problem = stopped.get(shard);
+    if (problem != null && awaitingRestart.add(shard)) {
+      String text = problem.text() + "; restart the node to set the queue aside";
+      stopped.put(shard, Problem.failure(Problem.Kind.REPLICA_FAILED, node, shard, text));
+    }
+  }
+
+  boolean awaitsRestart(int shard) {
+    return awaitingRestart.contains(shard);
+  }
+
   void onReplicaRemoved(int shard) {
+    awaitingRestart.remove(shard);
     stopped.remove(shard);
     ofLeaders.remove(shard);
   }
@@ -71,7 +88,7 @@ final class ShardDefects implements Problem.Source {
     int more = queueIds.size() - MAX_NAMED_QUEUES;
     return queueIds.stream()
         .limit(MAX_NAMED_QUEUES)
-        .map(this::name)
+        .map(id -> name(id))
         .collect(Collectors.joining(" or ", " in ", more > 0 ? " or " + more + " more" : ""));
   }
 
@@ -80,11 +97,13 @@ final class ShardDefects implements Problem.Source {
       return "the transactions for shard " + Outbox.target(queueId);
     }
     QueueDefinition queue = queues.apply(queueId);
-    return queue == null
-        ? "the queue with the number " + queueId
-        : "queue '%s' in vhost '%s'"
-            .formatted(queue.name(), queue.vhost())
-            .replaceAll("\\p{Cc}", "?"); // a problem is one line, whatever a client calls its queue
+    return queue == null ? "the queue with the number " + queueId : name(queue);
+  }
+
+  static String name(QueueDefinition queue) {
+    return "queue '%s' in vhost '%s'"
+        .formatted(queue.name(), queue.vhost())
+        .replaceAll("\\p{Cc}", "?"); // a problem is one line, whatever a client calls its queue
   }
 
   @Override

@@ -7,6 +7,8 @@ import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.QuarantineOrders.Order;
+import io.quorate.raftqueue.queue.QuarantineVoidException;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
@@ -19,6 +21,7 @@ import io.quorate.raftqueue.shard.ReplicaStats;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +66,7 @@ final class ShardReplicas implements ReplicaServices {
   private final NodeRpc rpc;
   private final Consumer<Throwable> onFailed;
   private final ShardDefects defects;
+  private final QuarantineFiles orders;
   private final PageBudget pageBudget;
   private final Map<Integer, ShardReplica> replicas = new ConcurrentHashMap<>();
   private final List<EventLoopThread> loops = new CopyOnWriteArrayList<>();
@@ -104,6 +108,7 @@ final class ShardReplicas implements ReplicaServices {
     this.rpc = rpc;
     this.onFailed = onFailed;
     this.defects = new ShardDefects(config.nodeId(), definitions::find, System::nanoTime);
+    this.orders = new QuarantineFiles(config.dataDir());
     this.pageBudget = new PageBudget(config.settings(), () -> Math.max(1, replicas.size()));
   }
 
@@ -116,6 +121,7 @@ final class ShardReplicas implements ReplicaServices {
     EventLoopThread loop = new EventLoopThread("quorate-shard-" + shard, settings);
     loops.add(loop);
     ShardReplica replica = new ShardReplica(shard, loop, this, settings);
+    orders.read(shard).forEach(replica::order);
     replicas.put(shard, replica);
     return replica;
   }
@@ -128,7 +134,19 @@ final class ShardReplicas implements ReplicaServices {
       ((EventLoopThread) replica.loop()).close();
       replica.close();
       defects.onReplicaRemoved(shard);
+      orders.removeAll(shard);
     }
+  }
+
+  /** Gives a replica the order to set a queue aside, also for its next start. Writes to disk. */
+  CompletableFuture<Void> order(ShardReplica replica, Order order) {
+    orders.add(replica.shard(), order);
+    return replica.order(order).thenRun(() -> defects.onOrdered(replica.shard()));
+  }
+
+  /** Whether a replica has stopped, and has an order for its next start. */
+  boolean awaitsRestart(int shard) {
+    return defects.awaitsRestart(shard);
   }
 
   @Nullable ShardReplica get(int shard) {
@@ -172,6 +190,13 @@ final class ShardReplicas implements ReplicaServices {
 
   @Override
   public void onReplicaStopped(int shard, long index, List<Long> queueIds, RuntimeException cause) {
+    if (cause instanceof QuarantineVoidException isVoid) {
+      try { // at once: a new order for the queue may follow the report
+        orders.remove(shard, isVoid.quarantine().getQueueId());
+      } catch (UncheckedIOException e) {
+        onFailed.accept(e);
+      }
+    }
     if (new QueueRef(0, shard).replicated()) {
       defects.onReplicaStopped(shard, index, queueIds, cause);
     } else {

@@ -60,6 +60,7 @@ public final class ShardState {
   private final Map<Long, QueueState> queues = new HashMap<>();
   private final Holds holds = new Holds();
   private final Ledger ledger = new Ledger();
+  private final Quarantines quarantines = new Quarantines();
 
   /** Those of {@link #queues} that are outboxes. */
   private final List<QueueState> outboxes = new ArrayList<>();
@@ -103,6 +104,10 @@ public final class ShardState {
 
   public Ledger ledger() {
     return ledger;
+  }
+
+  public Quarantines quarantines() {
+    return quarantines;
   }
 
   /** How many messages the queues have, without those in outboxes. */
@@ -163,6 +168,9 @@ public final class ShardState {
   public void apply(Batch batch, ApplyListener listener) {
     reachedQueueId = 0;
     raiseLevel(batch.getLevel());
+    if (batch.getQuarantinesCount() > 0) {
+      batch.getQuarantinesList().forEach(quarantines::record);
+    }
     departedNodes = Math.max(departedNodes, batch.getDepartedNodes());
     for (Run run : batch.getRunsList()) {
       if (run.hasSession()) {
@@ -197,6 +205,11 @@ public final class ShardState {
   private @Nullable QueueState reach(long queueId) {
     reachedQueueId = queueId;
     return queues.get(queueId);
+  }
+
+  /** For an operation that changes or removes messages: null also for a queue that is set aside. */
+  private @Nullable QueueState reachMessages(long queueId) {
+    return quarantines.has(queueId) ? null : reach(queueId);
   }
 
   private Outcome apply(Operation operation, ApplyListener listener) {
@@ -274,8 +287,10 @@ public final class ShardState {
         ledger.add(enqueue.getQueueIds(i), Item.NO_QUEUE, 1);
         continue;
       }
+      // A queue that is set aside does only what decides the outcome, and stores the message.
+      boolean isSetAside = quarantines.has(queue.id());
       Placement placement =
-          enqueue.getPlacementsCount() == 0
+          enqueue.getPlacementsCount() == 0 || (isSetAside && i >= enqueue.getPlacementsCount())
               ? Placement.getDefaultInstance()
               : enqueue.getPlacements(i);
       Producers.Answer answer = ask(queue, enqueue, committed);
@@ -296,8 +311,10 @@ public final class ShardState {
             queue.producers().take(enqueue.getProducer());
           }
           long position = queue.messages().append(content);
-          queue.deadLetter(position, Drop.Reason.LENGTH, lettersAbove());
-          listener.onDeadLettered(queue, position);
+          if (!isSetAside) {
+            queue.deadLetter(position, Drop.Reason.LENGTH, lettersAbove());
+            listener.onDeadLettered(queue, position);
+          }
         } else if (!placement.getRefused()) {
           listener.onNotEnqueued(queue, enqueue.getMessage());
         }
@@ -312,10 +329,12 @@ public final class ShardState {
       }
       long position = queue.messages().append(content);
       ledger.add(queue.id(), Item.of(enqueue), 1);
-      setValue(queue, Column.EXPIRES_AT, position, placement.getExpiresAtMs());
-      setValue(queue, Column.READY_AT, position, placement.getReadyAtMs());
-      setValue(queue, Column.PRIORITY, position, placement.getPriority());
-      setValue(queue, Column.GROUP, position, placement.getGroup());
+      if (!isSetAside) {
+        setValue(queue, Column.EXPIRES_AT, position, placement.getExpiresAtMs());
+        setValue(queue, Column.READY_AT, position, placement.getReadyAtMs());
+        setValue(queue, Column.PRIORITY, position, placement.getPriority());
+        setValue(queue, Column.GROUP, position, placement.getGroup());
+      }
       listener.onEnqueued(queue, position);
       outcome = outcome == Outcome.REFUSED ? outcome : Outcome.ACCEPTED;
     }
@@ -353,7 +372,7 @@ public final class ShardState {
   }
 
   private void applyAck(DeliveredMessages ack, ApplyListener listener) {
-    QueueState queue = reach(ack.getQueueId());
+    QueueState queue = reachMessages(ack.getQueueId());
     if (queue == null) {
       return;
     }
@@ -379,7 +398,7 @@ public final class ShardState {
   }
 
   private void applyPark(ParkLetters park, ApplyListener listener) {
-    QueueState queue = reach(park.getQueueId());
+    QueueState queue = reachMessages(park.getQueueId());
     if (queue == null) {
       return;
     }
@@ -391,7 +410,7 @@ public final class ShardState {
   }
 
   private void applyDrop(Drop drop, ApplyListener listener) {
-    QueueState queue = reach(drop.getQueueId());
+    QueueState queue = reachMessages(drop.getQueueId());
     if (queue == null) {
       return;
     }
@@ -412,7 +431,7 @@ public final class ShardState {
   }
 
   private void applyRequeue(DeliveredMessages requeue, ApplyListener listener) {
-    QueueState queue = reach(requeue.getQueueId());
+    QueueState queue = reachMessages(requeue.getQueueId());
     if (queue == null) {
       return;
     }
@@ -428,7 +447,7 @@ public final class ShardState {
   }
 
   private void applyPurge(Purge purge, ApplyListener listener) {
-    QueueState queue = reach(purge.getQueueId());
+    QueueState queue = reachMessages(purge.getQueueId());
     if (queue != null) {
       NavigableSet<Long> unacked = new TreeSet<>(purge.getExceptPositionsList());
       holds.addPositions(queue.id(), unacked);
@@ -586,12 +605,14 @@ public final class ShardState {
     return SnapshotHeader.newBuilder()
         .setLevel(level)
         .setDepartedNodes(departedNodes)
+        .addAllQuarantines(quarantines.recorded())
         .putAllLedger(ledger.toRecord());
   }
 
   /** After the messages: the ledger of an earlier release begins with them. */
   public void restoreHeader(SnapshotHeader header) {
     departedNodes = header.getDepartedNodes();
+    header.getQuarantinesList().forEach(quarantines::restore);
     ledger.restore(header.getLedgerMap(), messageCount());
   }
 

@@ -1,14 +1,17 @@
 package io.quorate.raftqueue.shard;
 
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Quarantine;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.raft.Epochs;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +48,7 @@ final class ShardLeadership {
   private final EventLoop loop;
   private final ReplicaServices services;
   private final SettingValues settings;
+  private final Supplier<List<Quarantine>> provisional;
 
   /** Number of leaderships that the group has reported as ended. */
   private final AtomicLong ended = new AtomicLong();
@@ -56,7 +60,16 @@ final class ShardLeadership {
   private @Nullable Start beginning;
   private long epoch;
 
-  ShardLeadership(int shard, EventLoop loop, ReplicaServices services, SettingValues settings) {
+  /**
+   * @param provisional the quarantines of the replica that its log does not record yet
+   */
+  ShardLeadership(
+      int shard,
+      EventLoop loop,
+      ReplicaServices services,
+      SettingValues settings,
+      Supplier<List<Quarantine>> provisional) {
+    this.provisional = provisional;
     this.shard = shard;
     this.loop = loop;
     this.services = services;
@@ -114,9 +127,12 @@ final class ShardLeadership {
     if (current != null && isCurrent(next)) {
       beginning = next;
       int level = services.definitions().level();
+      List<Quarantine> quarantines = provisional.get();
       Batch first =
           Batch.newBuilder()
-              .setLevel(level)
+              // An order needs level 2, which the catalog of a node that starts may not show yet.
+              .setLevel(quarantines.isEmpty() ? level : Math.max(level, Release.LEVEL_2))
+              .addAllQuarantines(quarantines)
               .setDepartedNodes(level >= Release.LEVEL_2 ? departedNodes : 0)
               .build();
       current.propose(first.toByteArray(), next); // if it fails, onLeadershipLost follows

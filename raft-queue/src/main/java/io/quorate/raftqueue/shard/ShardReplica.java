@@ -3,9 +3,13 @@ package io.quorate.raftqueue.shard;
 import com.google.protobuf.CodedInputStream;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Quarantine;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.queue.ApplyListener;
+import io.quorate.raftqueue.queue.QuarantineMissedException;
+import io.quorate.raftqueue.queue.QuarantineOrders;
+import io.quorate.raftqueue.queue.QuarantineVoidException;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.FrontendRoute;
@@ -36,6 +40,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardReplica implements ReplicatedState {
 
+  /**
+   * Where a replica has stopped.
+   *
+   * @param entry its queue is 0 if none has caused it
+   * @param despiteQuarantine whether that queue was set aside
+   */
+  public record Stop(Quarantine entry, boolean despiteQuarantine) {}
+
   private static final long MAX_REPLY_BYTES = 4 << 20;
 
   private final int shard;
@@ -48,8 +60,13 @@ public final class ShardReplica implements ReplicatedState {
   private final AtomicLong damagedPages = new AtomicLong();
   private final AtomicLong scrubbedBytes = new AtomicLong();
   private volatile ReplicaStats stats = ReplicaStats.EMPTY;
+  private volatile List<Quarantine> quarantines = List.of();
+
+  /** Set if it has {@link #failed} in a way that its node survives. */
+  private volatile @Nullable Stop stoppedAt;
 
   // Event loop only.
+  private final QuarantineOrders orders = new QuarantineOrders();
   private @Nullable RaftGroup group;
   private ShardState state;
   private PageRepairer repairer;
@@ -62,14 +79,12 @@ public final class ShardReplica implements ReplicatedState {
   /** Whether the state is no longer reliable. Then the replica does nothing. */
   private boolean failed;
 
-  /** Whether it has {@link #failed} in a way that its node survives. */
-  private boolean stopped;
-
   public ShardReplica(int shard, EventLoop loop, ReplicaServices services, SettingValues settings) {
     this.shard = shard;
     this.loop = loop;
     this.services = services;
-    this.leadership = new ShardLeadership(shard, loop, services, settings);
+    this.leadership =
+        new ShardLeadership(shard, loop, services, settings, this::provisionalQuarantines);
     this.catalog = new CatalogWatcher(loop, services.definitions(), this::retryBlocked);
     this.paging = new ShardPaging(loop, services.pageBudget());
     this.snapshots =
@@ -96,6 +111,10 @@ public final class ShardReplica implements ReplicatedState {
         });
   }
 
+  public int shard() {
+    return shard;
+  }
+
   public EventLoop loop() {
     return loop;
   }
@@ -119,7 +138,9 @@ public final class ShardReplica implements ReplicatedState {
         ReplicaStats.of(
             state, repairer.pendingRepairs(), digest, leader == null ? null : leader.leader());
     RaftGroup current = group;
-    if (current != null && snapshots.isDue(current, state.store().pages())) {
+    if (current != null
+        && !state.quarantines().anyProvisional()
+        && snapshots.isDue(current, state.store().pages())) {
       current.takeSnapshot();
     }
   }
@@ -157,6 +178,49 @@ public final class ShardReplica implements ReplicatedState {
   public void scrub(long bytes) {
     if (stats.pagedMessages() > 0) {
       loop.execute(() -> scrubbedBytes.addAndGet(failed ? 0 : state.store().scrub(bytes)));
+    }
+  }
+
+  // ---- queues that are set aside
+
+  /** Null unless an exception has stopped this replica. */
+  public @Nullable Stop stoppedAt() {
+    return stoppedAt;
+  }
+
+  /** Those that the log records. */
+  public List<Quarantine> quarantines() {
+    return quarantines;
+  }
+
+  private List<Quarantine> provisionalQuarantines() {
+    return state.quarantines().provisional();
+  }
+
+  /**
+   * Sets a queue aside when this replica comes to the entry. One that is past it stops: if it led
+   * the shard, the order would be void.
+   */
+  public CompletableFuture<Void> order(QuarantineOrders.Order order) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    loop.execute(
+        () -> {
+          Quarantine entry = order.quarantine();
+          orders.add(order);
+          if (!failed
+              && appliedIndex >= entry.getIndex()
+              && !state.quarantines().has(entry.getQueueId())) {
+            stop(new Stop(entry, false), new QuarantineMissedException(entry));
+          }
+          done.complete(null);
+        });
+    return done;
+  }
+
+  private void onQuarantinesRecorded() {
+    quarantines = state.quarantines().recorded();
+    if (group != null) {
+      group.takeSnapshot(); // a new replica should not have to pass the entry that fails
     }
   }
 
@@ -242,7 +306,7 @@ public final class ShardReplica implements ReplicatedState {
     ShardLeadership.Start start = context instanceof ShardLeadership.Start own ? own : null;
     CompletableFuture<Void> done = new CompletableFuture<>();
     loop.awaitRoom();
-    loop.execute(() -> applyOnLoop(index, batch, proposer, start, done));
+    loop.execute(() -> applyOnLoop(term, index, batch, proposer, start, done));
     return done;
   }
 
@@ -259,12 +323,13 @@ public final class ShardReplica implements ReplicatedState {
    * @param start the leadership that begins with the entry, else null
    */
   private void applyOnLoop(
+      long term,
       long index,
       Batch batch,
       @Nullable BatchPipeline proposer,
       ShardLeadership.@Nullable Start start,
       CompletableFuture<Void> done) {
-    if (stopped) {
+    if (stoppedAt != null) {
       done.complete(null); // see stop
       return;
     }
@@ -274,22 +339,40 @@ public final class ShardReplica implements ReplicatedState {
     }
     try {
       digest = digest.beforeApply(index, appliedIndex, state);
+      orders.beforeApply(index, state);
       LeadingReplica leader = leadership.leader();
       if (leader != null) {
         leader.apply(batch, proposer);
       } else {
         state.apply(batch, ApplyListener.NONE);
       }
+      orders.afterApply(term, state);
       appliedIndex = index;
       done.complete(null);
+      if (batch.getQuarantinesCount() > 0) {
+        onQuarantinesRecorded();
+      }
       leadership.applied(start, state);
     } catch (ReleaseException | UncheckedIOException | Error e) {
       done.completeExceptionally(e);
       fail(e);
     } catch (RuntimeException e) {
       done.complete(null);
-      stop(index, e);
+      stop(stopOf(index, e), e);
     }
+  }
+
+  private Stop stopOf(long index, RuntimeException cause) {
+    if (cause instanceof QuarantineMissedException missed) {
+      return new Stop(missed.quarantine(), false);
+    }
+    if (cause instanceof QuarantineVoidException isVoid) {
+      return new Stop(isVoid.quarantine(), false);
+    }
+    long queueId = state.reachedQueueIds().stream().findFirst().orElse(0L);
+    return new Stop(
+        Quarantine.newBuilder().setQueueId(queueId).setIndex(index).build(),
+        state.quarantines().has(queueId));
   }
 
   /**
@@ -297,13 +380,15 @@ public final class ShardReplica implements ReplicatedState {
    * told that the entries are applied. It keeps them all the same: only a snapshot lets it drop
    * entries, and a failed replica writes none. So the next start of the node tries them again.
    */
-  private void stop(long index, RuntimeException cause) {
+  private void stop(Stop at, RuntimeException cause) {
     failed = true;
-    stopped = true;
+    stoppedAt = at;
     if (group != null) {
       group.sitOutForGood();
     }
-    services.onReplicaStopped(shard, index, state.reachedQueueIds(), cause);
+    long queueId = at.entry().getQueueId();
+    services.onReplicaStopped(
+        shard, at.entry().getIndex(), queueId == 0 ? List.of() : List.of(queueId), cause);
     abandonSnapshot();
     repairer.stop();
     leadership.onLeadershipLost(); // first: no leader may decide or deliver from now on
@@ -393,6 +478,10 @@ public final class ShardReplica implements ReplicatedState {
       done.completeExceptionally(failure());
       return;
     }
+    if (state.quarantines().anyProvisional()) { // the replica may have to go back behind it
+      done.completeExceptionally(new SnapshotAbandonedException());
+      return;
+    }
     runOrFail(
         done,
         () ->
@@ -427,6 +516,7 @@ public final class ShardReplica implements ReplicatedState {
           state.store().pages().close();
           repairer.stop();
           state = restored;
+          quarantines = restored.quarantines().recorded();
           repairer = newRepairer(restored);
           restore.end();
           appliedIndex = index;

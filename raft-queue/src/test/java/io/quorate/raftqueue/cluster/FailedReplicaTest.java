@@ -1,17 +1,26 @@
 package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
+import io.quorate.log.v1.Quarantine;
 import io.quorate.log.v1.Run;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.queue.QuarantineOrders.Order;
+import io.quorate.raftqueue.shard.ShardReplica;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -113,6 +122,136 @@ class FailedReplicaTest {
     }
   }
 
+  @Test
+  void aQueueIsSetAsideAndItsShardGoesOn() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      QueueRef bad = ClusterMemberTest.declare(cluster.broker(1), "bad", 0);
+      QueueRef good = ClusterMemberTest.declare(cluster.broker(1), "good", 0);
+      publish(cluster, 1, bad);
+      publish(cluster, 1, good);
+      for (int node : NODES) {
+        ShardReplicas replicas = cluster.member(node).replicas();
+        TestCluster.await(() -> replicas.definitions().level() >= Release.LEVEL_2);
+      }
+      assertThatThrownBy(() -> quarantine(cluster, 1, bad))
+          .hasMessageContaining("shard 0 is not down because of this queue");
+
+      cluster.member(1).replicas().send(0, failing(bad), done -> {});
+      TestCluster.await(() -> failedReplicas(cluster, 1).size() >= 2);
+      assertThatThrownBy(() -> quarantine(cluster, 1, good))
+          .hasMessageContaining("shard 0 is not down because of this queue");
+
+      // One node misses the command, and fails at the entry when it returns.
+      List<Integer> stopped =
+          failedReplicas(cluster, 1).stream()
+              .map(problem -> Objects.requireNonNull(problem.node()))
+              .limit(2)
+              .sorted()
+              .toList();
+      int first = stopped.get(0);
+      int absent = 6 - first - stopped.get(1);
+      cluster.stop(absent);
+      for (int node : stopped) {
+        cluster.broker(node).refreshCatalog().get(60, TimeUnit.SECONDS);
+      }
+      assertThat(quarantine(cluster, first, bad)).isEqualTo(stopped);
+      for (int node : stopped) {
+        cluster.stop(node);
+        cluster.start(node);
+      }
+      TestCluster.await(() -> cluster.member(first).canServe());
+      publish(cluster, first, good);
+
+      cluster.start(absent);
+      TestCluster.await(
+          () ->
+              cluster.member(absent).replicas().awaitsRestart(0)
+                  || !replica(cluster, absent).quarantines().isEmpty()); // by a snapshot
+      cluster.stop(absent);
+      cluster.start(absent);
+      cluster.awaitReady();
+      for (int node : NODES) {
+        publish(cluster, node, good);
+        assertThat(outcome(cluster, node, bad)).isEqualTo(Outcome.REJECTED);
+        TestCluster.await(() -> failedReplicas(cluster, node).isEmpty());
+        TestCluster.await(() -> !problems(cluster, node, Problem.Kind.QUEUE_QUARANTINED).isEmpty());
+        assertThat(problems(cluster, node, Problem.Kind.QUEUE_QUARANTINED))
+            .singleElement()
+            .satisfies(one -> assertThat(one.text()).startsWith("queue 'bad' in vhost '/'"));
+      }
+      for (int node : NODES) { // three of the queue that is set aside: the entry has two
+        TestCluster.await(() -> replica(cluster, node).stats().messages() == 5 + 3);
+      }
+
+      Broker broker = cluster.broker(absent);
+      assertThat(broker.stats(good).get(60, TimeUnit.SECONDS).ready()).isEqualTo(5);
+      PeekOptions all = new PeekOptions(PeekOptions.FRONT, false, 10, 100);
+      assertThat(broker.peek(bad, all).get(60, TimeUnit.SECONDS).messages()).hasSize(3);
+      assertThatThrownBy(() -> broker.get(bad, true).get(60, TimeUnit.SECONDS))
+          .hasMessageContaining("set aside");
+      assertThatThrownBy(() -> broker.purge(bad).get(60, TimeUnit.SECONDS))
+          .hasMessageContaining("set aside");
+      assertThatThrownBy(() -> quarantine(cluster, first, bad))
+          .hasMessageContaining("set aside already");
+
+      broker.delete(bad, DeleteCondition.NONE).get(60, TimeUnit.SECONDS);
+      for (int node : NODES) {
+        TestCluster.await(() -> problems(cluster, node, Problem.Kind.QUEUE_QUARANTINED).isEmpty());
+        TestCluster.await(() -> replica(cluster, node).stats().messages() == 5);
+      }
+    }
+  }
+
+  @Test
+  void anOrderThatTheOthersHaveNotGotEndsWithoutHarm() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "queue", 0);
+      publish(cluster, 1, queue);
+      int node = cluster.leader(1, 0);
+      ClusterStatus.Group group =
+          cluster.member(node).status().groups().stream()
+              .filter(one -> one.id() == 0)
+              .findAny()
+              .orElseThrow();
+      Quarantine entry =
+          Quarantine.newBuilder().setQueueId(queue.id()).setIndex(group.appliedIndex()).build();
+
+      // The replica is past the entry, so it stops, and the others elect a leader without the
+      // order.
+      cluster
+          .member(node)
+          .replicas()
+          .order(replica(cluster, node), new Order(entry, group.term()))
+          .get(60, TimeUnit.SECONDS);
+      assertThat(failedReplicas(cluster, node).get(0).text())
+          .endsWith("restart the node to set the queue aside");
+      publish(cluster, node, queue);
+
+      cluster.stop(node);
+      cluster.start(node);
+      TestCluster.await(
+          () ->
+              failedReplicas(cluster, node).stream()
+                  .anyMatch(one -> one.text().contains("QuarantineVoidException")));
+
+      cluster.stop(node);
+      cluster.start(node);
+      cluster.awaitReady();
+      publish(cluster, node, queue);
+      TestCluster.await(() -> replica(cluster, node).stats().messages() == 3);
+      assertThat(replica(cluster, node).quarantines()).isEmpty();
+    }
+  }
+
+  private static List<Integer> quarantine(TestCluster cluster, int node, QueueRef queue)
+      throws Exception {
+    return cluster.member(node).status().quarantine(queue).get(60, TimeUnit.SECONDS);
+  }
+
+  private static ShardReplica replica(TestCluster cluster, int node) {
+    return Objects.requireNonNull(cluster.member(node).replicas().get(0));
+  }
+
   /** Changes a queue, and then throws an exception: a placement is missing. */
   private static Operation failing(QueueRef queue) {
     return Operation.newBuilder()
@@ -141,17 +280,25 @@ class FailedReplicaTest {
   }
 
   private static List<Problem> failedReplicas(TestCluster cluster, int node) {
+    return problems(cluster, node, Problem.Kind.REPLICA_FAILED);
+  }
+
+  private static List<Problem> problems(TestCluster cluster, int node, Problem.Kind kind) {
     return cluster.member(node).status().problems().stream()
-        .filter(problem -> problem.kind() == Problem.Kind.REPLICA_FAILED)
+        .filter(problem -> problem.kind() == kind)
         .toList();
   }
 
   private static void publish(TestCluster cluster, int node, QueueRef queue) throws Exception {
+    assertThat(outcome(cluster, node, queue)).isEqualTo(Outcome.ACCEPTED);
+  }
+
+  private static Outcome outcome(TestCluster cluster, int node, QueueRef queue) throws Exception {
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     cluster
         .broker(node)
         .publish(
             ClusterMemberTest.message("m"), PublishOptions.NONE, List.of(queue), outcome::complete);
-    assertThat(outcome.get(60, TimeUnit.SECONDS)).isEqualTo(Outcome.ACCEPTED);
+    return outcome.get(60, TimeUnit.SECONDS);
   }
 }

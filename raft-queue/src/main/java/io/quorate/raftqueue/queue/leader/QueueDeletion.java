@@ -62,9 +62,10 @@ final class QueueDeletion {
     return state != null && state.closed();
   }
 
+  /** False for a queue that is set aside: its messages wait for the operator. */
   private boolean hadConsumer() {
     QueueState state = queue.state();
-    return state != null && state.hadConsumer();
+    return state != null && state.hadConsumer() && !queue.isSetAside();
   }
 
   // ---- decide
@@ -120,7 +121,7 @@ final class QueueDeletion {
 
   /** Closes a queue that was not used for the time that its settings allow. */
   void closeUnused() {
-    if (!isClosed() && !closing) {
+    if (!isClosed() && !closing && !queue.isSetAside()) {
       close(CloseQueue.newBuilder());
     }
   }

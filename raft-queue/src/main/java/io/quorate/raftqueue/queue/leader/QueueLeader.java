@@ -128,6 +128,11 @@ final class QueueLeader {
     return context.state().queue(id);
   }
 
+  /** Whether it only keeps its messages: see {@link io.quorate.raftqueue.queue.Quarantines}. */
+  boolean isSetAside() {
+    return context.state().quarantines().has(id);
+  }
+
   QueueConsumers consumers() {
     return consumers;
   }
@@ -465,7 +470,7 @@ final class QueueLeader {
    */
   void handOver(Consumer consumer, ConsumerState state) {
     FrontendSession frontend = consumer.frontend();
-    if (consumer.isActive() && consumers.exclude(consumer)) {
+    if (consumer.isActive() && (isSetAside() || consumers.exclude(consumer))) {
       consumer.cancelled = true;
       frontend.consumerEnded(consumer.id());
     }
@@ -503,6 +508,7 @@ final class QueueLeader {
     boolean free =
         current == null || current.consumer().frontend().node() == consumer.frontend().node();
     if (state == null
+        || isSetAside()
         || !state.messages().has(position)
         || state.messages().isDeadLetter(position)
         || unacked.isLeaving(position)
@@ -590,6 +596,9 @@ final class QueueLeader {
     QueueState state = state();
     if (state == null) {
       replyEmpty();
+      return 0;
+    }
+    if (isSetAside()) {
       return 0;
     }
     if (deletion.isPending() || purging) {

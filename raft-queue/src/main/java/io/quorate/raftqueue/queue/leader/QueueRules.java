@@ -132,6 +132,9 @@ final class QueueRules {
   @Nullable Placement place(Enqueue enqueue) {
     QueueSettings rules = settings();
     long bytes = MessageStore.payload(enqueue.getMessage());
+    if (!enqueue.hasForwarder() && queue.isSetAside()) {
+      return Placement.newBuilder().setRefused(true).build();
+    }
     if (!enqueue.hasForwarder() && refuses(rules, 1, bytes)) {
       return Placement.newBuilder()
           .setRefused(true)

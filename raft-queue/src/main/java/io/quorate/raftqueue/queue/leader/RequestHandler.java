@@ -127,6 +127,14 @@ final class RequestHandler {
 
   private boolean run(FrontendSession frontend, Request request, QueueLeader queue) {
     long id = request.getId();
+    if (queue.isSetAside()
+        && (request.hasConsume() || request.hasGet() || request.hasPurge() || request.hasRoom())) {
+      frontend.refuse(
+          id,
+          Reason.PRECONDITION_FAILED,
+          "the queue is set aside because of a defect: see 'quorate cluster status'");
+      return true;
+    }
     QueueDeletion deletion = queue.deletion();
     switch (request.getKindCase()) {
       case CONSUME -> {
