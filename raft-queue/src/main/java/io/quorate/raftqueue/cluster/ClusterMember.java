@@ -276,7 +276,7 @@ public final class ClusterMember implements AutoCloseable {
             config,
             incarnation,
             new FitnessMonitor.Parts(
-                groups, replicas, members, leaders, links, diskAlarm, diskSpace),
+                groups, replicas, members, leaders, links, diskAlarm, diskSpace, problems),
             raft::patienceMs,
             this::ready,
             background,

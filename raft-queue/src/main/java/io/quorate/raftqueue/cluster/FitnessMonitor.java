@@ -57,7 +57,8 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
       LeaderDirectory leaders,
       NodeLinks links,
       DiskAlarm diskAlarm,
-      DiskSpace diskSpace) {}
+      DiskSpace diskSpace,
+      Problems problems) {}
 
   private final int node;
   private final long incarnation;
@@ -240,7 +241,10 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
                       leader,
                       // With the catalog, the node serves its clients and its operator.
                       id == RaftGroup.CATALOG
-                          || (leader != null && leader != node && wouldFreeRoom(id))));
+                          || (leader != null && leader != node && wouldFreeRoom(id)),
+                      voters.stream()
+                          .filter(voter -> parts.problems().hasFailed(voter, id))
+                          .toList()));
             });
     return described;
   }

@@ -35,9 +35,20 @@ public final class Attendance {
    * @param leader null if this node knows none
    * @param isWorthItsRoom whether the replica should take part on a disk that is low: it needs
    *     little room, or it would free some by catching up
+   * @param failed the voters whose replica a defect has stopped
    */
   public record Group(
-      int id, List<Integer> voters, @Nullable Integer leader, boolean isWorthItsRoom) {}
+      int id,
+      List<Integer> voters,
+      @Nullable Integer leader,
+      boolean isWorthItsRoom,
+      List<Integer> failed) {
+
+    /** A group without a failed replica. */
+    public Group(int id, List<Integer> voters, @Nullable Integer leader, boolean isWorthItsRoom) {
+      this(id, voters, leader, isWorthItsRoom, List.of());
+    }
+  }
 
   /** The last report of a node that can be reached. */
   public record Heard(FitnessReport report, long receivedMs) {}
@@ -147,7 +158,11 @@ public final class Attendance {
     return ailment == Ailment.HANGING_DISK || ailment == Ailment.LOW_DISK;
   }
 
+  /** A node that left the catalog would route its clients' messages by old bindings. */
   private static boolean isReason(Ailment ailment, Group group) {
+    if (group.id() < 0) {
+      return ailment == Ailment.HANGING_DISK;
+    }
     return ailment != Ailment.LOW_DISK || !group.isWorthItsRoom();
   }
 
@@ -158,6 +173,7 @@ public final class Attendance {
       Heard heard = others.get(voter);
       if (voter != node
           && heard != null
+          && !group.failed().contains(voter)
           && !heard.report().groupsSatOut().contains(group.id())
           && test.test(heard)) {
         count++;

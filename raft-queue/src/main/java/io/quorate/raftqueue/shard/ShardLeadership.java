@@ -3,11 +3,13 @@ package io.quorate.raftqueue.shard;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.raft.Epochs;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -43,6 +45,7 @@ final class ShardLeadership {
   record Start(long term, long number) {}
 
   private static final long RETRY_MS = 50;
+  private static final long RETRY_AFTER_DEFECT_MS = 1_000;
 
   private final int shard;
   private final EventLoop loop;
@@ -158,7 +161,15 @@ final class ShardLeadership {
    */
   void applied(@Nullable Start start, ShardState state) {
     if (start != null && start == beginning) {
-      lead(start, state);
+      try {
+        lead(start, state);
+      } catch (ReleaseException | UncheckedIOException e) {
+        throw e;
+      } catch (RuntimeException e) { // the replica is whole: only the leader's memory is not
+        services.onLeaderFailed(shard, List.of(), e);
+        stop();
+        loop.schedule(() -> restart(start), RETRY_AFTER_DEFECT_MS);
+      }
     }
   }
 
@@ -194,7 +205,9 @@ final class ShardLeadership {
       LOG.info("shard {}: this node no longer leads", shard);
       try {
         old.stop();
-      } finally { // after a defect, its memory may fail here too
+      } catch (RuntimeException e) { // after a defect; the next leadership must still begin
+        services.onLeaderFailed(shard, List.of(), e);
+      } finally {
         services.onNotLeading(shard, epoch);
       }
     }

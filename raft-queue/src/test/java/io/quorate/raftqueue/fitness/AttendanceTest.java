@@ -27,6 +27,8 @@ class AttendanceTest {
   private long now;
   private long patienceMs = 200;
   private boolean othersCanElect = true;
+  private int group = GROUP;
+  private List<Integer> failed = List.of();
 
   /** A probe that is sent again and again, and that is held up until some time. */
   private final class Resource {
@@ -84,7 +86,8 @@ class AttendanceTest {
         Integer leader = othersCanElect ? (Integer) (id % nodes.size() + 1) : null;
         report =
             attendance.decide(
-                List.of(new Attendance.Group(GROUP, voters, leader, isWorthItsRoom)), heard);
+                List.of(new Attendance.Group(group, voters, leader, isWorthItsRoom, failed)),
+                heard);
         hasSatOut |= sitsOut();
       }
       if ((now + phase) % PING_MS == 0) {
@@ -95,7 +98,7 @@ class AttendanceTest {
     }
 
     boolean sitsOut() {
-      return report.groupsSatOut().contains(GROUP);
+      return report.groupsSatOut().contains(group);
     }
   }
 
@@ -137,6 +140,28 @@ class AttendanceTest {
       runUntil(23_000, () -> !sick.sitsOut());
       assertThat(now).isGreaterThan(sick.disk.blockedUntil);
     }
+  }
+
+  @Test
+  void aFailedReplicaIsNoPartOfTheMajorityThatLetsAnotherSitOut() {
+    failed = List.of(2);
+    Node low = start(3);
+    low.hasAlarm = true;
+    run(10_000);
+    assertThat(low.report.ailments()).containsExactly(Ailment.LOW_DISK);
+    assertThat(low.hasSatOut).isFalse();
+  }
+
+  @Test
+  void onlyAHangingDiskMakesANodeLeaveTheCatalog() {
+    group = -1;
+    Node sick = start(3);
+    sick.loop.blockedUntil = now + 20_000;
+    run(10_000);
+    assertThat(sick.report.ailments()).containsExactly(Ailment.STALLED_LOOP);
+    assertThat(sick.hasSatOut).isFalse();
+    sick.disk.blockedUntil = now + 20_000;
+    runUntil(2_000, sick::sitsOut);
   }
 
   @Test

@@ -71,6 +71,9 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   private long timeMs;
   private @Nullable LongPredicate throwsFor;
 
+  /** Whether a leader that begins throws an exception. */
+  boolean throwsAtStart;
+
   private final Consumer<String> events;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final Map<Long, List<Runnable>> timers = new TreeMap<>();
@@ -357,6 +360,9 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public Set<Integer> connectedFrontends() {
+    if (throwsAtStart) {
+      throw new IllegalStateException("a defect at the start of a leader");
+    }
     return linked;
   }
 

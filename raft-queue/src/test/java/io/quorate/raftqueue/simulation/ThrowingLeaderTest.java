@@ -151,6 +151,22 @@ class ThrowingLeaderTest {
   }
 
   @Test
+  void anExceptionAtTheStartOfALeaderDoesNotStopTheReplica() {
+    Shard shard = new Shard();
+    AtomicBoolean first = new AtomicBoolean(true);
+    shard.stepped.throwFor(queue -> first.getAndSet(false));
+    shard.stepped.throwsAtStart = true;
+    int number = shard.publish(1, List.of(BAD));
+    shard.settle();
+    assertThat(shard.events)
+        .containsExactly("leads", "leader failed in [3]", "leader failed in []");
+    shard.stepped.throwsAtStart = false;
+    shard.stepped.endTimeout(1_000);
+    shard.settle();
+    assertThat(shard.outcomes.get(number)).containsExactly(Outcome.ACCEPTED);
+  }
+
+  @Test
   void aQueueIsTriedAgainAfterAMinute() {
     Shard shard = new Shard();
     Collections.nCopies(3, List.of(BAD)).forEach(queues -> shard.publish(1, queues));
