@@ -1,7 +1,6 @@
 package io.quorate.chaos.partial;
 
 import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.quorate.chaos.cluster.Await;
@@ -71,13 +70,13 @@ final class Floods {
     factory.useNio(); // not a thread for each connection
     return () -> {
       ExecutorService connectors = Executors.newFixedThreadPool(200, Amqp::daemon);
-      List<Future<Connection>> connections = new ArrayList<>();
+      List<Future<Channel>> connections = new ArrayList<>();
       for (int client = 0; client < STORM_CLIENTS; client++) {
-        connections.add(connectors.submit(() -> factory.newConnection()));
+        connections.add(connectors.submit(() -> scene.channel(factory)));
       }
       connectors.shutdown();
-      for (Future<Connection> connection : connections) {
-        connection.get().createChannel();
+      for (Future<Channel> connection : connections) {
+        connection.get();
       }
       scene.note("all connected");
     };

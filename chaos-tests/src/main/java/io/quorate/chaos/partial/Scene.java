@@ -1,6 +1,7 @@
 package io.quorate.chaos.partial;
 
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.DelayLine;
 import java.io.IOException;
@@ -44,7 +45,12 @@ final class Scene implements AutoCloseable {
 
   /** Returns a channel on a new connection, which ends with the scene. */
   Channel channel(int node) throws IOException, TimeoutException {
-    Channel channel = Amqp.channel(cluster, node);
+    return channel(Amqp.factory(cluster, node));
+  }
+
+  /** As {@link #channel(int)}. */
+  Channel channel(ConnectionFactory factory) throws IOException, TimeoutException {
+    Channel channel = factory.newConnection().createChannel();
     channels.add(channel);
     return channel;
   }
