@@ -167,6 +167,12 @@ final class TestCluster implements AutoCloseable {
       start(node.id());
     }
     awaitReady();
+    // A founder that started late has empty replicas, which elect nobody if their leader fails.
+    awaitOrTell(
+        () ->
+            members.values().stream()
+                .flatMap(member -> member.unreadyReplicas().stream())
+                .noneMatch(obstacle -> obstacle.contains("has not caught up")));
     return this;
   }
 
