@@ -126,7 +126,8 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
   }
 
   void onPing(int other, Ping ping) {
-    heard.put(other, new Attendance.Heard(FitnessReport.fromPing(ping), nowMs()));
+    FitnessReport sent = FitnessReport.fromPing(ping);
+    heard.compute(other, (id, last) -> Attendance.Heard.after(last, sent, nowMs()));
   }
 
   /** The last report of a node, also of this one. One that cannot be reached reports nothing. */

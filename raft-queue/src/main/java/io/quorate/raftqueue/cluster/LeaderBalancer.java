@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster;
 
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.fitness.FitnessReport;
 import java.util.HashMap;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Balances leaders: transfers a shard that this node leads to its preferred leader, the first
  * active member. That node must have been reachable for some time, must have earned its shards back
- * if it was unfit, and must be level with this one. A node that is drained or loses its replica
+ * if it was unfit, paused or silent, and must be level with this one. A node that is drained or loses its replica
  * hands over at once, to the first active member that is fit. For one thread.
  *
  * <p>Raft priorities are no alternative: deliveries must stop before the leadership moves.
@@ -32,6 +33,12 @@ final class LeaderBalancer {
    * It doubles up to this with each transfer that fails or does not last: clients wait for both.
    */
   private static final int MAX_TICKS = 600;
+
+  /**
+   * The time without a pause or a silence after which a node gets back a shard that it has lost. It
+   * doubles with each relapse. A fault that returns sooner interrupts clients only once.
+   */
+  private static final long MIN_STEADY_MS = 30_000;
 
   /** Ticks without a commit after which a shard is idle: nobody waits for its transfer. */
   private static final int IDLE_TICKS = 5;
@@ -116,7 +123,7 @@ final class LeaderBalancer {
     shard.commitIndex = group.commitIndex();
     shard.idleTicks = shard.commitIndex == earlierIndex ? shard.idleTicks + 1 : 0;
     if (++shard.ticks >= requiredTicks(group.id(), mayLead)
-        && (!mayLead || isGoodTime(shard, preferred))) {
+        && (!mayLead || isGoodTime(shard, preferred, relapses(group.id())))) {
       // Under load a follower always trails a little. One whose disk hangs stays where it is.
       long levelIndex = Math.max(earlierIndex, group.commitIndex() - ClusterStatus.MAX_LAG_ENTRIES);
       transferIfLevel(group.id(), shard, preferred, levelIndex);
@@ -127,13 +134,21 @@ final class LeaderBalancer {
     return reports.apply(node).ailments().isEmpty();
   }
 
-  private boolean isGoodTime(Misplaced shard, int preferred) {
+  private boolean isGoodTime(Misplaced shard, int preferred, Relapses history) {
     FitnessReport target = reports.apply(preferred);
-    boolean isCalm =
-        target.strains().isEmpty() && reports.apply(config.nodeId()).strains().isEmpty();
-    return isFit(preferred)
-        && !target.isOnProbation()
-        && (isCalm || shard.idleTicks >= IDLE_TICKS || shard.ticks >= MAX_STRAINED_TICKS);
+    FitnessReport own = reports.apply(config.nodeId());
+    if (!isFit(preferred) || target.isOnProbation()) {
+      return false;
+    }
+    boolean isCheapOrOverdue = shard.idleTicks >= IDLE_TICKS || shard.ticks >= MAX_STRAINED_TICKS;
+    double requiredMs =
+        Math.min(MIN_STEADY_MS * Math.pow(2, history.count()), FitnessReport.LONG_STEADY_MS);
+    if (history.hasLed() && target.steadyMs() < requiredMs) {
+      // A node that pauses itself sees gaps in all pings, and is no better leader.
+      boolean isNoBetter = own.steadyMs() < MIN_STEADY_MS || own.strains().contains(Ailment.PAUSES);
+      return isNoBetter && isCheapOrOverdue;
+    }
+    return (target.strains().isEmpty() && own.strains().isEmpty()) || isCheapOrOverdue;
   }
 
   private int requiredTicks(int shard, boolean mayLead) {

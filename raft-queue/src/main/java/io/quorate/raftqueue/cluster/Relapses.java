@@ -16,6 +16,7 @@ final class Relapses {
   private long incarnation;
   private int leader;
   private int count;
+  private boolean hasLed;
 
   /** Since the preferred leader got the shard back; negative if it has not. */
   private int ledTicks = -1;
@@ -29,6 +30,7 @@ final class Relapses {
     if (nowPreferred != preferred || nowIncarnation > incarnation) {
       preferred = nowPreferred;
       incarnation = nowIncarnation;
+      hasLed = false;
       count = 0;
       ledTicks = -1;
     }
@@ -45,6 +47,12 @@ final class Relapses {
       ledTicks = -1;
     }
     leader = nowLeader;
+    hasLed |= nowLeader == preferred;
+  }
+
+  /** Whether the current process of the preferred leader has had the shard. */
+  boolean hasLed() {
+    return hasLed;
   }
 
   int count() {

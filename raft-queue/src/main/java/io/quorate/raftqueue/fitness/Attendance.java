@@ -51,7 +51,21 @@ public final class Attendance {
   }
 
   /** The last report of a node that can be reached. */
-  public record Heard(FitnessReport report, long receivedMs) {}
+  public record Heard(FitnessReport report, long receivedMs) {
+
+    /** Pings and pongs each come every 400 ms. */
+    private static final long GAP_MS = 900;
+
+    /** Takes the next report. A node cannot know that its network came and went; this one can. */
+    public static Heard after(@Nullable Heard last, FitnessReport report, long nowMs) {
+      if (last == null || report.incarnation() > last.report.incarnation()) {
+        return new Heard(report, nowMs);
+      }
+      long silentMs = nowMs - last.receivedMs;
+      long steadyMs = silentMs > GAP_MS ? 0 : last.report.steadyMs() + silentMs;
+      return new Heard(report.withSteadyMs(Math.min(steadyMs, report.steadyMs())), nowMs);
+    }
+  }
 
   private final int node;
   private final Fitness fitness;
@@ -105,7 +119,7 @@ public final class Attendance {
       // Work that stalls every leader must not be passed round in a circle.
       strains.add(Ailment.STALLED_LOOP);
     }
-    return new FitnessReport(fitness.ailments(), strains, satOut.keySet(), probation.isOn(nowMs));
+    return new FitnessReport(fitness.ailments(), strains, satOut.keySet(), probation.isOn(nowMs)).withSteadyMs(fitness.steadyMs());
   }
 
   /** Whether clients should move to other nodes. One that is only low on disk serves them well. */

@@ -56,6 +56,7 @@ public final class Fitness {
   private final Deque<Pause> pauses = new ArrayDeque<>();
   private long nowMs;
   private long limitMs = MIN_LIMIT_MS;
+  private long lastPauseMs;
 
   // Waits without the time for which the process stood still, which is not the fault of the disk.
   private long diskWaitMs;
@@ -64,6 +65,7 @@ public final class Fitness {
 
   public Fitness(long nowMs) {
     this.nowMs = nowMs;
+    this.lastPauseMs = nowMs - FitnessReport.LONG_STEADY_MS;
   }
 
   /**
@@ -95,6 +97,7 @@ public final class Fitness {
   private long countPauses(long lateMs) {
     if (lateMs > MIN_PAUSE_MS) {
       pauses.add(new Pause(nowMs, Math.min(lateMs, MAX_PAUSE_MS)));
+      lastPauseMs = nowMs;
     }
     pauses.removeIf(pause -> nowMs - pause.endMs() > PAUSE_WINDOW_MS);
     return pauses.stream().mapToLong(Pause::lengthMs).sum();
@@ -138,6 +141,11 @@ public final class Fitness {
   /** For how long the disk has not finished a write, while the process ran. */
   long diskWaitMs() {
     return diskWaitMs;
+  }
+
+  /** Since the last pause, however short. */
+  long steadyMs() {
+    return nowMs - lastPauseMs;
   }
 
   /** The acute ailments, with the time of their beginning. */

@@ -14,13 +14,19 @@ import java.util.Set;
  * @param groupsSatOut the groups whose replica on the node sits out
  * @param isOnProbation whether the node sits out, or has done so too recently to be given a shard
  * @param incarnation rises with every start of the node; 0 if it is unknown
+ * @param steadyMs since the last pause of its process, up to {@link #LONG_STEADY_MS}. A node that
+ *     hears the report also counts from the last gap between two reports
  */
 public record FitnessReport(
     Set<Ailment> ailments,
     Set<Ailment> strains,
     Set<Integer> groupsSatOut,
     boolean isOnProbation,
-    long incarnation) {
+    long incarnation,
+    long steadyMs) {
+
+  /** A longer time of steadiness makes no difference. A process begins with it. */
+  public static final long LONG_STEADY_MS = 600_000;
 
   public static final FitnessReport FIT = new FitnessReport(Set.of(), Set.of(), Set.of(), false);
 
@@ -28,6 +34,7 @@ public record FitnessReport(
     ailments = Set.copyOf(ailments);
     strains = Set.copyOf(strains);
     groupsSatOut = Set.copyOf(groupsSatOut);
+    steadyMs = Math.max(0, Math.min(steadyMs, LONG_STEADY_MS));
   }
 
   public FitnessReport(
@@ -35,7 +42,7 @@ public record FitnessReport(
       Set<Ailment> strains,
       Set<Integer> groupsSatOut,
       boolean isOnProbation) {
-    this(ailments, strains, groupsSatOut, isOnProbation, 0);
+    this(ailments, strains, groupsSatOut, isOnProbation, 0, LONG_STEADY_MS);
   }
 
   /** A node of release 0.1.0 sends no report. It counts as fit unless it has a disk alarm. */
@@ -50,7 +57,8 @@ public record FitnessReport(
         decode(sent.getStrainsList()),
         Set.copyOf(sent.getGroupsSatOutList()),
         sent.getOnProbation(),
-        sent.getIncarnation());
+        sent.getIncarnation(),
+ sent.hasSteadyMs() ? sent.getSteadyMs() : LONG_STEADY_MS);
   }
 
   public NodeFitness toMessage() {
@@ -59,7 +67,7 @@ public record FitnessReport(
         .addAllStrains(encode(strains))
         .addAllGroupsSatOut(groupsSatOut)
         .setOnProbation(isOnProbation)
-        .setIncarnation(incarnation)
+        .setIncarnation(incarnation).setSteadyMs(steadyMs)
         .build();
   }
 
@@ -76,10 +84,14 @@ public record FitnessReport(
 
   /** The same report with other strains. */
   public FitnessReport withStrains(Set<Ailment> others) {
-    return new FitnessReport(ailments, others, groupsSatOut, isOnProbation, incarnation);
+    return new FitnessReport(ailments, others, groupsSatOut, isOnProbation, incarnation, steadyMs);
   }
 
   public FitnessReport withIncarnation(long number) {
-    return new FitnessReport(ailments, strains, groupsSatOut, isOnProbation, number);
+    return new FitnessReport(ailments, strains, groupsSatOut, isOnProbation, number, steadyMs);
+  }
+
+  public FitnessReport withSteadyMs(long ms) {
+    return new FitnessReport(ailments, strains, groupsSatOut, isOnProbation, incarnation, ms);
   }
 }

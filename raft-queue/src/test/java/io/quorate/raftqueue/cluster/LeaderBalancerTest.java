@@ -194,6 +194,38 @@ class LeaderBalancerTest {
     }
   }
 
+  @Test
+  void aNodeThatHasLostItsShardMustBeSteadyForLongerEachTime() {
+    members = List.of(4, 1, 2);
+    leader = 4;
+    tick(1, 0);
+    leader = 1;
+    for (long requiredMs : List.of(30_000, 60_000, 120_000)) {
+      transfers.clear();
+      reports.put(4, FitnessReport.FIT.withSteadyMs(requiredMs - 1));
+      tick(1_000, 0);
+      assertThat(transfers).isEmpty();
+      reports.put(4, FitnessReport.FIT.withSteadyMs(requiredMs));
+      assertThat(handOverFor(5)).isEqualTo(1);
+    }
+
+    reports.put(4, FitnessReport.FIT.withIncarnation(1).withSteadyMs(0));
+    assertThat(handOverFor(5)).as("after a restart").isEqualTo(10);
+  }
+
+  @Test
+  void pausesThatBothNodesHaveKeepABusyShardForFiveMinutes() {
+    members = List.of(4, 1, 2);
+    handOverFor(200);
+    transfers.clear();
+    reports.put(1, FitnessReport.FIT.withSteadyMs(0));
+    reports.put(4, FitnessReport.FIT.withSteadyMs(0));
+    tick(299, 1);
+    assertThat(transfers).isEmpty();
+    tick(1, 1);
+    assertThat(transfers).containsExactly(4);
+  }
+
   /** Returns the ticks until the transfer. Node 4 then loses the shard after some ticks. */
   private int handOverFor(int ledTicks) {
     transfers.clear();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -14,17 +13,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Runs simulations of faults that stay. {@code -Dquorate.liveness.first} and {@code
  * -Dquorate.liveness.seeds} name a range, {@code -Dquorate.liveness.seed=N,M} runs these and prints
- * their traces. Then every finding fails the test, also a known one.
+ * their traces.
  */
 class LivenessSimulationTest {
 
   private static final int DEFAULT_SEEDS = 24;
 
-  /**
-   * The default seeds in which the product misses its promise. The balancer gives a shard back to a
-   * node whose network comes and goes, and only then learns to wait longer.
-   */
-  private static final Set<String> KNOWN = Set.of("2 TERMS", "15 TERMS");
+  /** Beside the default seeds: in these, a node that flaps or pauses got its shard back. */
+  private static final long[] REGRESSIONS = {27, 72};
 
   @Test
   void keepsThePromise() {
@@ -34,7 +30,8 @@ class LivenessSimulationTest {
     long[] seeds =
         chosen != null
             ? Stream.of(chosen.split(",")).mapToLong(Long::parseLong).toArray()
-            : LongStream.range(first, first + (count == null ? DEFAULT_SEEDS : count)).toArray();
+            : count != null ? LongStream.range(first, first + count).toArray()
+            : LongStream.concat(LongStream.range(first, first + DEFAULT_SEEDS), LongStream.of(REGRESSIONS)).toArray();
     List<String> found = new ArrayList<>();
     int failed = 0;
     long operations = 0;
@@ -51,8 +48,7 @@ class LivenessSimulationTest {
     System.out.printf(
         "%d seeds: %d failed, %d operations of covered clients%n",
         seeds.length, failed, operations);
-    assertThat(found)
-        .containsExactlyInAnyOrderElementsOf(chosen == null && count == null ? KNOWN : Set.of());
+    assertThat(found).isEmpty();
     assertThat(operations).isGreaterThan(100L * seeds.length);
   }
 

@@ -100,7 +100,7 @@ final class Node {
   }
 
   void onPing(int from, Ping ping) {
-    heard.put(from, new Attendance.Heard(ping.report(), cluster.nowMs()));
+    heard.put(from, Attendance.Heard.after(heard.get(from), ping.report(), cluster.nowMs()));
     if (links.isUp(from)) {
       flowControl.setAlarms(from, ping.alarms());
     }
