@@ -82,8 +82,7 @@ public final class AdminMessages implements Messages {
             throw Errors.noReplyConsumer();
           }
           if (!broker.isWritable()) {
-            throw new RefusedException(
-                Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());
+            throw blocked();
           }
           List<QueueRef> known = route(vhost, message);
           return (known == null || known.isEmpty()
@@ -94,11 +93,19 @@ public final class AdminMessages implements Messages {
                     if (queues == null) {
                       throw Errors.noExchange(exchange, vhost);
                     }
+                    if (!broker.isWritable(queues)) {
+                      throw blocked();
+                    }
                     return plan || queues.isEmpty()
                         ? CompletableFuture.completedFuture(queues)
                         : send(vhost, message, queues);
                   });
         });
+  }
+
+  private RefusedException blocked() {
+    return new RefusedException(
+        Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());
   }
 
   /** The message as a client would send it. */

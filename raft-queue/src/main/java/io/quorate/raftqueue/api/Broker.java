@@ -174,6 +174,11 @@ public interface Broker {
   /** False while all publishers have to pause, because of an alarm. */
   boolean isWritable();
 
+  /** Also false while the shard of one of the queues needs a node that is low on disk. */
+  default boolean isWritable(List<QueueRef> queues) {
+    return isWritable();
+  }
+
   /** Why publishers pause, for {@code connection.blocked}; never empty. */
   String blockedReason();
 

@@ -26,6 +26,24 @@ public interface ClusterStatus {
     return !node.alarms().isEmpty();
   }
 
+  /** The shards whose publishers a node's disk alarm blocks, if it does not block all. */
+  default List<Integer> shardsWithoutRoom(Node node) {
+    return List.of();
+  }
+
+  private String effectOfAlarms(Node node) {
+    if (isBlockingPublishers(node)) {
+      return "all publishers of the cluster are blocked";
+    }
+    List<String> blocked =
+        shardsWithoutRoom(node).stream()
+            .map(shard -> shard < 0 ? "its unreplicated queues" : Group.name(shard))
+            .toList();
+    return blocked.isEmpty()
+        ? "it stores no more messages"
+        : "publishers to " + String.join(", ", blocked) + " are blocked";
+  }
+
   /** Whether the replica of a group on a node takes no part, since the node is unfit. */
   default boolean isSittingOut(int node, int group) {
     return false;
@@ -65,11 +83,7 @@ public interface ClusterStatus {
                 null,
                 "node %d is low on %s: %s"
                     .formatted(
-                        node.id(),
-                        String.join(" and ", node.alarms()),
-                        isBlockingPublishers(node)
-                            ? "all publishers of the cluster are blocked"
-                            : "it stores no more messages")));
+                        node.id(), String.join(" and ", node.alarms()), effectOfAlarms(node))));
       }
     }
     for (Group group : groups()) {

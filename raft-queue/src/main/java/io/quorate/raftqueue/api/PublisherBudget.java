@@ -28,8 +28,8 @@ public interface PublisherBudget {
    *
    * @param turn completes on a thread of the broker when the connection may go on. The shard then
    *     keeps room for it, until that is used or until {@link #endTurn}
-   * @param isShardFull whether the shard has used up its part of {@code publish.in-flight-bytes};
-   *     else it only has enough work for the moment
+   * @param isShardFull whether the shard has used up its part of {@code publish.in-flight-bytes},
+   *     or needs a node that is low on disk; else it only has enough work for the moment
    */
   record Pause(CompletableFuture<Void> turn, boolean isShardFull) {}
 

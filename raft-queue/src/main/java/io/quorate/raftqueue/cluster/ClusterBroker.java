@@ -341,6 +341,11 @@ final class ClusterBroker implements Broker {
   }
 
   @Override
+  public boolean isWritable(List<QueueRef> queues) {
+    return flowControl.isOpen() && flowControl.awaitedRoom(queues) == null;
+  }
+
+  @Override
   public String blockedReason() {
     return flowControl.reason();
   }

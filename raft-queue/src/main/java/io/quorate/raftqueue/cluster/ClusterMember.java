@@ -28,9 +28,9 @@ import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.catalog.replica.PropagationTracker;
 import io.quorate.raftqueue.catalog.replica.ReadBarrier;
 import io.quorate.raftqueue.client.ShardClient;
-import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.LimitSettings;
+import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.link.InboundLink;
 import io.quorate.raftqueue.link.LinkIdentity;
@@ -668,7 +668,7 @@ public final class ClusterMember implements AutoCloseable {
       replicaRequests.onClosed(link);
       replicas.forEach(replica -> replica.routeClosed(link));
       if (!links.isConnected(link.node())) {
-        flowControl.setAlarms(link.node(), Set.of());
+        flowControl.setAlarms(link.node(), NodeAlarms.NONE);
       }
       propagation.onReachabilityChanged();
     }
@@ -724,7 +724,7 @@ public final class ClusterMember implements AutoCloseable {
       raft.reachable(link.node(), false);
       rpc.onClosed(link.node());
       leaders.removeNode(link.node());
-      flowControl.setAlarms(link.node(), Set.of());
+      flowControl.setAlarms(link.node(), NodeAlarms.NONE);
     }
 
     @Override
@@ -770,7 +770,7 @@ public final class ClusterMember implements AutoCloseable {
     @Override
     public Ping ping() {
       Ping.Builder ping =
-          Alarm.toPing(flowControl.alarms(config.nodeId())).toBuilder()
+          flowControl.alarms(config.nodeId()).toPing().toBuilder()
               .addAllProblems(problems.report())
               .putAllSilentMs(router.heardNodes())
               .setClockMs(System.currentTimeMillis())
@@ -789,7 +789,7 @@ public final class ClusterMember implements AutoCloseable {
 
     @Override
     public void pinged(int node, Ping ping) {
-      flowControl.setAlarms(node, Alarm.fromPing(ping));
+      flowControl.setAlarms(node, NodeAlarms.fromPing(ping));
       diskSpace.read(node, ping);
       fitness.onPing(node, ping);
       problems.read(node, ping);

@@ -51,7 +51,9 @@ final class ClusterMetrics {
               "quorate.alarm",
               flowControl,
               f ->
-                  (alarm == Alarm.DISK ? diskAlarm.isOn() : f.alarms(node).contains(alarm)) ? 1 : 0)
+                  (alarm == Alarm.DISK ? diskAlarm.isOn() : f.alarms(node).kinds().contains(alarm))
+                      ? 1
+                      : 0)
           .tag("reason", alarm.label())
           .description("1 while this node has an alarm")
           .register(registry);

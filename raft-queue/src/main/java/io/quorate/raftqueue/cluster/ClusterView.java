@@ -118,7 +118,7 @@ final class ClusterView implements ClusterStatus {
 
   /** Flow control knows only those that block publishers. */
   private Set<Alarm> alarms(int node) {
-    Set<Alarm> alarms = new HashSet<>(flowControl.alarms(node));
+    Set<Alarm> alarms = new HashSet<>(flowControl.alarms(node).kinds());
     if (fitness.report(node).ailments().contains(Ailment.LOW_DISK)) {
       alarms.add(Alarm.DISK);
     }
@@ -127,7 +127,12 @@ final class ClusterView implements ClusterStatus {
 
   @Override
   public boolean isBlockingPublishers(Node node) {
-    return !flowControl.alarms(node.id()).isEmpty();
+    return flowControl.blocksAllPublishers(node.id());
+  }
+
+  @Override
+  public List<Integer> shardsWithoutRoom(Node node) {
+    return flowControl.alarms(node.id()).shardsWithoutRoom().stream().sorted().toList();
   }
 
   @Override

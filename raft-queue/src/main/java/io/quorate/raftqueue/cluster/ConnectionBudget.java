@@ -9,6 +9,7 @@ import io.quorate.raftqueue.limits.ShardBudget;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,12 +23,24 @@ final class ConnectionBudget implements PublisherBudget {
   private final Map<Integer, ShardBudget.Account> accounts = new HashMap<>(4);
   private ShardBudget.@Nullable Turn turn;
 
+  /** The end of the last pause for a disk that is low. */
+  private @Nullable CompletableFuture<Void> room;
+
   ConnectionBudget(PublisherFlowControl flowControl) {
     this.flowControl = flowControl;
   }
 
   @Override
   public @Nullable Pause charge(Message message, List<QueueRef> queues) {
+    if (room != null && !room.isDone()) {
+      return null; // a message that was read before the pause; a turn must not replace that pause
+    }
+    // An alarm for all publishers has its own way to stop them.
+    room = flowControl.isOpen() ? flowControl.awaitedRoom(queues) : null;
+    if (room != null) {
+      endTurn();
+      return new Pause(room, true);
+    }
     if (queues.size() == 1) {
       long cost = MessageSize.cost(message, 1);
       ShardBudget.Account account = account(queues.get(0).shard());

@@ -120,6 +120,10 @@ final class DeadLetterForwarder {
       }
       return;
     }
+    if (!broker.get().isWritable(targets) && broker.get().isWritable(List.of(source.ref()))) {
+      done.accept(Fate.UNSETTLED); // or the source's publishers, who go on, would fill a low disk
+      return;
+    }
     PublishOptions options =
         new PublishOptions(
             QueueSettings.UNLIMITED,

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.fitness.Attendance;
+import io.quorate.raftqueue.fitness.DiskDemand;
 import io.quorate.raftqueue.fitness.Fitness;
 import io.quorate.raftqueue.fitness.FitnessReport;
 import io.quorate.raftqueue.limits.DiskAlarm;
@@ -83,7 +84,7 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
 
   private volatile FitnessReport report = FitnessReport.FIT;
   private volatile long reportedMs = nowMs() - Fitness.MIN_LIMIT_MS;
-  private volatile boolean isSparedMessages;
+  private volatile DiskDemand diskDemand = DiskDemand.ALL;
   private volatile Consumer<@Nullable String> clientListener = reason -> {};
   private volatile List<Problem> problems = List.of();
 
@@ -141,9 +142,8 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
     return last == null || !parts.links().isReachable(of) ? FitnessReport.FIT : last.report();
   }
 
-  /** Whether published messages do not fill this node's disk, so that its alarm blocks nobody. */
-  boolean isSparedMessages() {
-    return isSparedMessages;
+  DiskDemand diskDemand() {
+    return diskDemand;
   }
 
   @Override
@@ -176,7 +176,7 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
     carryOut(now);
     report = now;
     reportedMs = nowMs;
-    isSparedMessages = now.ailments().contains(Ailment.LOW_DISK) && takesNoMessages(groups, now);
+    diskDemand = findDiskDemand(groups, now);
     problems = findProblems(groups, now);
     if (!now.groupsSatOut().equals(before.groupsSatOut())) {
       logger.execute(() -> log(now));
@@ -266,11 +266,9 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
     return replica == null ? 0 : replica.stats().messageBytes();
   }
 
-  /** The local shard cannot sit out, and it pages its messages out to the same disk. */
-  private boolean takesNoMessages(List<Attendance.Group> groups, FitnessReport now) {
-    return messageBytes(QueueRef.localShard(node)) <= maxLocalBytes
-        && groups.stream()
-            .allMatch(group -> group.isWorthItsRoom() || now.groupsSatOut().contains(group.id()));
+  private DiskDemand findDiskDemand(List<Attendance.Group> groups, FitnessReport now) {
+    int local = QueueRef.localShard(node);
+    return DiskDemand.of(now, groups, messageBytes(local) > maxLocalBytes ? local : null);
   }
 
   private List<Problem> findProblems(List<Attendance.Group> groups, FitnessReport now) {

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Balances leaders: transfers a shard that this node leads to its preferred leader, the first
  * active member. That node must have been reachable for some time, must have earned its shards back
- * if it was unfit, paused or silent, and must be level with this one. A node that is drained or loses its replica
- * hands over at once, to the first active member that is fit. For one thread.
+ * if it was unfit, paused or silent, and must be level with this one. A node that is drained or
+ * loses its replica hands over at once, to the first active member that is fit. For one thread.
  *
  * <p>Raft priorities are no alternative: deliveries must stop before the leadership moves.
  */

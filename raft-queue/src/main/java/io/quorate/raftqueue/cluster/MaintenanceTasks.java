@@ -5,7 +5,7 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.ShardClient;
-import io.quorate.raftqueue.limits.Alarm;
+import io.quorate.raftqueue.fitness.DiskDemand;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.limits.MemoryAlarm;
@@ -93,11 +93,13 @@ final class MaintenanceTasks {
 
   private void checkMemory() {
     replicas.forEach(ShardReplica::relieveMemory);
-    flowControl.setAlarm(config.nodeId(), Alarm.MEMORY, memoryAlarm.check());
+    flowControl.setMemoryAlarm(config.nodeId(), memoryAlarm.check());
   }
 
   void checkDisk() {
-    flowControl.setAlarm(
-        config.nodeId(), Alarm.DISK, diskAlarm.check() && !fitness.isSparedMessages());
+    flowControl.setShards(members.current().shards().keySet());
+    DiskDemand demand = fitness.diskDemand();
+    flowControl.setDiskAlarm(
+        config.nodeId(), diskAlarm.check() && !demand.isSpared(), demand.onlyShards());
   }
 }

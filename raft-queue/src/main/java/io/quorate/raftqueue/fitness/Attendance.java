@@ -119,7 +119,8 @@ public final class Attendance {
       // Work that stalls every leader must not be passed round in a circle.
       strains.add(Ailment.STALLED_LOOP);
     }
-    return new FitnessReport(fitness.ailments(), strains, satOut.keySet(), probation.isOn(nowMs)).withSteadyMs(fitness.steadyMs());
+    return new FitnessReport(fitness.ailments(), strains, satOut.keySet(), probation.isOn(nowMs))
+        .withSteadyMs(fitness.steadyMs());
   }
 
   /** Whether clients should move to other nodes. One that is only low on disk serves them well. */

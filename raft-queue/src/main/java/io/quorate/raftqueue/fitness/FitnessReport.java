@@ -58,7 +58,7 @@ public record FitnessReport(
         Set.copyOf(sent.getGroupsSatOutList()),
         sent.getOnProbation(),
         sent.getIncarnation(),
- sent.hasSteadyMs() ? sent.getSteadyMs() : LONG_STEADY_MS);
+        sent.hasSteadyMs() ? sent.getSteadyMs() : LONG_STEADY_MS);
   }
 
   public NodeFitness toMessage() {
@@ -67,7 +67,8 @@ public record FitnessReport(
         .addAllStrains(encode(strains))
         .addAllGroupsSatOut(groupsSatOut)
         .setOnProbation(isOnProbation)
-        .setIncarnation(incarnation).setSteadyMs(steadyMs)
+        .setIncarnation(incarnation)
+        .setSteadyMs(steadyMs)
         .build();
   }
 

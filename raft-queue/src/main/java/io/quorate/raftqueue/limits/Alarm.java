@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** A resource alarm of a node; blocks publishers in the whole cluster, unless the node sits out. */
+/** A resource alarm of a node; {@link NodeAlarms} says which publishers it blocks. */
 public enum Alarm {
   MEMORY,
   DISK;

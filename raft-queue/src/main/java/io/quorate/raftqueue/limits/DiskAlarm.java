@@ -88,7 +88,7 @@ public final class DiskAlarm {
       case ON ->
           LOG.warn(
               "disk alarm on: {} MiB free, disk.free-limit is {} MiB; this node sits out if the"
-                  + " others can go on without it, else publishers in the whole cluster are blocked",
+                  + " others can go on without it, else publishers to its shards are blocked",
               free >> 20,
               limitBytes >> 20);
       case OFF -> LOG.info("disk alarm off: {} MiB free", free >> 20);

@@ -1,19 +1,25 @@
 package io.quorate.raftqueue.limits;
 
+import io.quorate.raftqueue.api.QueueRef;
 import java.util.ArrayDeque;
 import java.util.Collections;
-import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this node reads from publishers. It reads from none while any node of the cluster
- * has an alarm. Otherwise the {@link ShardBudget} of each shard decides for its own publishers.
- * Thread-safe.
+ * has an alarm, unless that is limited to some shards. Otherwise the {@link ShardBudget} of each
+ * shard decides for its own publishers. Thread-safe.
  */
 public final class PublisherFlowControl {
 
@@ -23,7 +29,15 @@ public final class PublisherFlowControl {
   private final Map<Integer, ShardBudget> budgets = new ConcurrentHashMap<>();
 
   /** Alarms of nodes that have any. */
-  private final Map<Integer, Set<Alarm>> alarms = new ConcurrentHashMap<>();
+  private final Map<Integer, NodeAlarms> alarms = new ConcurrentHashMap<>();
+
+  /** All replicated shards; under the lock of the alarms. */
+  private Set<Integer> shards = Set.of();
+
+  // Derived from the alarms, under their lock: each publish reads these.
+  private volatile boolean isOpen = true;
+  private volatile boolean hasNoShardRoom;
+  private volatile Map<Integer, CompletableFuture<Void>> awaitedRoom = Map.of();
 
   /** Tasks of {@link #whenOpen}. */
   private final Queue<Runnable> waiting = new ArrayDeque<>();
@@ -52,42 +66,89 @@ public final class PublisherFlowControl {
     return inFlight.get();
   }
 
-  /** Turns one alarm of a node on or off. */
-  public void setAlarm(int node, Alarm alarm, boolean on) {
-    alarms.compute(
-        node,
-        (id, before) -> {
-          Set<Alarm> now = EnumSet.noneOf(Alarm.class);
-          now.addAll(before == null ? Set.of() : before);
-          if (on) {
-            now.add(alarm);
-          } else {
-            now.remove(alarm);
-          }
-          return now.isEmpty() ? null : now;
-        });
+  /** Alarms that together block all these shards block all publishers. */
+  public void setShards(Set<Integer> all) {
+    synchronized (alarms) {
+      shards = all;
+      deriveIsOpen();
+    }
     runWaiting();
   }
 
-  /** Replaces all alarms of a node. */
-  public void setAlarms(int node, Set<Alarm> all) {
-    if (all.isEmpty()) {
-      alarms.remove(node);
-      runWaiting();
-    } else {
-      alarms.put(node, EnumSet.copyOf(all));
-    }
+  public void setMemoryAlarm(int node, boolean isOn) {
+    change(node, before -> before.with(Alarm.MEMORY, isOn));
   }
 
-  public Set<Alarm> alarms(int node) {
-    return alarms.getOrDefault(node, Set.of());
+  /** {@code onlyShards} are the {@link NodeAlarms#shardsWithoutRoom}. */
+  public void setDiskAlarm(int node, boolean isOn, Set<Integer> onlyShards) {
+    change(node, before -> new NodeAlarms(before.with(Alarm.DISK, isOn).kinds(), onlyShards));
+  }
+
+  /** Replaces all alarms of a node. */
+  public void setAlarms(int node, NodeAlarms all) {
+    change(node, before -> all);
+  }
+
+  private void change(int node, UnaryOperator<NodeAlarms> change) {
+    Map<Integer, CompletableFuture<Void>> ended;
+    synchronized (alarms) {
+      NodeAlarms now = change.apply(alarms(node));
+      if (now.equals(alarms(node))) {
+        return;
+      }
+      alarms.compute(node, (id, before) -> now.kinds().isEmpty() ? null : now);
+      ended = new HashMap<>(awaitedRoom);
+      Map<Integer, CompletableFuture<Void>> awaited = new HashMap<>();
+      for (NodeAlarms ofNode : alarms.values()) {
+        for (int shard : ofNode.shardsWithoutRoom()) {
+          awaited.computeIfAbsent(
+              shard,
+              key -> Objects.requireNonNullElseGet(ended.remove(key), CompletableFuture::new));
+        }
+      }
+      awaitedRoom = awaited;
+      deriveIsOpen();
+    }
+    ended.values().forEach(room -> room.complete(null));
+    runWaiting();
+  }
+
+  private void deriveIsOpen() {
+    hasNoShardRoom = !shards.isEmpty() && awaitedRoom.keySet().containsAll(shards);
+    isOpen = alarms.keySet().stream().noneMatch(this::blocksAllPublishers);
+  }
+
+  /** Whether the alarms of a node do, alone or with those of others. */
+  public boolean blocksAllPublishers(int node) {
+    NodeAlarms ofNode = alarms(node);
+    return ofNode.blocksAllPublishers() || (hasNoShardRoom && !ofNode.kinds().isEmpty());
+  }
+
+  public NodeAlarms alarms(int node) {
+    return alarms.getOrDefault(node, NodeAlarms.NONE);
+  }
+
+  /**
+   * Null unless an alarm that is limited to some shards blocks the publishers to one of the queues.
+   * Else it completes when no such alarm names that shard any more. Its dependents must not block.
+   */
+  public @Nullable CompletableFuture<Void> awaitedRoom(List<QueueRef> queues) {
+    Map<Integer, CompletableFuture<Void>> awaited = awaitedRoom;
+    for (int i = 0; !awaited.isEmpty() && i < queues.size(); i++) {
+      CompletableFuture<Void> room = awaited.get(queues.get(i).shard());
+      if (room != null) {
+        return room;
+      }
+    }
+    return null;
   }
 
   /** Why publishers are blocked; clients receive it with {@code connection.blocked}. */
   public String reason() {
     return alarms.entrySet().stream()
+        .filter(node -> isOpen || blocksAllPublishers(node.getKey()))
         .sorted(Map.Entry.comparingByKey())
-        .map(node -> "node " + node.getKey() + " is low on " + join(node.getValue()))
+        .map(node -> "node " + node.getKey() + " is low on " + join(node.getValue().kinds()))
         .findFirst()
         .orElse("publishing paused: in-flight limit reached");
   }
@@ -97,7 +158,7 @@ public final class PublisherFlowControl {
   }
 
   public boolean isOpen() {
-    return alarms.isEmpty();
+    return isOpen;
   }
 
   /** Runs a task when publishers may continue; possibly at once. */

@@ -2,14 +2,22 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.link.v1.Ping;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.limits.DiskAlarm;
+import io.quorate.raftqueue.limits.NodeAlarms;
+import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,14 +26,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with a disk alarm sits out, or else blocks the publishers of the whole cluster. */
+/** A node with a disk alarm sits out, or else blocks the publishers of the shards that need it. */
 class DiskAlarmTest {
 
   private static final long LIMIT = 256L << 20;
@@ -135,6 +146,91 @@ class DiskAlarmTest {
       cluster.stop(third);
       assertThat(publish(cluster, second, queue, 1)).isEqualTo(Outcome.ACCEPTED);
     }
+  }
+
+  @Test
+  void aNodeThatSomeShardsNeedBlocksOnlyTheirPublishersAndDeadLetters() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 4).startAll()) {
+      Broker broker = cluster.broker(2);
+      QueueRef needy = ClusterMemberTest.declare(broker, "needy", 0); // on nodes 1, 2 and 3
+      Map<String, Object> expiring =
+          Map.of(
+              "x-message-ttl",
+              1,
+              "x-dead-letter-exchange",
+              "",
+              "x-dead-letter-routing-key",
+              "needy");
+      CatalogChange declaration =
+          new CatalogChange.DeclareQueue("/", "free", true, false, false, null, 1, expiring);
+      QueueRef free =
+          ((CatalogResult.Queue) broker.changeCatalog(declaration).get(20, TimeUnit.SECONDS))
+              .queue()
+              .ref();
+      cluster.stop(3);
+      cluster.freeSpace(1).set(LIMIT - 1);
+      // Any node may lead the shard of the dead letter.
+      TestCluster.await(
+          () ->
+              Stream.of(1, 2, 4)
+                  .map(cluster::broker)
+                  .allMatch(b -> !b.isWritable(List.of(needy)) && b.isWritable(List.of(free))));
+      TestCluster.await(
+          () ->
+              cluster.member(2).status().problems().stream()
+                  .anyMatch(
+                      p -> p.text().startsWith("node 1 is low on disk: publishers to shard 0")));
+
+      assertThat(publish(cluster, 2, free, 1)).isEqualTo(Outcome.ACCEPTED);
+      Thread.sleep(500); // for a dead letter that must not come
+      assertThat(broker.stats(needy).get(20, TimeUnit.SECONDS).ready()).isZero();
+
+      cluster.freeSpace(1).set(2 * LIMIT);
+      TestCluster.await(() -> broker.stats(needy).join().ready() == 1);
+    }
+  }
+
+  @Test
+  void aConnectionPausesOnlyAtAShardWithoutRoom() {
+    PublisherFlowControl flowControl = new PublisherFlowControl(LIMIT);
+    PublisherBudget budget = new ConnectionBudget(flowControl);
+    Message message = ClusterMemberTest.message("m");
+    List<QueueRef> both = List.of(new QueueRef(1, 0), new QueueRef(2, 1));
+    Ping ping = new NodeAlarms(Set.of(Alarm.DISK), Set.of(1)).toPing();
+    flowControl.setAlarms(2, NodeAlarms.fromPing(ping));
+    assertThat(budget.charge(message, both.subList(0, 1))).isNull();
+
+    PublisherBudget.Pause pause = Objects.requireNonNull(budget.charge(message, both));
+    assertThat(pause.isShardFull()).as("the client is notified").isTrue();
+    assertThat(flowControl.reason()).isEqualTo("node 2 is low on disk");
+    assertThat(budget.charge(message, both)).as("the same pause").isNull();
+
+    flowControl.setDiskAlarm(3, true, Set.of(1, 2));
+    flowControl.setAlarms(2, NodeAlarms.NONE);
+    assertThat(pause.turn()).isNotDone();
+    flowControl.setDiskAlarm(3, false, Set.of(1, 2));
+    assertThat(pause.turn()).isDone();
+    assertThat(budget.charge(message, both)).isNull();
+  }
+
+  @Test
+  void alarmsForMemoryForEveryShardOrOfAnOldNodeBlockAllPublishers() {
+    PublisherFlowControl flowControl = new PublisherFlowControl(LIMIT);
+    flowControl.setShards(Set.of(0, 1));
+    flowControl.setDiskAlarm(1, true, Set.of(0));
+    assertThat(flowControl.isOpen()).isTrue();
+    assertThat(flowControl.alarms(1).toPing().getDiskAlarm()).as("for an old node").isTrue();
+    flowControl.setMemoryAlarm(1, true);
+    assertThat(flowControl.isOpen()).isFalse();
+    flowControl.setMemoryAlarm(1, false);
+    assertThat(flowControl.isOpen()).isTrue();
+
+    flowControl.setDiskAlarm(2, true, Set.of(1));
+    assertThat(flowControl.isOpen()).isFalse();
+
+    flowControl.setAlarms(2, NodeAlarms.fromPing(Ping.newBuilder().setDiskAlarm(true).build()));
+    assertThat(flowControl.isOpen()).isFalse();
+    assertThat(flowControl.reason()).isEqualTo("node 2 is low on disk");
   }
 
   private static void awaitSittingOut(TestCluster cluster, int node) {

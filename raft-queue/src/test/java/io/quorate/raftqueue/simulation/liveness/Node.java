@@ -7,9 +7,10 @@ import io.quorate.raftqueue.cluster.ClusterParts;
 import io.quorate.raftqueue.cluster.LeaderDirectory;
 import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.fitness.Attendance;
+import io.quorate.raftqueue.fitness.DiskDemand;
 import io.quorate.raftqueue.fitness.Fitness;
 import io.quorate.raftqueue.fitness.FitnessReport;
-import io.quorate.raftqueue.limits.Alarm;
+import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.raft.ratis.TimeoutParts;
 import java.lang.reflect.InvocationHandler;
@@ -18,11 +19,12 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Wires the real classes of one node together, as {@code ClusterMember} and its tasks do. */
 final class Node {
@@ -31,7 +33,7 @@ final class Node {
   private static final int BALANCER_MS = 1_000;
   private static final long IN_FLIGHT_BYTES = 64 << 20;
 
-  record Ping(FitnessReport report, Set<Alarm> alarms) {}
+  record Ping(FitnessReport report, NodeAlarms alarms) {}
 
   final Cluster cluster;
   final int id;
@@ -61,6 +63,7 @@ final class Node {
     this.links = new Links(this);
     this.timeouts = new TimeoutParts(cluster::nanos, cluster.mutation != Mutation.NO_PATIENCE);
     this.flowControl = new PublisherFlowControl(IN_FLIGHT_BYTES, cluster::nanos);
+    flowControl.setShards(IntStream.range(0, Plan.SHARDS).boxed().collect(Collectors.toSet()));
     this.attendance = new Attendance(id, fitness);
     boolean isBlind = cluster.mutation == Mutation.BALANCER_IGNORES_FITNESS;
     host.every(
@@ -119,7 +122,7 @@ final class Node {
   void onLinkClosed(int to) {
     cluster.trace(id, "loses its link to node " + to);
     leaders.removeNode(to);
-    flowControl.setAlarms(to, Set.of());
+    flowControl.setAlarms(to, NodeAlarms.NONE);
   }
 
   void announce(Consumer<LeaderDirectory> notice) {
@@ -178,11 +181,11 @@ final class Node {
   }
 
   private void checkAlarm() {
-    boolean isSpared =
-        report.ailments().contains(Ailment.LOW_DISK)
-            && report.groupsSatOut().containsAll(replicas.keySet())
-            && cluster.mutation != Mutation.ALARM_OF_ABSENT_NODE_BLOCKS;
-    flowControl.setAlarm(id, Alarm.DISK, host.isLowOnDisk() && !isSpared);
+    DiskDemand demand =
+        cluster.mutation == Mutation.ALARM_OF_ABSENT_NODE_BLOCKS || !host.isLowOnDisk()
+            ? DiskDemand.ALL
+            : DiskDemand.of(report, replicas.values().stream().map(this::describe).toList(), null);
+    flowControl.setDiskAlarm(id, host.isLowOnDisk() && !demand.isSpared(), demand.onlyShards());
   }
 
   // ---- what the balancer sees

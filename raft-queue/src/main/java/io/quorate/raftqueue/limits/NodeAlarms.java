@@ -1,0 +1,45 @@
+package io.quorate.raftqueue.limits;
+
+import io.quorate.link.v1.Ping;
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * The alarms of one node that block publishers.
+ *
+ * @param shardsWithoutRoom if there are any, the disk alarm blocks only the publishers to these
+ */
+public record NodeAlarms(Set<Alarm> kinds, Set<Integer> shardsWithoutRoom) {
+
+  public static final NodeAlarms NONE = new NodeAlarms(Set.of(), Set.of());
+
+  public NodeAlarms {
+    kinds = Set.copyOf(kinds);
+    shardsWithoutRoom = kinds.contains(Alarm.DISK) ? Set.copyOf(shardsWithoutRoom) : Set.of();
+  }
+
+  public static NodeAlarms fromPing(Ping ping) {
+    return new NodeAlarms(Alarm.fromPing(ping), Set.copyOf(ping.getShardsWithoutRoomList()));
+  }
+
+  /** Release 0.1.0 skips the shards, and so blocks all its publishers. */
+  public Ping toPing() {
+    return Alarm.toPing(kinds).toBuilder().addAllShardsWithoutRoom(shardsWithoutRoom).build();
+  }
+
+  boolean blocksAllPublishers() {
+    return kinds.contains(Alarm.MEMORY)
+        || (kinds.contains(Alarm.DISK) && shardsWithoutRoom.isEmpty());
+  }
+
+  NodeAlarms with(Alarm alarm, boolean isOn) {
+    Set<Alarm> now = EnumSet.noneOf(Alarm.class);
+    now.addAll(kinds);
+    if (isOn) {
+      now.add(alarm);
+    } else {
+      now.remove(alarm);
+    }
+    return new NodeAlarms(now, shardsWithoutRoom);
+  }
+}
