@@ -1,5 +1,6 @@
 package io.quorate.chaos.partial;
 
+import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -22,14 +23,8 @@ final class Amqp {
     factory.setAutomaticRecoveryEnabled(false);
     factory.setHandshakeTimeout(TIMEOUT_MS);
     factory.setChannelRpcTimeout(TIMEOUT_MS);
-    factory.setThreadFactory(Amqp::daemon);
+    factory.setThreadFactory(Daemons::thread);
     return factory;
-  }
-
-  static Thread daemon(Runnable task) {
-    Thread thread = new Thread(task);
-    thread.setDaemon(true);
-    return thread;
   }
 
   static Channel channel(Cluster cluster, int node) throws IOException, TimeoutException {

@@ -1,5 +1,6 @@
 package io.quorate.chaos.partial;
 
+import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
@@ -69,7 +70,7 @@ final class Floods {
     ConnectionFactory factory = Amqp.factory(scene.cluster(), 1);
     factory.useNio(); // not a thread for each connection
     return () -> {
-      ExecutorService connectors = Executors.newFixedThreadPool(200, Amqp::daemon);
+      ExecutorService connectors = Executors.newFixedThreadPool(200, Daemons::thread);
       List<Future<Channel>> connections = new ArrayList<>();
       for (int client = 0; client < STORM_CLIENTS; client++) {
         connections.add(connectors.submit(() -> scene.channel(factory)));
@@ -141,7 +142,7 @@ final class Floods {
   }
 
   private static long measureCapacity(List<Traffic> clients) throws InterruptedException {
-    ExecutorService publishers = Executors.newCachedThreadPool(Amqp::daemon);
+    ExecutorService publishers = Executors.newCachedThreadPool(Daemons::thread);
     for (Traffic client : clients) {
       publishers.submit(
           () -> {

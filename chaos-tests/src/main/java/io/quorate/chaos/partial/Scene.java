@@ -1,5 +1,6 @@
 package io.quorate.chaos.partial;
 
+import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.chaos.cluster.Cluster;
@@ -24,7 +25,7 @@ final class Scene implements AutoCloseable {
 
   private final Cluster cluster;
   private final DelayLine delayLine;
-  private final ExecutorService threads = Executors.newCachedThreadPool(Amqp::daemon);
+  private final ExecutorService threads = Executors.newCachedThreadPool(Daemons::thread);
   private final List<Channel> channels = new CopyOnWriteArrayList<>();
   private final List<Traffic> traffic = new CopyOnWriteArrayList<>();
   private final List<String> failures = new CopyOnWriteArrayList<>();

@@ -1,5 +1,6 @@
 package io.quorate.chaos.workload;
 
+import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
@@ -42,8 +43,7 @@ public abstract class Client {
   Client(Identity identity) {
     this.identity = identity;
     this.random = new Random(identity.seed());
-    this.thread = new Thread(this::run, identity.name());
-    thread.setDaemon(true);
+    this.thread = Daemons.thread(this::run, identity.name());
   }
 
   /** Connects to a node, and uses the connection until it ends or {@link #isStopping}. */

@@ -1,5 +1,6 @@
 package io.quorate.chaos.workload;
 
+import io.quorate.chaos.cluster.Daemons;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.NodeMetrics.Replica;
@@ -47,8 +48,7 @@ public final class Observer implements AutoCloseable {
   private synchronized void startThreads() {
     for (int node : cluster.nodes()) {
       if (!closed && !threads.containsKey(node)) {
-        Thread thread = new Thread(() -> observe(node), NAME + "-" + node);
-        thread.setDaemon(true);
+        Thread thread = Daemons.thread(() -> observe(node), NAME + "-" + node);
         threads.put(node, thread);
         thread.start();
       }
