@@ -210,6 +210,12 @@ public record AdminApi(String address) {
                 .getStatus(GetStatusRequest.getDefaultInstance()));
   }
 
+  /** Whether the status has a problem whose kind matches a pattern. */
+  public boolean namesProblem(String kinds) throws AdminException {
+    return status().getNamedProblemsList().stream()
+        .anyMatch(problem -> problem.getKind().matches(kinds));
+  }
+
   /** Tells the cluster what a node is to do; it may be done twice. */
   public SetNodeStateResponse setState(int node, NodeState state) throws AdminException {
     return call(

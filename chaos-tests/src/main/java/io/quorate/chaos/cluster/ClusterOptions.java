@@ -1,5 +1,6 @@
 package io.quorate.chaos.cluster;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
@@ -57,6 +58,20 @@ public record ClusterOptions(
   public ClusterOptions withJavaOptions(String options) {
     return new ClusterOptions(
         name, nodes, settings, options, capabilities, provider, earlierRelease);
+  }
+
+  /**
+   * With a defect of {@code chaos-tests/mutants} in each node.
+   *
+   * @throws IllegalArgumentException if that module is not built
+   */
+  public ClusterOptions withMutant(String mutant) {
+    Path agent = Repository.module().resolve("mutants/target/mutants.jar");
+    if (!Files.exists(agent)) {
+      throw new IllegalArgumentException(
+          agent + " is missing: run mvn -Dfast -pl chaos-tests/mutants -am package");
+    }
+    return withJavaOptions(javaOptions + " -javaagent:" + agent + "=" + mutant);
   }
 
   public ClusterOptions withCapabilities(Set<Capability> wanted) {

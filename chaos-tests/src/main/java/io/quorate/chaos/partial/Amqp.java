@@ -1,10 +1,10 @@
 package io.quorate.chaos.partial;
 
-import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.Daemons;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;

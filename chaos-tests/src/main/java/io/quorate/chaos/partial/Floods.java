@@ -1,10 +1,10 @@
 package io.quorate.chaos.partial;
 
-import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.quorate.chaos.cluster.Await;
+import io.quorate.chaos.cluster.Daemons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.quorate.chaos.partial;
 
+import static io.quorate.chaos.partial.PartialFault.Trait.DEFECT;
 import static io.quorate.chaos.partial.PartialFault.Trait.DELAY;
 import static io.quorate.chaos.partial.PartialFault.Trait.DISKS;
 import static io.quorate.chaos.partial.PartialFault.Trait.FIVE_NODES;
@@ -35,6 +36,7 @@ enum PartialFault {
   BUSY_NEIGHBOUR(Floods::busyNeighbour, "", NO_ELECTION),
   RECONNECT_STORM(Floods::reconnectStorm, "", NO_ELECTION),
   SHARD_WITHOUT_LEADER(Floods::floodOfShardWithoutLeader, "no_leader", FIVE_NODES, QUORATE_ONLY),
+  ENTRY_THROWS(FailingEntry::prepare, "replica_failed", DEFECT, QUORATE_ONLY),
   LARGE_PURGE(Floods::largePurge, "", NO_ELECTION),
   PURGE_LOST_WITH_LEADER(Floods::purgeLostWithItsLeader, "node_unreachable", UNFIT_VICTIM),
   OVERLOAD(Floods::overload, "", NO_ELECTION, NO_WAIT_LIMIT);
@@ -51,6 +53,8 @@ enum PartialFault {
     FIVE_NODES,
     /** The promise does not hold for the victim's clients, so it has none. */
     UNFIT_VICTIM,
+    /** The nodes are processes with a mutant that stops the victim's shard: its clients wait. */
+    DEFECT,
     /** No leader may change. */
     NO_ELECTION,
     /** The clients' waits are reported, but not judged. */

@@ -61,6 +61,9 @@ final class PartialRun {
     if (fault == PartialFault.OVERLOAD) {
       options = options.withJavaOptions(""); // both JIT compilers, as in production
     }
+    if (fault.has(Trait.DEFECT)) {
+      options = options.withMutant(FailingEntry.MUTANT);
+    }
     try (DelayLine line = new DelayLine();
         Cluster cluster = Cluster.start(options, fault.has(Trait.DELAY) ? line::install : c -> {});
         Scene scene = new Scene(cluster, line)) {
@@ -92,6 +95,7 @@ final class PartialRun {
     cluster.resume(cluster.nodes().toArray(Integer[]::new));
     Long elections = isQuorate() ? elections(terms, terms(cluster)) : null;
     scene.delayLine().setRoundTrip(Duration.ZERO);
+    scene.applyRemedy();
     cluster.heal();
     scene.notes().forEach(note -> System.out.println("  " + note));
     return new Outcome(
@@ -122,7 +126,9 @@ final class PartialRun {
         String queue = "probe-" + node + "-" + home;
         Probe probe = new Probe(node, home, scene.connect(node, scene.queue(home, queue), false));
         scene.start(queue, probe::run);
-        probes.add(probe);
+        if (home != PartialFault.VICTIM || !fault.has(Trait.DEFECT)) { // else only loss counts
+          probes.add(probe);
+        }
       }
     }
     return probes;
@@ -136,15 +142,11 @@ final class PartialRun {
   }
 
   private void awaitName(Cluster cluster, int node, long startNanos) throws InterruptedException {
-    while (!Await.isTrueWithin(Duration.ZERO, () -> isNamed(cluster, node))) {
+    while (!Await.isTrueWithin(
+        Duration.ZERO, () -> cluster.admin(node).namesProblem(fault.problemKinds()))) {
       Thread.sleep(250);
     }
     namedAfter.put(node, Duration.ofNanos(System.nanoTime() - startNanos));
-  }
-
-  private boolean isNamed(Cluster cluster, int node) throws Exception {
-    return cluster.admin(node).status().getNamedProblemsList().stream()
-        .anyMatch(problem -> problem.getKind().matches(fault.problemKinds()));
   }
 
   /** Returns the highest term of each group that a fit node knows. */

@@ -47,6 +47,10 @@ public final class PartialSuite {
         System.out.println("  does not apply to RabbitMQ");
         continue;
       }
+      if (provider != Provider.PROCESSES && fault.has(PartialFault.Trait.DEFECT)) {
+        System.out.println("  needs a mutant, which runs only with --provider processes");
+        continue;
+      }
       try {
         Outcome outcome = new PartialRun(fault, provider, time).run(folder.resolve(fault.text()));
         System.out.println("  " + outcome.summary());

@@ -1,9 +1,9 @@
 package io.quorate.chaos.partial;
 
-import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.Daemons;
 import io.quorate.chaos.cluster.DelayLine;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,6 +30,7 @@ final class Scene implements AutoCloseable {
   private final List<Traffic> traffic = new CopyOnWriteArrayList<>();
   private final List<String> failures = new CopyOnWriteArrayList<>();
   private final List<String> notes = new CopyOnWriteArrayList<>();
+  private Activity remedy = () -> {};
 
   Scene(Cluster cluster, DelayLine delayLine) {
     this.cluster = cluster;
@@ -82,6 +83,23 @@ final class Scene implements AutoCloseable {
             }
           }
         });
+  }
+
+  /** Sets what the operator does after the fault, if the cluster cannot recover by itself. */
+  void remedy(Activity steps) {
+    remedy = steps;
+  }
+
+  void applyRemedy() throws Exception {
+    remedy.run();
+  }
+
+  /** Gives each client a new consumer, after a restart of nodes. */
+  void consumeAgain() throws IOException, TimeoutException {
+    for (Traffic each : traffic) {
+      each.stopConsuming();
+      each.consume();
+    }
   }
 
   /** Adds a figure to the result. */

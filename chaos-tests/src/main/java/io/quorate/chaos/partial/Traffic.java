@@ -29,9 +29,12 @@ final class Traffic implements AutoCloseable {
    */
   record Route(String exchange, String queue) {}
 
+  private final Cluster cluster;
+  private final int node;
+  private final boolean isBulk;
   private final Route route;
   private final Channel publisher;
-  private final Channel consumer;
+  private volatile Channel consumer;
 
   // Guarded by this.
   private final NavigableMap<Long, Integer> unconfirmed = new TreeMap<>();
@@ -48,24 +51,41 @@ final class Traffic implements AutoCloseable {
    */
   Traffic(Cluster cluster, int node, Route route, boolean isBulk)
       throws IOException, TimeoutException {
+    this.cluster = cluster;
+    this.node = node;
+    this.isBulk = isBulk;
     this.route = route;
     publisher = Amqp.channel(cluster, node);
     publisher.confirmSelect();
     publisher.addConfirmListener(
         (tag, multiple) -> settle(tag, multiple, true),
         (tag, multiple) -> settle(tag, multiple, false));
-    consumer = Amqp.channel(cluster, node);
-    consumer.basicQos(PREFETCH);
-    consumer.basicConsume(
+    consumer = subscribe();
+  }
+
+  /** Messages stay in the queue until {@link #consume}. */
+  void stopConsuming() {
+    Amqp.abort(consumer.getConnection());
+  }
+
+  void consume() throws IOException, TimeoutException {
+    consumer = subscribe();
+  }
+
+  private Channel subscribe() throws IOException, TimeoutException {
+    Channel channel = Amqp.channel(cluster, node);
+    channel.basicQos(PREFETCH);
+    channel.basicConsume(
         route.queue(),
         (name, delivery) -> {
           long tag = delivery.getEnvelope().getDeliveryTag();
           receive(ByteBuffer.wrap(delivery.getBody()).getInt());
           if (!isBulk || tag % ACK_BATCH == 0) {
-            consumer.basicAck(tag, true);
+            channel.basicAck(tag, true);
           }
         },
         name -> {});
+    return channel;
   }
 
   private synchronized void settle(long tag, boolean multiple, boolean isConfirm) {
@@ -150,6 +170,6 @@ final class Traffic implements AutoCloseable {
   @Override
   public void close() {
     Amqp.abort(publisher.getConnection());
-    Amqp.abort(consumer.getConnection());
+    stopConsuming();
   }
 }

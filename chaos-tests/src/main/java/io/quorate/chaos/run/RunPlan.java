@@ -4,10 +4,8 @@ import io.quorate.chaos.cluster.Capability;
 import io.quorate.chaos.cluster.ClusterOptions;
 import io.quorate.chaos.cluster.NodeSettings;
 import io.quorate.chaos.cluster.Provider;
-import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.workload.Workloads;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -111,15 +109,7 @@ record RunPlan(
             .withCapabilities(needs)
             .withProvider(provider)
             .withEarlierRelease(earlierRelease);
-    if (mutant.isEmpty()) {
-      return options;
-    }
-    Path agent = Repository.module().resolve("mutants/target/mutants.jar");
-    if (!Files.exists(agent)) {
-      throw new IllegalArgumentException(
-          agent + " is missing: run mvn -Dfast -pl chaos-tests/mutants -am package");
-    }
-    return options.withJavaOptions(options.javaOptions() + " -javaagent:" + agent + "=" + mutant);
+    return mutant.isEmpty() ? options : options.withMutant(mutant);
   }
 
   /** The command that does the same again. */

@@ -1,9 +1,9 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.chaos.cluster.Daemons;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.Daemons;
 import io.quorate.chaos.history.HistoryWriter;
 import java.io.IOException;
 import java.time.Duration;

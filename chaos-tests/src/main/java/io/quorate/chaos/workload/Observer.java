@@ -1,8 +1,8 @@
 package io.quorate.chaos.workload;
 
-import io.quorate.chaos.cluster.Daemons;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.Daemons;
 import io.quorate.chaos.cluster.NodeMetrics.Replica;
 import io.quorate.chaos.cluster.StoredVote;
 import io.quorate.chaos.history.Event;

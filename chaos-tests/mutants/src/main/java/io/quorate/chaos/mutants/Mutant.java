@@ -33,7 +33,12 @@ enum Mutant {
   VOTE_FORGOTTEN(
       "terms and votes are stored at the first start and never again",
       "org.apache.ratis.server.storage.RaftStorageMetadataFileImpl",
-      Advice.to(SkipWrite.class).on(named("atomicWrite").and(takesArguments(2))));
+      Advice.to(SkipWrite.class).on(named("atomicWrite").and(takesArguments(2)))),
+
+  PURGE_THROWS(
+      "a purge throws an exception when it is applied",
+      "io.quorate.log.v1.Purge",
+      Advice.to(Throw.class).on(named("getUpToPosition")));
 
   final String defect;
   final String changedClass;
@@ -59,6 +64,15 @@ enum Mutant {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 2, readOnly = false) boolean redelivered) {
       redelivered = false;
+    }
+  }
+
+  /** The method fails. */
+  static final class Throw {
+    @Advice.OnMethodEnter
+    @SuppressWarnings("DoNotCallSuggester") // it is copied into the method, and never called
+    static void enter(@Advice.Origin String method) {
+      throw new IllegalStateException(method);
     }
   }
 
