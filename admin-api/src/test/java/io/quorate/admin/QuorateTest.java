@@ -2,6 +2,10 @@ package io.quorate.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.admin.TestCluster.Result;
@@ -18,10 +22,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class QuorateTest {
 
@@ -261,6 +268,36 @@ class QuorateTest {
         .isEqualTo(
             new Result(
                 0, "to set queue orders aside, restart these nodes, one at a time: 1, 3\n", ""));
+  }
+
+  @Test
+  void quarantineIsInTheAuditLog() throws Exception {
+    CompletableFuture<String> line = new CompletableFuture<>();
+    AppenderBase<ILoggingEvent> appender =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (event.getFormattedMessage().contains("\"event\":\"QuarantineQueue\"")) {
+              line.complete(event.getFormattedMessage());
+            }
+          }
+        };
+    appender.start();
+    Logger audit = (Logger) LoggerFactory.getLogger("audit");
+    audit.setLevel(Level.INFO);
+    audit.addAppender(appender);
+    try {
+      assertThat(cluster.quorate("queue", "quarantine", "orders").code()).isZero();
+      assertThat(line.get(60, TimeUnit.SECONDS))
+          .contains(
+              "\"outcome\":\"done\"",
+              "\"user\":\"guest\"",
+              "\"peer\":\"127.0.0.1\"",
+              "name: \\\"orders\\\"");
+    } finally {
+      audit.detachAppender(appender);
+      audit.setLevel(null);
+    }
   }
 
   @Test

@@ -248,7 +248,7 @@ class ReleasedDataTest {
     return JsonParser.parseString(out.toString()).getAsJsonObject();
   }
 
-  private static void tar(String... arguments) throws Exception {
+  static void tar(String... arguments) throws Exception {
     List<String> command = new ArrayList<>(List.of("tar"));
     command.addAll(List.of(arguments));
     Process tar = new ProcessBuilder(command).redirectErrorStream(true).start();

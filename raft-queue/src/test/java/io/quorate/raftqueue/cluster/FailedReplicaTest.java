@@ -10,9 +10,12 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Quarantine;
 import io.quorate.log.v1.Run;
+import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.Problem;
@@ -26,6 +29,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -200,6 +204,62 @@ class FailedReplicaTest {
         TestCluster.await(() -> replica(cluster, node).stats().messages() == 5);
       }
     }
+  }
+
+  @Test
+  void onlyTheConsumersOfTheQueueThatIsSetAsideAreCancelled() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      QueueRef bad = ClusterMemberTest.declare(cluster.broker(1), "bad", 0);
+      QueueRef good = ClusterMemberTest.declare(cluster.broker(1), "good", 0);
+      Listener ofBad = consume(cluster, bad);
+      Listener ofGood = consume(cluster, good);
+      publish(cluster, 1, bad);
+      TestCluster.await(() -> !ofBad.positions.isEmpty()); // and it is not acknowledged
+      for (int node : NODES) {
+        cluster.broker(node).refreshCatalog().get(60, TimeUnit.SECONDS);
+      }
+
+      cluster.member(1).replicas().send(0, failing(bad), done -> {});
+      TestCluster.await(() -> failedReplicas(cluster, 1).size() >= 2);
+      quarantine(cluster, 1, bad);
+      for (int node : List.of(2, 3)) { // a majority, and the consumers' node stays
+        cluster.stop(node);
+        cluster.start(node);
+      }
+
+      ofBad.cancelled.get(60, TimeUnit.SECONDS);
+      publish(cluster, 1, good);
+      TestCluster.await(() -> !ofGood.positions.isEmpty());
+      assertThat(ofGood.cancelled).isNotDone();
+      assertThatThrownBy(() -> consume(cluster, bad)).hasMessageContaining("set aside");
+      PeekOptions all = new PeekOptions(PeekOptions.FRONT, false, 10, 100);
+      assertThat(cluster.broker(1).peek(bad, all).get(60, TimeUnit.SECONDS).messages()).hasSize(3);
+    }
+  }
+
+  private static final class Listener implements DeliveryListener {
+    final List<Long> positions = new CopyOnWriteArrayList<>();
+    final CompletableFuture<Void> cancelled = new CompletableFuture<>();
+
+    @Override
+    public void onDeliveries(List<Delivery> deliveries) {
+      deliveries.forEach(delivery -> positions.add(delivery.getPosition()));
+    }
+
+    @Override
+    public void onQueueDeleted() {
+      cancelled.complete(null);
+    }
+  }
+
+  /** At node 1. */
+  private static Listener consume(TestCluster cluster, QueueRef queue) throws Exception {
+    Listener listener = new Listener();
+    cluster
+        .broker(1)
+        .consume(queue, new ConsumerOptions(false, false, 0, 10), listener)
+        .get(60, TimeUnit.SECONDS);
+    return listener;
   }
 
   @Test
