@@ -33,6 +33,7 @@ final class LeadingReplica implements LeaderContext {
   private final Options options;
   private final BooleanSupplier stillLeads;
   private final Runnable restart;
+  private final Consumer<Runnable> guard;
   private final BatchPipeline pipeline;
   private final ShardLeader leader;
   private final GuardedListener reactions;
@@ -47,6 +48,7 @@ final class LeadingReplica implements LeaderContext {
    * @param stillLeads false once the group has reported the end of this leadership, possibly before
    *     the event loop handles that
    * @param restart ends this leadership and begins the next one
+   * @param guard runs a task, and ends this leadership if it throws an exception
    */
   LeadingReplica(
       int shard,
@@ -57,7 +59,8 @@ final class LeadingReplica implements LeaderContext {
       SettingValues settings,
       FailedDecisions failedDecisions,
       BooleanSupplier stillLeads,
-      Runnable restart) {
+      Runnable restart,
+      Consumer<Runnable> guard) {
     this.shard = shard;
     this.state = state;
     this.group = group;
@@ -67,6 +70,7 @@ final class LeadingReplica implements LeaderContext {
     this.failedDecisions = failedDecisions;
     this.stillLeads = stillLeads;
     this.restart = restart;
+    this.guard = guard;
     this.pipeline =
         new BatchPipeline(group, loop, settings, services.definitions()::level, stillLeads);
     this.leader = new ShardLeader(this, services.connectedFrontends());
@@ -83,17 +87,15 @@ final class LeadingReplica implements LeaderContext {
     }
     refreshed.whenComplete(
         (done, failure) ->
-            loop.execute(
-                () -> {
-                  if (!stillLeads.getAsBoolean()) {
-                    return;
-                  }
-                  if (failure == null) {
-                    leader.catalogRefreshed();
-                  } else {
-                    loop.schedule(this::refreshCatalog, CATALOG_RETRY_MS);
-                  }
-                }));
+            executeWhileLeading(
+                failure == null
+                    ? leader::catalogRefreshed
+                    : () -> schedule(this::refreshCatalog, CATALOG_RETRY_MS)));
+  }
+
+  /** Gives the leader a task. An exception ends this leadership. */
+  void run(Consumer<ShardLeader> task) {
+    guard.accept(() -> task.accept(leader));
   }
 
   ShardLeader leader() {
@@ -112,6 +114,10 @@ final class LeadingReplica implements LeaderContext {
 
   /** Delivers, proposes the batch, and sends confirms, replies and deliveries. */
   void endBurst() {
+    guard.accept(this::finishBurst);
+  }
+
+  private void finishBurst() {
     leader.deliver();
     long delay = pipeline.delayNanos(); // first: it may end before the last line, without a wake-up
     pipeline.flush();
@@ -226,13 +232,16 @@ final class LeadingReplica implements LeaderContext {
 
   /** Passes a result on the event loop, unless this leadership has ended. */
   private <T> Consumer<T> whileLeading(Consumer<T> done) {
-    return settled ->
-        loop.execute(
-            () -> {
-              if (stillLeads.getAsBoolean()) {
-                done.accept(settled);
-              }
-            });
+    return settled -> executeWhileLeading(() -> done.accept(settled));
+  }
+
+  private void executeWhileLeading(Runnable task) {
+    loop.execute(
+        () -> {
+          if (stillLeads.getAsBoolean()) {
+            guard.accept(task);
+          }
+        });
   }
 
   @Override
@@ -242,6 +251,6 @@ final class LeadingReplica implements LeaderContext {
 
   @Override
   public void schedule(Runnable task, long delayMs) {
-    loop.schedule(task, delayMs);
+    loop.schedule(() -> guard.accept(task), delayMs);
   }
 }

@@ -104,6 +104,10 @@ final class ShardLeadership {
 
   private void begin(Start next) {
     stop();
+    guard(next, () -> awaitDepartedNodes(next));
+  }
+
+  private void awaitDepartedNodes(Start next) {
     CompletableFuture<Integer> departed = services.departedNodes();
     if (departed.isDone() && !departed.isCompletedExceptionally()) {
       proposeFirstEntry(next, departed.join());
@@ -112,7 +116,7 @@ final class ShardLeadership {
     departed.whenComplete(
         (nodes, failure) -> {
           if (failure == null) {
-            loop.execute(() -> proposeFirstEntry(next, nodes));
+            loop.execute(() -> guard(next, () -> proposeFirstEntry(next, nodes)));
           } else {
             loop.schedule(() -> beginIfCurrent(next), RETRY_MS);
           }
@@ -150,6 +154,30 @@ final class ShardLeadership {
     }
   }
 
+  private void guard(Start start, Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      restartAfterPause(start, e);
+    }
+  }
+
+  /**
+   * For an exception that no operation or queue is to blame for. The replica is whole: only the
+   * leader's memory is not. Nothing can be refused, so the next leadership may fail in the same
+   * way, and without the pause that would take a processor and flood the log.
+   */
+  private void restartAfterPause(Start start, RuntimeException cause) {
+    Start next = new Start(start.term(), start.number() + 1);
+    if (!ended.compareAndSet(start.number(), next.number())) {
+      LOG.warn("shard {}: a task of a leadership that has ended failed", shard, cause);
+      return;
+    }
+    services.onLeaderFailed(shard, List.of(), cause);
+    stop();
+    loop.schedule(() -> beginIfCurrent(next), RETRY_AFTER_DEFECT_MS);
+  }
+
   private boolean isCurrent(Start start) {
     return ended.get() == start.number();
   }
@@ -165,10 +193,8 @@ final class ShardLeadership {
         lead(start, state);
       } catch (ReleaseException | UncheckedIOException e) {
         throw e;
-      } catch (RuntimeException e) { // the replica is whole: only the leader's memory is not
-        services.onLeaderFailed(shard, List.of(), e);
-        stop();
-        loop.schedule(() -> restart(start), RETRY_AFTER_DEFECT_MS);
+      } catch (RuntimeException e) {
+        restartAfterPause(start, e);
       }
     }
   }
@@ -190,7 +216,8 @@ final class ShardLeadership {
             settings,
             failedDecisions,
             () -> isCurrent(start),
-            () -> restart(start));
+            () -> restart(start),
+            task -> guard(start, task));
     leader = next;
     next.leader().deleteUndefinedQueues();
     LOG.info("shard {}: this node leads (term {})", shard, start.term());

@@ -235,7 +235,7 @@ public final class ShardReplica implements ReplicatedState {
   public void receiveOnLoop(ToShard message, FrontendRoute route) {
     LeadingReplica leader = leadership.leader();
     if (leader != null) {
-      leader.leader().receive(message, route);
+      leader.run(current -> current.receive(message, route));
     }
   }
 
@@ -266,7 +266,7 @@ public final class ShardReplica implements ReplicatedState {
         () -> {
           LeadingReplica leader = leadership.leader();
           if (leader != null) {
-            task.accept(leader.leader());
+            leader.run(task);
           }
         });
   }
@@ -281,7 +281,7 @@ public final class ShardReplica implements ReplicatedState {
   private void retryBlocked() {
     LeadingReplica leader = leadership.leader();
     if (leader != null) {
-      leader.leader().catalogChanged();
+      leader.run(ShardLeader::catalogChanged);
     }
   }
 

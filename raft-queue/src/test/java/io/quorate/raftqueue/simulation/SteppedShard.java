@@ -74,6 +74,9 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   /** Whether a leader that begins throws an exception. */
   boolean throwsAtStart;
 
+  /** Runs when the shard asks its node for something. */
+  Runnable onQuestion = () -> {};
+
   private final Consumer<String> events;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final Map<Long, List<Runnable>> timers = new TreeMap<>();
@@ -281,6 +284,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public CompletableFuture<Integer> departedNodes() {
+    onQuestion.run();
     return CompletableFuture.completedFuture(departedNodes);
   }
 
@@ -434,6 +438,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public @Nullable QueueDefinition find(long queueId) {
+    onQuestion.run();
     if (throwsFor != null && throwsFor.test(queueId)) {
       throw new IllegalStateException("a defect in queue " + queueId);
     }
@@ -509,6 +514,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public Object settingsVersion() {
+    onQuestion.run();
     return settings;
   }
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueRef;
@@ -56,6 +59,62 @@ class ThrowingLeaderTest {
         stepped.frontend(2).connect();
         stepped.settle();
       }
+    }
+
+    /** Only what a method of this name asks the node for throws an exception from now on. */
+    void throwIn(String method) {
+      stepped.throwFor(queue -> false);
+      stepped.onQuestion =
+          () -> {
+            if (isIn(method)) {
+              throw new IllegalStateException("a defect in " + method);
+            }
+          };
+    }
+
+    void changeLeader() {
+      stepped.loseLeadership();
+      stepped.becomeLeader(stepped.term() + 1);
+      settle();
+    }
+
+    void endTimeout(long ms) {
+      stepped.endTimeout(ms);
+      settle();
+    }
+
+    /** Adds a consumer of {@link #BAD} at node 1, which tells what it gets as events. */
+    void consume() {
+      stepped.throwFor(queue -> false);
+      stepped
+          .frontend(1)
+          .client
+          .consume(
+              ref(BAD),
+              new ConsumerOptions(false, false, 0, 10),
+              new DeliveryListener() {
+                @Override
+                public void onDeliveries(List<Delivery> deliveries) {
+                  events.add("delivered");
+                }
+
+                @Override
+                public void onQueueDeleted() {
+                  events.add("cancelled");
+                }
+              });
+      settle();
+    }
+
+    /** The failure is named, and the next leadership serves after a pause. */
+    void assertRecoversAfterPause() {
+      settle();
+      assertThat(events).containsExactly("leads", "leader failed in []");
+      stepped.onQuestion = () -> {};
+      int number = publish(2, List.of(1L));
+      endTimeout(1_000);
+      assertThat(count("leads")).isEqualTo(2);
+      assertThat(outcomes.get(number)).containsExactly(Outcome.ACCEPTED);
     }
 
     /** The body is the number of the publish. */
@@ -167,6 +226,69 @@ class ThrowingLeaderTest {
   }
 
   @Test
+  void anExceptionBeforeTheFirstEntryIsNamedAndTheLeadershipBeginsAgain() {
+    Shard shard = new Shard();
+    shard.throwIn("begin");
+    shard.changeLeader();
+    shard.assertRecoversAfterPause();
+  }
+
+  @Test
+  void anExceptionWhenANodeAttachesIsNamedAndTheLeadershipBeginsAgain() {
+    Shard shard = new Shard();
+    shard.consume();
+    shard.throwIn("attach");
+    shard.stepped.restart(1); // its attach ends the consumer
+    shard.stepped.frontend(1).connect();
+    shard.assertRecoversAfterPause();
+  }
+
+  @Test
+  void anExceptionInATimerIsNamedAndTheLeadershipBeginsAgain() {
+    Shard shard = new Shard();
+    shard.consume();
+    shard.throwIn("endIfDisconnected");
+    shard.stepped.frontend(1).disconnect();
+    shard.settle();
+    shard.endTimeout(SteppedShard.RECONNECT_GRACE);
+    shard.assertRecoversAfterPause();
+  }
+
+  @Test
+  void aConsumerWhoseHandoverAlwaysThrowsIsCancelledAndItsMessageStays() {
+    Shard shard = new Shard();
+    shard.consume();
+    int unacked = shard.publish(1, List.of(BAD));
+    shard.settle();
+    shard.throwIn("handOver");
+    shard.changeLeader();
+    assertThat(shard.count("leader failed in [3]")).isEqualTo(2);
+    assertThat(shard.events).containsOnlyOnce("delivered", "cancelled");
+    assertThat(shard.drain(BAD)).containsExactly(unacked);
+  }
+
+  @Test
+  void aTimerOfAQueueThatAlwaysThrowsIsPutOff() {
+    Shard shard = new Shard();
+    shard.throwIn("checkLease");
+    shard.stepped.expire(50);
+    for (int round = 0; round < 5; round++) {
+      int number = shard.publish(1, List.of(BAD));
+      shard.settle();
+      shard.drain(BAD); // a use of the queue sets its timer
+      shard.endTimeout(50);
+      assertThat(shard.outcomes.get(number)).containsExactly(Outcome.ACCEPTED);
+    }
+    assertThat(shard.count(FAILED)).isEqualTo(shard.count("leader failed in [3]")).isEqualTo(2);
+
+    shard.stepped.onQuestion = () -> {};
+    shard.endTimeout(SteppedShard.SLOW_HANDOVER_TIMEOUT);
+    shard.stepped.pass(601);
+    shard.endTimeout(60_000);
+    assertThat(shard.events).contains("queue 3 deleted");
+  }
+
+  @Test
   void aQueueIsTriedAgainAfterAMinute() {
     Shard shard = new Shard();
     Collections.nCopies(3, List.of(BAD)).forEach(queues -> shard.publish(1, queues));
@@ -184,7 +306,7 @@ class ThrowingLeaderTest {
   @Test
   void aQueueThatThrowsWhenItDeliversHoldsUpNoOther() {
     Shard shard = new Shard();
-    shard.stepped.throwFor(queue -> queue == BAD && isDelivering());
+    shard.stepped.throwFor(queue -> queue == BAD && isIn("deliver"));
     int number = shard.publish(1, List.of(1L, BAD));
     shard.settle();
     shard.stepped.loseLeadership(); // the next leader asks for the definition when it delivers
@@ -194,9 +316,9 @@ class ThrowingLeaderTest {
     assertThat(shard.count("leader failed in [3]")).isEqualTo(2);
   }
 
-  private static boolean isDelivering() {
+  private static boolean isIn(String method) {
     return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("deliver")));
+        .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals(method)));
   }
 
   @Test

@@ -80,9 +80,7 @@ final class ConsumerHandover {
   /** Deletes auto-delete queues that lost their last consumer with its node. */
   void deleteAbandonedQueues() {
     if (!stopped && queues.consumersKnown() && queues.isDelivering()) {
-      for (QueueLeader queue : List.copyOf(queues.all())) {
-        queue.deletion().closeIfAbandoned();
-      }
+      List.copyOf(queues.all()).forEach(queues::closeIfAbandoned);
     }
   }
 

@@ -418,7 +418,8 @@ final class DeadLetters {
   private void scheduleRetry() {
     if (!retryScheduled) {
       retryScheduled = true;
-      context.schedule(
+      leaders.schedule(
+          queue,
           () -> {
             retryScheduled = false;
             retry(MAX_IN_FLIGHT);

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.Request;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
@@ -10,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The operations, requests and deliveries at which the leaders of one replica have thrown an
- * exception.
+ * The operations, requests, deliveries, handovers of consumers and timers of queues at which the
+ * leaders of one replica have thrown an exception.
  *
  * <p>After an exception the memory of the leader is not reliable, so the leadership begins again
  * and the frontend repeats what it has sent. If that throws too, the cause is the operation, and
@@ -35,14 +36,16 @@ public final class FailedDecisions {
   private static final int MAX_ENTRIES = 16_384;
 
   private enum OfLeader {
-    DELIVERY
+    DELIVERY,
+    HANDOVER,
+    TIMER
   }
 
   /**
-   * An operation, a request, or the turn of a queue to deliver.
+   * An operation, a request, the handover of a consumer, or a queue's delivery or timer.
    *
-   * @param number the sequence of an operation; the negated id of a request; the id of a queue that
-   *     delivers
+   * @param number the sequence of an operation; the negated id of a request; the id of a consumer;
+   *     else the id of the queue
    * @param queueIds the queues that it names
    */
   record Attempt(Session session, long number, Enum<?> kind, List<Long> queueIds) {
@@ -65,6 +68,15 @@ public final class FailedDecisions {
           Session.getDefaultInstance(), queueId, OfLeader.DELIVERY, List.of(queueId));
     }
 
+    static Attempt ofHandover(Session session, ConsumerState consumer) {
+      return new Attempt(
+          session, consumer.getId(), OfLeader.HANDOVER, List.of(consumer.getQueueId()));
+    }
+
+    static Attempt ofTimer(long queueId) {
+      return new Attempt(Session.getDefaultInstance(), queueId, OfLeader.TIMER, List.of(queueId));
+    }
+
     private static Stream<Long> queuesOf(Operation operation) {
       return switch (operation.getKindCase()) {
         case ENQUEUE -> operation.getEnqueue().getQueueIdsList().stream();
@@ -78,7 +90,11 @@ public final class FailedDecisions {
     }
   }
 
-  private record Identity(Session session, long number) {}
+  private record Identity(Session session, long number, Enum<?> kind) {
+    static Identity of(Attempt attempt) {
+      return new Identity(attempt.session(), attempt.number(), attempt.kind());
+    }
+  }
 
   /** The queues of a wide fanout are too many to keep. */
   private record Kind(Enum<?> kind, int queues, long firstQueueId, int hashOfQueues) {
@@ -102,12 +118,25 @@ public final class FailedDecisions {
 
   boolean isRefused(Attempt attempt, long nowNanos) {
     forgetIfCalm(nowNanos);
-    Count own = counts.get(new Identity(attempt.session(), attempt.number()));
+    Count own = counts.get(Identity.of(attempt));
     Count alike = counts.get(Kind.of(attempt));
     return (own != null && own.exceptions() >= PER_OPERATION)
         || (alike != null
             && alike.exceptions() >= PER_KIND
             && nowNanos - alike.lastNanos() < REFUSAL_NANOS);
+  }
+
+  /** Runs a task and counts its exception. Returns false if the task is refused instead. */
+  boolean runUnlessRefused(Attempt attempt, Runnable task, LeaderContext leader) {
+    if (!isEmpty() && isRefused(attempt, leader.nanoTime())) {
+      return false;
+    }
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      add(attempt, e, leader);
+    }
+    return true;
   }
 
   /** The leader has thrown an exception at this attempt: its leadership begins again. */
@@ -118,7 +147,7 @@ public final class FailedDecisions {
     long nowNanos = leader.nanoTime();
     forgetIfCalm(nowNanos);
     lastNanos = nowNanos;
-    count(new Identity(attempt.session(), attempt.number()));
+    count(Identity.of(attempt));
     count(Kind.of(attempt));
   }
 

@@ -7,6 +7,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -116,11 +117,11 @@ final class FrontendSessions {
       fresh.follow(earlier);
     }
     for (ConsumerState consumer : attach.getConsumersList()) {
-      long queueId = consumer.getQueueId();
-      if (context.definitions().exists(queueId) || queueId > context.definitions().lastQueueId()) {
-        queues.get(queueId).handOver(new Consumer(fresh, consumer), consumer);
-      } else {
-        fresh.consumerEnded(consumer.getId());
+      Attempt attempt = Attempt.ofHandover(session, consumer);
+      if (!context
+          .failedDecisions()
+          .runUnlessRefused(attempt, () -> handOver(fresh, consumer), context)) {
+        fresh.consumerEnded(consumer.getId()); // or its node could never attach
       }
     }
     if (before != null) {
@@ -133,6 +134,15 @@ final class FrontendSessions {
     handover.attached(session.getNode());
     if (before == null) {
       handover.deleteAbandonedQueues(); // of an earlier incarnation
+    }
+  }
+
+  private void handOver(FrontendSession session, ConsumerState consumer) {
+    long queueId = consumer.getQueueId();
+    if (context.definitions().exists(queueId) || queueId > context.definitions().lastQueueId()) {
+      queues.get(queueId).handOver(new Consumer(session, consumer), consumer);
+    } else {
+      session.consumerEnded(consumer.getId());
     }
   }
 

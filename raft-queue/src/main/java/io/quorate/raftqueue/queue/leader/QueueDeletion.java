@@ -138,7 +138,7 @@ final class QueueDeletion {
             if (removal == removals
                 && leaders.find(queue.id()) == queue
                 && leaders.consumersKnown()) {
-              closeIfAbandoned();
+              leaders.closeIfAbandoned(queue);
             }
           },
           context.options().reconnectGraceMs());

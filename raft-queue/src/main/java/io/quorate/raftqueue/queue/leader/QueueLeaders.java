@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,7 @@ final class QueueLeaders {
   private boolean catalogRefreshed;
   private boolean delivering;
   private boolean suspended;
+  private boolean stopped;
   private boolean retryScheduled;
 
   /** Of this burst: a queue is a step, and so is each of its messages. */
@@ -210,6 +212,34 @@ final class QueueLeaders {
     if (!unrecorded.isEmpty()) {
       unrecorded.removeIf(queue -> queue.deletion().recordAttachedConsumers());
     }
+  }
+
+  // ---- timers
+
+  /** Sets a timer of a queue. One that keeps throwing exceptions is put off. */
+  void schedule(QueueLeader queue, Runnable task, long delayMs) {
+    context.schedule(
+        () -> {
+          if (!runUnlessRefused(queue, task) && !stopped) {
+            schedule(queue, task, TimeUnit.NANOSECONDS.toMillis(FailedDecisions.REFUSAL_NANOS));
+          }
+        },
+        delayMs);
+  }
+
+  /** Closes an auto-delete queue that lost its last consumer, unless that keeps throwing. */
+  void closeIfAbandoned(QueueLeader queue) {
+    runUnlessRefused(queue, queue.deletion()::closeIfAbandoned);
+  }
+
+  private boolean runUnlessRefused(QueueLeader queue, Runnable task) {
+    return context.failedDecisions().runUnlessRefused(Attempt.ofTimer(queue.id()), task, context);
+  }
+
+  /** The leadership has ended. */
+  void stop() {
+    stopped = true;
+    queues.values().forEach(QueueLeader::countUndelivered);
   }
 
   // ---- dead letters

@@ -574,7 +574,8 @@ final class QueueRules {
     long timeout = settings().consumerTimeout();
     if (!timeoutScheduled && timeout != QueueSettings.UNLIMITED && queue.unacked().count() > 0) {
       timeoutScheduled = true;
-      context.schedule(
+      leaders.schedule(
+          queue,
           this::checkTimeouts,
           Math.max(MIN_TIMEOUT_CHECK_MS, Math.min(MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
     }
@@ -615,7 +616,7 @@ final class QueueRules {
     if (!leaseScheduled || check - leaseCheckNanos < 0) { // it may expire sooner than before
       leaseScheduled = true;
       leaseCheckNanos = check;
-      context.schedule(() -> checkLease(check), delay);
+      leaders.schedule(queue, () -> checkLease(check), delay);
     }
   }
 

@@ -592,7 +592,7 @@ public final class ShardLeader implements ApplyListener {
 
   /** The leadership has ended: the frontends look for the next leader. */
   public void stop() {
-    queues.all().forEach(QueueLeader::countUndelivered);
+    queues.stop();
     handover.stop();
     transactions.stop();
     frontends.stop();
