@@ -4,6 +4,7 @@ import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayDeque;
@@ -35,13 +36,14 @@ final class BatchPipeline {
 
   /**
    * @param awaited number of operations that clients wait for
+   * @param sinceNanos when its first operation was added
    */
-  private record FullBatch(Batch batch, int operations, int awaited) {}
+  private record FullBatch(Batch batch, int operations, int awaited, long cost, long sinceNanos) {}
 
   private final RaftGroup group;
   private final EventLoop loop;
   private final long batchBytes;
-  private final int entriesInFlight;
+  private final EntryWindow window;
   private final int batchThreshold;
   private final long ackDelayNanos;
   private final IntSupplier level;
@@ -53,7 +55,6 @@ final class BatchPipeline {
   private long openBytes;
   private int openOperations;
   private int openQueuesEntered;
-  private int inFlight;
 
   /** Number of operations in the entry that was proposed last. */
   private int lastOperations;
@@ -87,7 +88,7 @@ final class BatchPipeline {
     this.group = group;
     this.loop = loop;
     this.batchBytes = settings.get(ShardSettings.BATCH_BYTES);
-    this.entriesInFlight = settings.get(ShardSettings.ENTRIES_IN_FLIGHT);
+    this.window = new EntryWindow(settings.get(ShardSettings.ENTRIES_IN_FLIGHT));
     this.batchThreshold = settings.get(ShardSettings.BATCH_THRESHOLD);
     this.ackDelayNanos = TimeUnit.MICROSECONDS.toNanos(settings.get(ShardSettings.ACK_DELAY_US));
     this.level = level;
@@ -130,7 +131,8 @@ final class BatchPipeline {
   private void closeBatch() {
     // At the end: the level is at least the one that its operations were decided at.
     open.setLevel(level.getAsInt());
-    full.add(new FullBatch(open.build(), openOperations, awaited));
+    long cost = openBytes + MessageSize.QUEUE_COST * openQueuesEntered;
+    full.add(new FullBatch(open.build(), openOperations, awaited, cost, openSince));
     open = Batch.newBuilder();
     run = null;
     openBytes = 0;
@@ -150,7 +152,7 @@ final class BatchPipeline {
     if (full.isEmpty() && delayNanos() > 0) {
       return;
     }
-    while (inFlight < entriesInFlight && stillLeads.getAsBoolean()) {
+    while (mayPropose() && stillLeads.getAsBoolean()) {
       if (full.isEmpty()) {
         if (openBytes == 0 || waitsForInFlightBatch()) {
           return;
@@ -160,15 +162,20 @@ final class BatchPipeline {
       FullBatch next = full.remove();
       lastOperations = next.operations();
       usuallyAwaited = Math.max(next.awaited(), usuallyAwaited - (usuallyAwaited + 7) / 8);
-      inFlight++;
+      window.onProposed(next.cost());
       // If it fails, ReplicatedState.onLeadershipLost ends this pipeline.
       group.propose(next.batch().toByteArray(), new Proposal(this, next.batch()));
     }
   }
 
+  private boolean mayPropose() {
+    return window.hasRoom()
+        || (!full.isEmpty() && window.admitsOverdue(loop.nanoTime() - full.element().sinceNanos()));
+  }
+
   /** Whether the next batch waits until a large one in flight is applied. */
   boolean waitsForInFlightBatch() {
-    return inFlight > 0 && lastOperations >= batchThreshold;
+    return !window.isEmpty() && lastOperations >= batchThreshold;
   }
 
   /**
@@ -200,7 +207,7 @@ final class BatchPipeline {
 
   /** An entry of this pipeline was applied. */
   void applied() {
-    inFlight--;
+    window.onApplied();
     if (lastOperations >= batchThreshold) {
       delayedUntil = loop.nanoTime() + loop.batchDelayNanos();
       delayed = true;

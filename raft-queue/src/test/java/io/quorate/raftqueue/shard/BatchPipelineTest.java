@@ -15,6 +15,7 @@ import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -159,6 +160,26 @@ class BatchPipelineTest {
     pipeline.applied();
     pipeline.flush();
     assertThat(group.entries).containsExactly(1, 1, 3);
+  }
+
+  @Test
+  void proposesOverdueEntriesBeyondTheLimitUpToABoundOfTheirCost() {
+    add(30, 1 << 20);
+    loop.now = TimeUnit.SECONDS.toNanos(1);
+    add(10, 1 << 20);
+    pipeline.flush();
+    assertThat(group.entries).hasSize(2);
+    loop.now++;
+    pipeline.flush();
+    assertThat(group.entries).hasSize(8);
+    for (int applied = 1; applied <= 28; applied++) {
+      pipeline.applied();
+      pipeline.flush();
+      assertThat(group.entries).hasSize(Math.min(30, 8 + applied));
+    }
+    pipeline.applied();
+    pipeline.flush();
+    assertThat(group.entries).hasSize(31);
   }
 
   private void ack() {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.simulation.liveness;
 
 import io.quorate.raftqueue.raft.ratis.TimeoutParts;
+import io.quorate.raftqueue.shard.EntryWindow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,6 +20,8 @@ final class Leader {
   private static final int ENTRIES_IN_FLIGHT = 2;
   private static final long BATCH_COST = 256 << 10;
 
+  private record Waiting(Client.Operation request, long sinceNanos) {}
+
   private record Proposal(int index, List<Client.Operation> requests) {}
 
   /** 0 while it serves no clients. */
@@ -29,13 +32,14 @@ final class Leader {
   private final long term;
   private final int firstIndex;
   private final List<Appender> appenders;
-  private final Queue<Client.Operation> batch = new ArrayDeque<>();
+  private final Queue<Waiting> batch = new ArrayDeque<>();
   private final Queue<Client.Operation> deliveries = new ArrayDeque<>();
   private final Queue<Proposal> proposals = new ArrayDeque<>();
 
   /** For the replies to open operations. One that is sent again is not done again. */
   private final Map<Client.Operation, Executor> ways = new IdentityHashMap<>();
 
+  private EntryWindow window = new EntryWindow(ENTRIES_IN_FLIGHT);
   private int epochs;
   private int flushed;
   private int transfers;
@@ -156,26 +160,34 @@ final class Leader {
       replica.node.announce(leaders -> leaders.setLeader(replica.shard, replica.id, begun));
     }
     while (!proposals.isEmpty() && proposals.element().index() <= replica.commit) {
+      window.onApplied();
       proposals.remove().requests().forEach(this::answer);
     }
     while (!deliveries.isEmpty() && hasLease()) {
       answer(deliveries.remove());
     }
-    while (!batch.isEmpty() && proposals.size() < ENTRIES_IN_FLIGHT) {
+    while (!batch.isEmpty() && (window.hasRoom() || isOverdue())) {
       propose();
     }
     replicate();
   }
 
+  private boolean isOverdue() {
+    return window.admitsOverdue(cluster.nanos() - batch.element().sinceNanos())
+        && batch.stream().mapToLong(waiting -> waiting.request().cost()).sum() >= BATCH_COST;
+  }
+
   private void propose() {
     List<Client.Operation> requests = new ArrayList<>();
     long bytes = 0;
-    for (long cost = 0; cost < BATCH_COST && !batch.isEmpty(); ) {
-      Client.Operation request = batch.remove();
+    long cost = 0;
+    while (cost < BATCH_COST && !batch.isEmpty()) {
+      Client.Operation request = batch.remove().request();
       requests.add(request);
       cost += request.cost();
       bytes += request.bytes();
     }
+    window.onProposed(cost);
     append(bytes);
     proposals.add(new Proposal(replica.lastIndex(), requests));
   }
@@ -194,7 +206,11 @@ final class Leader {
             replica.node.host.run(
                 () -> {
                   if (epoch == received) {
-                    (operation.isDelivery() ? deliveries : batch).add(operation);
+                    if (operation.isDelivery()) {
+                      deliveries.add(operation);
+                    } else {
+                      batch.add(new Waiting(operation, cluster.nanos()));
+                    }
                     onProgress();
                   }
                 }));
@@ -213,6 +229,7 @@ final class Leader {
     if (ended != 0) {
       epoch = 0;
       loopFreeUs = 0;
+      window = new EntryWindow(ENTRIES_IN_FLIGHT);
       ways.clear();
       List.of(batch, deliveries, proposals).forEach(Queue::clear);
       replica.node.announce(leaders -> leaders.removeLeader(replica.shard, replica.id, ended));
