@@ -36,7 +36,10 @@ final class DueMessages {
   /** Adds all messages of a queue that have a time. */
   void addAll(QueueMessages messages) {
     for (long chunk : messages.chunksWith(column)) {
-      messages.forEachValue(chunk, column, (position, atMs) -> add(messages, chunk, atMs));
+      long earliest = messages.leastValue(chunk, column);
+      if (earliest != Long.MAX_VALUE) {
+        add(messages, chunk, earliest);
+      }
     }
   }
 

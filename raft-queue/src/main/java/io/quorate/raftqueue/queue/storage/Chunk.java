@@ -67,6 +67,9 @@ final class Chunk {
   /** Whether it accepts no further messages. */
   boolean closed;
 
+  /** Whether it has ever had a {@link SharedMessage}. */
+  boolean hadShared;
+
   boolean writing;
   boolean reading;
 
@@ -102,6 +105,7 @@ final class Chunk {
     digest = other.digest;
     resident = other.resident;
     closed = other.closed;
+    hadShared = other.hadShared;
     writing = other.writing;
     reading = other.reading;
     damaged = other.damaged;
@@ -286,6 +290,7 @@ final class Chunk {
       slots = Arrays.copyOf(slots, capacity(slot));
     }
     slots[slot] = content;
+    hadShared |= content instanceof SharedMessage;
   }
 
   void setDeliveryCount(int slot, int deliveryCount) {

@@ -183,6 +183,19 @@ public final class QueueMessages {
     }
   }
 
+  /** The least value that a message of a chunk has in a column; {@code Long.MAX_VALUE} if none. */
+  public long leastValue(long chunkFirst, Column column) {
+    Chunk chunk = index.at(chunkFirst);
+    long least = Long.MAX_VALUE;
+    for (int slot = 0; chunk != null && slot < Chunk.SIZE; slot++) {
+      long value = chunk.value(column, slot);
+      if (value != 0 && value < least && chunk.has(slot)) {
+        least = value;
+      }
+    }
+    return least;
+  }
+
   /** See {@link #forEachValue}. */
   public interface ValueConsumer {
     void accept(long position, long value);
@@ -336,8 +349,9 @@ public final class QueueMessages {
       Chunk next = index.after(chunk.first);
       boolean whole =
           chunk.limit() - 1 <= upTo && except.subSet(chunk.first, chunk.limit()).isEmpty();
-      if (whole && !chunk.resident && !chunk.reading && chunk.keptSlots() == 0) {
-        removePaged(chunk);
+      boolean mayShare = chunk.resident ? chunk.hadShared : chunk.keptSlots() > 0;
+      if (whole && !chunk.reading && !chunk.writing && !mayShare) {
+        removeWhole(chunk);
       } else {
         removeEach(chunk, upTo, except);
       }
@@ -360,14 +374,19 @@ public final class QueueMessages {
     }
   }
 
-  /** Removes a chunk that is only in its page, without reading it. */
-  private void removePaged(Chunk chunk) {
+  /** Removes a chunk without shared messages in one step, and without reading its page. */
+  private void removeWhole(Chunk chunk) {
     count -= chunk.count();
     totals.messages -= chunk.count();
     bytes -= chunk.bytes;
     totals.bytes -= chunk.bytes;
     totals.digest.add(-chunk.digest);
-    totals.countPaged(chunk, -1);
+    if (chunk.resident) {
+      evictableBytes -= chunk.bytes;
+      totals.pageableBytes -= chunk.bytes;
+    } else {
+      totals.countPaged(chunk, -1);
+    }
     index.remove(chunk);
     totals.chunks--;
     Pages.Extent page = chunk.page;
