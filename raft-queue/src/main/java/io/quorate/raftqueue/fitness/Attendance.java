@@ -146,6 +146,9 @@ public final class Attendance {
   }
 
   private boolean isProof(Heard heard, Ailment ailment, long sinceMs) {
+    if (ailment == Ailment.PAUSES && heard.report().isOnProbation()) {
+      return false; // it may still be catching up, and that takes longer than a pause
+    }
     // A node that pauses notices a stall of a shared disk late, so it gets one more limit.
     boolean mayPause = outweighsPauses(ailment) && fitness.nowMs() - sinceMs >= fitness.limitMs();
     return heard.receivedMs() >= Math.max(sinceMs, fitness.nowMs() - fitness.limitMs())

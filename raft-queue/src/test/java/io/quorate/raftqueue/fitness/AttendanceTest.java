@@ -260,6 +260,21 @@ class AttendanceTest {
   }
 
   @Test
+  void aNodeThatPausesStaysWhileTheMajorityNeedsOneThatHasJustSatOut() {
+    Node pausing = start(3);
+    Node returned = nodes.get(1);
+    returned.disk.blockedUntil = now + 5_000;
+    run(10_000);
+    assertThat(returned.hasSatOut).isTrue();
+    for (int pause = 0; pause < 20; pause++) {
+      pausing.frozenUntil = now + 1_000;
+      run(2_000);
+      assertThat(pausing.hasSatOut && returned.report.isOnProbation()).isFalse();
+    }
+    assertThat(pausing.sitsOut()).isTrue();
+  }
+
+  @Test
   void aSickDiskSitsOutAlsoWhileAllNodesPause() {
     for (boolean isFull : List.of(false, true)) {
       Node sick = start(3);

@@ -173,7 +173,8 @@ final class Leader {
   }
 
   private boolean isOverdue() {
-    return window.admitsOverdue(cluster.nanos() - batch.element().sinceNanos())
+    return cluster.mutation != Mutation.OVERDUE_ENTRIES_WAIT
+        && window.admitsOverdue(cluster.nanos() - batch.element().sinceNanos())
         && batch.stream().mapToLong(waiting -> waiting.request().cost()).sum() >= BATCH_COST;
   }
 

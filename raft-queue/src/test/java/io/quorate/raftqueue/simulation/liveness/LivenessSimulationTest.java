@@ -27,7 +27,7 @@ class LivenessSimulationTest {
   private static final Set<String> KNOWN = Set.of("15 TERMS");
 
   /** Beside the default seeds: the product has missed its promise in these. */
-  private static final long[] REGRESSIONS = {27, 72, 181, 352};
+  private static final long[] REGRESSIONS = {27, 72, 181, 294, 352};
 
   @Test
   void keepsThePromise() {

@@ -11,6 +11,7 @@ enum Mutation {
   PROMISE_IGNORES_ROUND_TRIP(Checks.Kind.WAIT, 313),
   NO_BUDGET(Checks.Kind.WAIT, 61),
   COST_IGNORES_QUEUES(Checks.Kind.WAIT, 64),
+  OVERDUE_ENTRIES_WAIT(Checks.Kind.WAIT, 206),
   /** A follower states the promise that was asked for, and keeps the shortest one. */
   SHORTENED_PROMISE(Checks.Kind.PROMISE, 3720),
   ENDLESS_LEASE(Checks.Kind.LEASES, 301);
