@@ -829,6 +829,10 @@ public final class ClusterMember implements AutoCloseable {
     return status;
   }
 
+  List<RaftGroup> groups() {
+    return List.copyOf(groups.values());
+  }
+
   ShardReplicas replicas() {
     return replicas;
   }

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.FreePort;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
+import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.ShardSettings;
 import java.io.IOException;
@@ -171,8 +172,8 @@ final class TestCluster implements AutoCloseable {
     awaitOrTell(
         () ->
             members.values().stream()
-                .flatMap(member -> member.unreadyReplicas().stream())
-                .noneMatch(obstacle -> obstacle.contains("has not caught up")));
+                .flatMap(member -> member.groups().stream())
+                .noneMatch(group -> group.standing() == RaftGroup.Standing.BEHIND));
     return this;
   }
 
