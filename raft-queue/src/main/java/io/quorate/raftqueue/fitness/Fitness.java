@@ -11,8 +11,9 @@ import java.util.Set;
  * Judges whether this node keeps up. Times are milliseconds of a monotonic clock. For one thread.
  *
  * <p>An ailment is <em>acute</em> while its measure is beyond the limit. The node has the ailment
- * for two more limits, so that it does not flap. A <em>strain</em> begins at half the measure: when
- * a cause that all nodes share makes one of them unfit, the others have reported the strain before.
+ * for up to two more limits, so that it does not flap. A <em>strain</em> begins at half the
+ * measure: when a cause that all nodes share makes one of them unfit, the others have reported the
+ * strain before.
  */
 public final class Fitness {
 
@@ -106,7 +107,8 @@ public final class Fitness {
   private void judge(Ailment ailment, boolean isAcute, boolean isStrained) {
     if (isAcute) {
       acuteSince.putIfAbsent(ailment, nowMs);
-      ailingUntil.put(ailment, nowMs + 2 * limitMs);
+      // The disk alarm does not flap, and another node may wait for this one to have room.
+      ailingUntil.put(ailment, nowMs + (ailment == Ailment.LOW_DISK ? MIN_LIMIT_MS : 2 * limitMs));
     } else {
       acuteSince.remove(ailment);
     }
