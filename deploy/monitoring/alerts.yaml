@@ -25,7 +25,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: {{ $labels.instance }} is low on {{ $labels.reason }}, so it sits out or blocks all publishers of the cluster."
+          summary: "{{ $labels.job }}: {{ $labels.instance }} is low on {{ $labels.reason }}, so it sits out or blocks publishers."
           description: >-
             Consume from the longest queues ("quorate queue list"), or delete them. For disk, free or add space for data.dir. For memory, raise the heap. See
             memory.alarm-bytes and disk.free-limit in docs/configuration.md.
@@ -129,7 +129,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the disk of {{ $labels.instance }} will be full within 6 hours."
           description: >-
-            Below disk.free-limit, the node sits out or blocks all publishers. Find the queues that grow ("quorate queue list"), add consumers or limit
+            Below disk.free-limit, the node sits out or blocks publishers. Find the queues that grow ("quorate queue list"), add consumers or limit
             their length by a policy, or add disk space.
 
       - alert: QuorateDamagedPages

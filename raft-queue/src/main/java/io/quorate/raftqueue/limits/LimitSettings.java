@@ -38,8 +38,8 @@ public final class LimitSettings {
           ValueTypes.bytes(0, 1024 * GIB),
           "256MiB",
           "When data.dir has less free space than this, the node has a disk alarm. Its replicas "
-              + "sit out if the others are a majority with room; otherwise the alarm blocks all "
-              + "publishers of the cluster. The alarm ends when the free space is an eighth above"
+              + "sit out if the others are a majority with room; otherwise the alarm blocks the "
+              + "publishers to those shards. The alarm ends when the free space is an eighth above"
               + " the limit. Consumers keep working. Leave room for a snapshot and for "
               + "publish.in-flight-bytes of each node. 0 disables the alarm.");
 
