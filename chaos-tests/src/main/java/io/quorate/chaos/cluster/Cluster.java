@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
@@ -71,6 +72,7 @@ public final class Cluster implements AutoCloseable {
   private final ClusterOptions options;
   private final ClusterDirectory directory;
   private final Path distribution;
+  private final @Nullable Path earlierDistribution;
   private final Subnet subnet;
   private final Nodes runner;
   private final @Nullable Network network;
@@ -81,6 +83,8 @@ public final class Cluster implements AutoCloseable {
   /** The highest number that a node has had. */
   private volatile int lastNode;
 
+  private volatile boolean isFounded;
+
   /** The nodes that take part, in the order of their numbers. */
   private final List<Integer> nodes;
 
@@ -88,6 +92,9 @@ public final class Cluster implements AutoCloseable {
     this.options = options;
     this.directory = directory;
     this.distribution = Repository.prepareDistribution(directory.path());
+    Path earlier = options.earlierRelease();
+    this.earlierDistribution =
+        earlier == null ? null : Repository.prepare(earlier, directory.path().resolve("earlier"));
     boolean hasNetworkFaults = options.capabilities().contains(Capability.NETWORK);
     this.subnet =
         Subnet.of(directory, hasNetworkFaults || options.provider() == Provider.CONTAINERS);
@@ -104,12 +111,19 @@ public final class Cluster implements AutoCloseable {
   }
 
   private List<String> command(int node) {
-    Path archive = options.earlierRelease();
-    Path program =
-        archive != null && node == 1
-            ? Repository.prepare(archive, directory.path().resolve("earlier"))
-            : distribution;
+    boolean isEarlier = isMixed() && (node == 1 || !isFounded);
+    Path program = isEarlier ? Objects.requireNonNull(earlierDistribution) : distribution;
     return List.of(program.resolve("bin/quorate-node").toString());
+  }
+
+  /** The new release would found the cluster at a level that the earlier one does not support. */
+  private void upgradeAllButFirst() {
+    isFounded = true;
+    for (int node : nodesExcept(1)) {
+      stop(node);
+      start(node);
+      awaitReady();
+    }
   }
 
   /** Whether a node runs an earlier release, which keeps the cluster at its feature level. */
@@ -141,6 +155,9 @@ public final class Cluster implements AutoCloseable {
       cluster.nodes.forEach(node -> cluster.prepare(node, Map.of()));
       beforeNodes.accept(cluster);
       cluster.heal();
+      if (cluster.isMixed()) {
+        cluster.upgradeAllButFirst();
+      }
       return cluster;
     } catch (RuntimeException | Error e) {
       cluster.keepLogs("start");

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The process of one node, which may end and be started again. Thread-safe. */
@@ -13,17 +14,21 @@ final class NodeProcess {
 
   private final ProcessBuilder builder;
   private final String name;
+  private final Supplier<List<String>> command;
   private @Nullable Process process;
 
   /**
    * A process that was not started yet.
    *
+   * @param command is read at each start
    * @param log gets all that it prints
    */
-  NodeProcess(String name, List<String> command, Map<String, String> environment, Path log) {
+  NodeProcess(
+      String name, Supplier<List<String>> command, Map<String, String> environment, Path log) {
     this.name = name;
+    this.command = command;
     this.builder =
-        new ProcessBuilder(command)
+        new ProcessBuilder()
             .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
@@ -34,7 +39,7 @@ final class NodeProcess {
   synchronized void start() {
     if (!isRunning()) {
       try {
-        process = builder.start();
+        process = builder.command(command.get()).start();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -63,17 +63,27 @@ final class ProcessNodes implements Nodes {
 
   @Override
   public void add(int node, Launch launch) {
-    List<String> command = new ArrayList<>();
     if (subnet.isPrivate()) {
       Command.of("sh", "-ec", CREATE_NAMESPACE.formatted(id, node, subnet.host(node)))
           .runSuccessfully();
+    }
+    processes.put(
+        node,
+        new NodeProcess(
+            "node " + node,
+            () -> command(node, launch),
+            program.environment(node, launch),
+            launch.log()));
+  }
+
+  private List<String> command(int node, Launch launch) {
+    List<String> command = new ArrayList<>();
+    if (subnet.isPrivate()) {
       command.addAll(List.of("nsenter", "--net=" + namespace(node)));
     }
     command.addAll(program.command(node));
     command.addAll(List.of("--data-dir", launch.data().toString())); // see ClusterDirectory
-    processes.put(
-        node,
-        new NodeProcess("node " + node, command, program.environment(node, launch), launch.log()));
+    return command;
   }
 
   private NodeProcess process(int node) {
