@@ -438,6 +438,10 @@ final class StreamLogAppender extends LogAppenderBase
         if (getFollower().updateMatchIndex(reply.getMatchIndex())) {
           getFollower().updateNextIndex(reply.getMatchIndex() + 1);
           getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+        } else if (group.handoff().isTransferring()) {
+          // The target still follows, so it has lost or ignored the request to start an election.
+          // This call makes Ratis send the request again.
+          getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
       }
       case INCONSISTENCY -> decreaseNextIndex(from, reply, request);

@@ -31,7 +31,9 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.protocol.LeaderElectionManagementRequest;
 import org.apache.ratis.protocol.exceptions.RaftException;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -459,6 +461,36 @@ class RatisNodeTest {
       assertThat(old.group().leaseValid()).isFalse();
       cluster.propose("after", null);
       await(() -> Integer.valueOf(target).equals(old.group().status().leader()));
+    }
+  }
+
+  /** A member that has just joined holds no election until its timer has noticed the change. */
+  @Test
+  void aTargetThatIgnoresTheFirstRequestOfATransferIsAskedAgain() throws Exception {
+    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+      cluster.propose("e", null);
+      cluster.awaitSizeEverywhere(1);
+      int node = cluster.follower();
+      RatisGroup target = (RatisGroup) cluster.running.get(node).group();
+      long term = target.currentTerm();
+      var serverField = RatisGroup.class.getDeclaredField("server");
+      serverField.setAccessible(true);
+      RaftServer server = (RaftServer) serverField.get(target);
+      server
+          .leaderElectionManagementAsync(
+              LeaderElectionManagementRequest.newPause(
+                  target.clientId(), server.getId(), target.groupId(), target.nextCall()))
+          .join();
+      var transfer = cluster.leading().group().transferLeadership(node);
+      await(() -> target.handoff().isTarget(term + 1));
+      Thread.sleep(100); // for the request to reach Ratis
+      server
+          .leaderElectionManagementAsync(
+              LeaderElectionManagementRequest.newResume(
+                  target.clientId(), server.getId(), target.groupId(), target.nextCall()))
+          .join();
+      transfer.get(20, TimeUnit.SECONDS);
+      await(() -> cluster.leader() == node);
     }
   }
 
