@@ -173,7 +173,7 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
     others.keySet().removeIf(other -> !parts.links().isReachable(other));
     FitnessReport before = report;
     FitnessReport now = attendance.decide(groups, others).withIncarnation(incarnation);
-    carryOut(now);
+    carryOut(now, others);
     report = now;
     reportedMs = nowMs;
     diskDemand = findDiskDemand(groups, now);
@@ -184,7 +184,7 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
     actOnLastingAilments(now);
   }
 
-  private void carryOut(FitnessReport now) {
+  private void carryOut(FitnessReport now, Map<Integer, Attendance.Heard> others) {
     parts
         .groups()
         .forEach(
@@ -193,6 +193,11 @@ final class FitnessMonitor implements Problem.Source, AutoCloseable {
               if (sitsOut ? satOut.add(group) : satOut.remove(group)) {
                 group.setSittingOut(sitsOut);
               }
+              group.setAbsentMembers(
+                  others.entrySet().stream()
+                      .filter(other -> other.getValue().report().groupsSatOut().contains(id))
+                      .map(Map.Entry::getKey)
+                      .collect(Collectors.toSet()));
             });
     satOut.retainAll(parts.groups().values());
   }

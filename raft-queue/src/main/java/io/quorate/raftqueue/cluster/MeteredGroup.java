@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Timer;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,11 @@ final class MeteredGroup implements RaftGroup {
   @Override
   public void setSittingOut(boolean sitsOut) {
     group.setSittingOut(sitsOut);
+  }
+
+  @Override
+  public void setAbsentMembers(Set<Integer> nodes) {
+    group.setAbsentMembers(nodes);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft;
 
 import io.quorate.raftqueue.api.ClusterStatus;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -99,6 +100,12 @@ public interface RaftGroup {
    * treat it as dead, and it need not write to its disk. A leadership's epoch ends. Never blocks.
    */
   default void setSittingOut(boolean sitsOut) {}
+
+  /**
+   * Names the other members that say that they sit out. A leader among them is silent on purpose,
+   * so this replica has no patience with it. Never blocks.
+   */
+  default void setAbsentMembers(Set<Integer> nodes) {}
 
   /** As {@link #setSittingOut}, for a replica whose state has failed: it never takes part again. */
   default void sitOutForGood() {}

@@ -65,7 +65,7 @@ final class ElectionCandidate {
     group.detectFailedElection(division.getInfo().isCandidate() && !paused);
     Integer leader = RatisGroup.nodeOf(division.getInfo().getLeaderId());
     if (leader != null) {
-      timeouts.setLeaderUnreachable(unreachableNodes.contains(leader));
+      timeouts.setLeaderUnreachable(unreachableNodes.contains(leader) || group.isAbsent(leader));
       timeouts.onLeader(division.getInfo().getCurrentTerm());
     }
     if (nowNanos - nextCheckNanos < 0
@@ -170,6 +170,7 @@ final class ElectionCandidate {
     if (division.getInfo().getCurrentTerm() != last.getTerm()) {
       return;
     }
+    timeouts.beforeCandidacy(last.getTerm() + 1);
     try {
       ((RaftServerProtocol) server)
           .startLeaderElection(

@@ -39,6 +39,8 @@ final class GroupTimeouts implements DivisionProperties {
   private volatile boolean isLeaderUnreachable;
   private volatile int promiseMs;
   private volatile long electionTerm = -1;
+  private volatile long candidateTerm = -1;
+  private volatile long afterSplitMs;
   private volatile long leaderTerm = -1;
   private volatile boolean expectsHeartbeat;
   private volatile long heardMs;
@@ -110,23 +112,52 @@ final class GroupTimeouts implements DivisionProperties {
     isLeaderUnreachable = false;
   }
 
-  /** This replica has waited for a reply that it still needed as a candidate. */
-  void onVoteReply(long waitedMs, boolean isRefusal) {
+  /**
+   * This replica may soon request binding votes. Ratis reads its timeout before the first request.
+   */
+  void beforeCandidacy(long term) {
+    candidateTerm = term;
+  }
+
+  /** A request for a binding vote has ended, so Ratis has read its timeout. */
+  void afterVoteRequest() {
+    candidateTerm = -1;
+  }
+
+  /**
+   * Returns how long a candidate waits for a vote. The target of a transfer has no rival, and would
+   * gain nothing from a further term.
+   */
+  int voteMs(boolean isTransfer) {
+    return isTransfer ? requestMs() : Math.max(electionMs(), ELECTION_FACTOR * minMs);
+  }
+
+  /**
+   * This replica has waited for a reply to a vote request, and still knows no leader.
+   *
+   * <p>After a refusal the votes may be split, and then there is no election to wait for. The
+   * rivals stand again a round trip apart, or distant ones would split the votes again.
+   *
+   * @param rank of this replica among the members, from 0
+   */
+  void onVoteReply(long waitedMs, boolean isRefusal, int rank) {
     patience.recordDelay(waitedMs, clockMs.getAsLong());
     isLeaderUnreachable = false;
-    if (isRefusal) { // the votes may be split, and then there is no election to wait for
+    if (isRefusal) {
       electionTerm = -1;
+      afterSplitMs = Math.max(0, rank) * Math.min(waitedMs, patience.millis());
     }
   }
 
   /** The leader of this term is known, or is this replica. */
   void onLeader(long term) {
+    afterSplitMs = 0;
     if (term >= electionTerm) {
       electionTerm = -1;
     }
   }
 
-  /** A leader whose connection has closed is probably dead, so delays do not speak for it. */
+  /** Delays do not speak for a leader that sits out, or whose connection has closed. */
   void setLeaderUnreachable(boolean isUnreachable) {
     isLeaderUnreachable = isUnreachable;
   }
@@ -177,14 +208,32 @@ final class GroupTimeouts implements DivisionProperties {
    */
   private long fallbackMs() {
     DivisionInfo current = info;
-    return electionMs()
-        + (current != null && current.getLeaderId() != null ? spreadMs + rangeMs() : 0);
+    return current != null && current.getLeaderId() != null
+        ? candidateMs(1, 1)
+        : electionMs() + afterSplitMs;
+  }
+
+  /**
+   * Returns the least time for which Ratis waits. A candidate must give up by {@link #voteMs}
+   * first, which makes it a follower. After a timeout of its own, Ratis would begin the next term
+   * without pre-votes, and a node that is cut off would do so without end.
+   */
+  private long ratisMs() {
+    DivisionInfo current = info;
+    return current != null && current.isCandidate() && current.getCurrentTerm() == candidateTerm
+        ? 2L * Math.max(voteMs(true), voteMs(false))
+        : fallbackMs();
+  }
+
+  /** Returns the longest time between two rounds of an election in which replies arrive. */
+  int roundMs() {
+    return bounded(fallbackMs() + rangeMs());
   }
 
   /** At a leader, Ratis derives the heartbeat interval from this timeout. */
   @Override
   public int minRpcTimeoutMs() {
-    int current = bounded(isLeader() ? minMs : fallbackMs());
+    int current = bounded(isLeader() ? minMs : ratisMs());
     lastMinMs.get()[0] = current;
     return current;
   }
@@ -195,7 +244,7 @@ final class GroupTimeouts implements DivisionProperties {
     long current =
         isLeader()
             ? Math.max((long) LEADER_FACTOR * (minMs + spreadMs), 2L * patience.millis())
-            : fallbackMs() + rangeMs();
+            : ratisMs() + rangeMs();
     int[] last = lastMinMs.get();
     int atLeast = last[0];
     last[0] = 0;

@@ -113,6 +113,7 @@ final class LeadershipHandoff {
    */
   void recordRequest(long leaderTerm) {
     request = new Request(leaderTerm + 1, System.nanoTime());
+    group.timeouts().beforeCandidacy(leaderTerm + 1);
   }
 
   /**

@@ -6,7 +6,10 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -27,7 +30,6 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,30 +65,55 @@ final class RaftRpcServices implements GrpcServices {
 
   /** Asks another member whether it would vote for this replica. */
   RequestVoteReplyProto requestPreVote(RequestVoteRequestProto request) {
-    return channels.requestVote(request);
+    return channels.requestVote(request).join();
   }
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
     RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
-    boolean isTransfer =
-        group != null && group.prepareVoteRequest(request.getPreVote(), request.getCandidateTerm());
-    if (group != null && !group.machine().admitElection(request)) {
+    if (group == null) {
+      throw new IOException("this replica has been closed");
+    }
+    try {
+      RequestVoteReplyProto reply = requestVote(group, request);
+      // The other replica does not know this one as a member. Ratis would close this one, although
+      // the other may be behind.
+      return reply.getShouldShutdown() ? reply.toBuilder().setShouldShutdown(false).build() : reply;
+    } finally {
+      if (!request.getPreVote()) {
+        group.timeouts().afterVoteRequest();
+      }
+    }
+  }
+
+  private RequestVoteReplyProto requestVote(RatisGroup group, RequestVoteRequestProto request)
+      throws IOException {
+    boolean isTransfer = group.prepareVoteRequest(request.getPreVote(), request.getCandidateTerm());
+    if (!group.machine().admitElection(request)) {
       throw new IOException("this replica does not have its log yet");
     }
+    int waitMs = group.timeouts().voteMs(isTransfer);
     long startMs = GroupTimeouts.nowMs();
-    RequestVoteReplyProto reply =
-        channels.requestVote(isTransfer ? TransferFlag.set(request) : request);
-    if (group != null && group.isCandidate()) {
-      group
-          .timeouts()
-          .onVoteReply(
-              GroupTimeouts.nowMs() - startMs,
-              !request.getPreVote() && !reply.getServerReply().getSuccess());
+    // The call outlives the wait. Only a late reply tells a slow member from a dead one.
+    CompletableFuture<RequestVoteReplyProto> replied =
+        channels
+            .requestVote(isTransfer ? TransferFlag.set(request) : request)
+            .thenApply(
+                reply -> {
+                  boolean isRefusal = !request.getPreVote() && !reply.getServerReply().getSuccess();
+                  group.onVoteReply(GroupTimeouts.nowMs() - startMs, isRefusal);
+                  return reply;
+                });
+    try {
+      return replied.get(waitMs, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause());
+    } catch (TimeoutException e) {
+      throw new IOException("no vote within " + waitMs + " ms", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the election has ended", e);
     }
-    // The other replica does not know this one as a member. Ratis would close this one, although
-    // the other may be behind.
-    return reply.getShouldShutdown() ? reply.toBuilder().setShouldShutdown(false).build() : reply;
   }
 
   @Override
@@ -111,10 +138,10 @@ final class RaftRpcServices implements GrpcServices {
       StartLeaderElectionRequestProto request) {
     long startNanos = System.nanoTime();
     try {
-      return channels.startElection(request);
-    } catch (StatusRuntimeException e) {
+      return channels.startElection(request).join();
+    } catch (CompletionException e) {
       boolean isStaleChannel =
-          e.getStatus().getCode() == Status.Code.UNAVAILABLE
+          Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE
               && System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(STALE_CHANNEL_MS);
       return isStaleChannel ? retryStartElection(request) : refuse(request, e);
     } catch (RuntimeException e) {
@@ -125,7 +152,7 @@ final class RaftRpcServices implements GrpcServices {
   private StartLeaderElectionReplyProto retryStartElection(
       StartLeaderElectionRequestProto request) {
     try {
-      return channels.startElection(request);
+      return channels.startElection(request).join();
     } catch (RuntimeException e) {
       return refuse(request, e);
     }

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -77,6 +78,7 @@ final class RatisGroup implements RaftGroup {
   private volatile @Nullable LogDirectory logDirectory;
   private volatile @Nullable FailedElection failedElection;
   private volatile boolean sitsOut;
+  private volatile Set<Integer> absentMembers = Set.of();
 
   /** Guards the changes of {@link #sitsOut}. Nobody waits for the disk while holding it. */
   private final Object sitOutLock = new Object();
@@ -216,9 +218,12 @@ final class RatisGroup implements RaftGroup {
     return Promise.granted(request, limits.electionTimeoutMinMs());
   }
 
-  boolean isCandidate() {
+  /** A member has replied to a vote request. Once there is a leader, that says nothing new. */
+  void onVoteReply(long waitedMs, boolean isRefusal) {
     RaftServer.Division current = division;
-    return current != null && current.getInfo().isCandidate();
+    if (current != null && current.getInfo().getLeaderId() == null) {
+      timeouts.onVoteReply(waitedMs, isRefusal, members().indexOf(nodeOf(server.getId())));
+    }
   }
 
   boolean isSittingOut() {
@@ -238,6 +243,15 @@ final class RatisGroup implements RaftGroup {
     synchronized (sitOutLock) {
       changeSittingOut(sitsOut || sitsOutForGood);
     }
+  }
+
+  @Override
+  public void setAbsentMembers(Set<Integer> nodes) {
+    absentMembers = nodes;
+  }
+
+  boolean isAbsent(int node) {
+    return absentMembers.contains(node);
   }
 
   private void changeSittingOut(boolean sitsOut) {
@@ -634,6 +648,7 @@ final class RatisGroup implements RaftGroup {
       if (voteGuard.isBound(System.nanoTime())) {
         throw new IOException(LEASE_HOLDS);
       }
+      timeouts.beforeCandidacy(term + 1);
       return false;
     }
     boolean isTransfer = handoff.isTarget(term);
@@ -653,7 +668,7 @@ final class RatisGroup implements RaftGroup {
   /** Reports a {@link FailedElection} as a log failure. Called at each tick of the timer. */
   void detectFailedElection(boolean isCandidate) {
     FailedElection detector = Objects.requireNonNull(failedElection, "the group has started");
-    if (detector.tick(isCandidate, timeouts.maxRpcTimeoutMs())) {
+    if (detector.tick(isCandidate, timeouts.roundMs())) {
       LogDirectory directory = Objects.requireNonNull(logDirectory, "the group has started");
       reportLogFailure(DurableFiles.incompleteWrite(directory.path().resolve(VoteFiles.VOTE)));
     }

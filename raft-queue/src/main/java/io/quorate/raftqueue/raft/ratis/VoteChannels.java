@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.grpc.GrpcTlsConfig;
@@ -20,7 +21,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceBlockingStub;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -89,54 +90,46 @@ final class VoteChannels implements AutoCloseable {
   }
 
   /** Asks for a vote or a pre-vote. See {@link #call}. */
-  RequestVoteReplyProto requestVote(RequestVoteRequestProto request) {
+  CompletableFuture<RequestVoteReplyProto> requestVote(RequestVoteRequestProto request) {
     RaftRpcRequestProto header = identity.withClusterId(request.getServerRequest());
     return call(
         header,
-        stub -> stub.requestVote(request.toBuilder().setServerRequest(header).build()),
+        (stub, reply) ->
+            stub.requestVote(request.toBuilder().setServerRequest(header).build(), reply),
         RequestVoteReplyProto::getServerReply);
   }
 
   /** Asks a follower to start an election. See {@link #call}. */
-  StartLeaderElectionReplyProto startElection(StartLeaderElectionRequestProto request) {
+  CompletableFuture<StartLeaderElectionReplyProto> startElection(
+      StartLeaderElectionRequestProto request) {
     RaftRpcRequestProto header = identity.withClusterId(request.getServerRequest());
     return call(
         header,
-        stub -> stub.startLeaderElection(request.toBuilder().setServerRequest(header).build()),
+        (stub, reply) ->
+            stub.startLeaderElection(request.toBuilder().setServerRequest(header).build(), reply),
         StartLeaderElectionReplyProto::getServerReply);
   }
 
-  /**
-   * Sends a request and waits for the reply, for 3 s at most.
-   *
-   * @param header names the receiver
-   * @throws StatusRuntimeException without a reply from that receiver
-   */
-  private <T> T call(
-      RaftRpcRequestProto header,
-      Function<RaftServerProtocolServiceBlockingStub, T> request,
-      Function<T, RaftRpcReplyProto> replyHeader) {
-    RaftPeerId peer = RaftPeerId.valueOf(header.getReplyId());
-    Connection connection = connection(peer);
-    try {
-      T reply =
-          request.apply(
-              RaftServerProtocolServiceGrpc.newBlockingStub(connection.channel)
-                  .withDeadlineAfter(RatisProperties.REQUEST_TIMEOUT_MS, TimeUnit.MILLISECONDS));
-      String wrongReplier = RaftIdentity.findWrongReplier(peer, replyHeader.apply(reply));
-      if (wrongReplier != null) {
-        throw unavailable(wrongReplier);
-      }
-      return reply;
-    } catch (StatusRuntimeException e) {
-      onFailure(peer, connection, e);
-      throw e;
-    }
-  }
-
-  /** Asks a leader for its commit index. Fails as {@link #call} does. */
+  /** Asks a leader for its commit index. See {@link #call}. */
   CompletableFuture<ReadIndexReplyProto> readIndex(ReadIndexRequestProto request) {
     RaftRpcRequestProto header = identity.withClusterId(request.getServerRequest());
+    return call(
+        header,
+        (stub, reply) ->
+            stub.readIndex(request.toBuilder().setServerRequest(header).build(), reply),
+        ReadIndexReplyProto::getServerReply);
+  }
+
+  /**
+   * Sends a request. The result fails with a {@link StatusRuntimeException} if that receiver does
+   * not reply within 3 s.
+   *
+   * @param header names the receiver
+   */
+  private <T> CompletableFuture<T> call(
+      RaftRpcRequestProto header,
+      BiConsumer<RaftServerProtocolServiceStub, StreamObserver<T>> request,
+      Function<T, RaftRpcReplyProto> replyHeader) {
     RaftPeerId peer = RaftPeerId.valueOf(header.getReplyId());
     Connection connection;
     try {
@@ -144,32 +137,30 @@ final class VoteChannels implements AutoCloseable {
     } catch (StatusRuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
-    CompletableFuture<ReadIndexReplyProto> reply = new CompletableFuture<>();
-    RaftServerProtocolServiceGrpc.newStub(connection.channel)
-        .withDeadlineAfter(RatisProperties.REQUEST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-        .readIndex(
-            request.toBuilder().setServerRequest(header).build(),
-            new StreamObserver<>() {
-              @Override
-              public void onNext(ReadIndexReplyProto received) {
-                String wrongReplier =
-                    RaftIdentity.findWrongReplier(peer, received.getServerReply());
-                if (wrongReplier == null) {
-                  reply.complete(received);
-                } else {
-                  onError(unavailable(wrongReplier));
-                }
-              }
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    request.accept(
+        RaftServerProtocolServiceGrpc.newStub(connection.channel)
+            .withDeadlineAfter(RatisProperties.REQUEST_TIMEOUT_MS, TimeUnit.MILLISECONDS),
+        new StreamObserver<>() {
+          @Override
+          public void onNext(T received) {
+            String wrongReplier = RaftIdentity.findWrongReplier(peer, replyHeader.apply(received));
+            if (wrongReplier == null) {
+              reply.complete(received);
+            } else {
+              onError(unavailable(wrongReplier));
+            }
+          }
 
-              @Override
-              public void onError(Throwable failure) {
-                onFailure(peer, connection, failure);
-                reply.completeExceptionally(failure);
-              }
+          @Override
+          public void onError(Throwable failure) {
+            onFailure(peer, connection, failure);
+            reply.completeExceptionally(failure);
+          }
 
-              @Override
-              public void onCompleted() {}
-            });
+          @Override
+          public void onCompleted() {}
+        });
     return reply;
   }
 

@@ -167,7 +167,7 @@ class RaftIdentityTest {
 
   private static boolean isAnswered(VoteChannels channels, RaftRpcRequestProto header) {
     try {
-      return channels.requestVote(vote(header, true)).hasServerReply();
+      return channels.requestVote(vote(header, true)).join().hasServerReply();
     } catch (RuntimeException e) {
       return false;
     }
@@ -175,12 +175,13 @@ class RaftIdentityTest {
 
   private static void assertCallsFail(
       VoteChannels channels, RaftRpcRequestProto header, String reason) {
-    assertThatThrownBy(() -> channels.requestVote(vote(header, true))).hasMessageContaining(reason);
-    assertThatThrownBy(() -> channels.requestVote(vote(header, false)))
+    assertThatThrownBy(() -> channels.requestVote(vote(header, true)).join())
+        .hasMessageContaining(reason);
+    assertThatThrownBy(() -> channels.requestVote(vote(header, false)).join())
         .hasMessageContaining(reason);
     StartLeaderElectionRequestProto transfer =
         StartLeaderElectionRequestProto.newBuilder().setServerRequest(header).build();
-    assertThatThrownBy(() -> channels.startElection(transfer)).hasMessageContaining(reason);
+    assertThatThrownBy(() -> channels.startElection(transfer).join()).hasMessageContaining(reason);
     ReadIndexRequestProto read =
         ReadIndexRequestProto.newBuilder().setServerRequest(header).build();
     assertThatThrownBy(() -> channels.readIndex(read).join()).hasMessageContaining(reason);

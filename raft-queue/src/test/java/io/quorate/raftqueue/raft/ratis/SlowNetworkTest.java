@@ -44,6 +44,15 @@ class SlowNetworkTest {
     await(() -> cluster.leading().group().leaseValid());
   }
 
+  /** No leader has told the new processes its round trip, so they must learn it from late votes. */
+  @Test
+  void nodesThatStartFarFromEachOtherElectALeader() throws Exception {
+    cluster.close();
+    cluster.slowPorts.values().forEach(port -> port.delayMs = 300);
+    cluster.startAll();
+    await(() -> cluster.tryPropose("far"));
+  }
+
   @Test
   void anEntryThatTakesLongerThanAnyTimeoutIsCommittedByItsLeader() throws Exception {
     cluster.slowPorts.values().forEach(port -> port.bytesPerSecond = 400 << 10);

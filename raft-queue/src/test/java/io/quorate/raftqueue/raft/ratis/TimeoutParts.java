@@ -62,12 +62,18 @@ public final class TimeoutParts {
             patience,
             TimeoutParts.this::nowMs);
 
-    public Group(BooleanSupplier isLeader, BooleanSupplier knowsLeader) {
+    public Group(
+        BooleanSupplier isLeader,
+        BooleanSupplier isCandidate,
+        BooleanSupplier knowsLeader,
+        LongSupplier term) {
       RaftPeerId anyone = RatisGroup.peerId(1);
       InvocationHandler info =
           (proxy, method, arguments) ->
               switch (method.getName()) {
                 case "isLeader" -> isLeader.getAsBoolean();
+                case "isCandidate" -> isCandidate.getAsBoolean();
+                case "getCurrentTerm" -> term.getAsLong();
                 case "getLeaderId" -> knowsLeader.getAsBoolean() ? anyone : null;
                 default -> throw new UnsupportedOperationException(method.getName());
               };
@@ -92,8 +98,20 @@ public final class TimeoutParts {
       timeouts.onElection(term);
     }
 
-    public void onVoteReply(long waitedMs, boolean isRefusal) {
-      timeouts.onVoteReply(isPatient ? waitedMs : 0, isRefusal);
+    public void beforeCandidacy(long term) {
+      timeouts.beforeCandidacy(term);
+    }
+
+    public void afterVoteRequest() {
+      timeouts.afterVoteRequest();
+    }
+
+    public int voteMs(boolean isTransfer) {
+      return timeouts.voteMs(isTransfer);
+    }
+
+    public void onVoteReply(long waitedMs, boolean isRefusal, int rank) {
+      timeouts.onVoteReply(isPatient ? waitedMs : 0, isRefusal, rank);
     }
 
     public void onLeader(long term, boolean isUnreachable) {

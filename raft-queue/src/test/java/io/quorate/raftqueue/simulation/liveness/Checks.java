@@ -121,13 +121,18 @@ final class Checks {
   void onEnd() {
     for (int shard = 0; shard < Plan.SHARDS; shard++) {
       long terms = term(shard) - termsBefore[shard];
-      if (terms > allowedTerms) {
+      // A shard whose majority comes and goes needs a new term each time.
+      if (terms > allowedTerms && hasMajority(shard)) {
         find(
             Kind.TERMS,
             "shard %d has %d new terms instead of %d at most"
                 .formatted(shard, terms, allowedTerms));
       }
     }
+  }
+
+  private boolean hasMajority(int shard) {
+    return plan.members(shard).stream().anyMatch(node -> covers(node, shard));
   }
 
   private long term(int shard) {

@@ -94,7 +94,10 @@ final class Election {
     if (leader == 0) {
       return;
     }
-    timeouts.onLeader(replica.term, !replica.node.links.isUp(leader));
+    timeouts.onLeader(
+        replica.term,
+        !replica.node.links.isUp(leader)
+            || replica.node.report(leader).groupsSatOut().contains(replica.shard));
     if (silentMs() < MIN_MS
         || cluster.nowMs() < nextCheckMs
         || leader == replica.id
@@ -136,6 +139,7 @@ final class Election {
   }
 
   private void standAtOnce(long term) {
+    timeouts.beforeCandidacy(term + 1);
     replica.locked(
         () -> {
           if (replica.term == term && !isCandidate && replica.leader == null) {
@@ -158,7 +162,9 @@ final class Election {
         replica.follow(replica.term);
       } else {
         replica.trace("asks for pre-votes");
-        collect(current, request(true, false), skipsPreVotes);
+        startRatisTimer(current, skipsPreVotes);
+        timeouts.beforeCandidacy(replica.term + 1);
+        collect(current, request(true, false));
       }
       return;
     }
@@ -167,22 +173,22 @@ final class Election {
     replica.trace(skipsPreVotes ? "stands at once" : "stands");
     replica.persist(
         () -> {
+          startRatisTimer(current, skipsPreVotes);
           boolean isTransfer =
               transferTerm == replica.term && cluster.nowMs() - transferMs < TRANSFER_VALID_MS;
           if (replica.sitsOut || !timeouts.mayVote(replica.term, isTransfer)) {
+            timeouts.afterVoteRequest();
             replica.follow(replica.term);
             return;
           }
           cluster.checks.onVote(replica, replica.term);
           timeouts.onElection(replica.term);
           Request request = request(false, isTransfer);
-          replica.node.host.write(() -> collect(current, request, skipsPreVotes)); // the directory
+          replica.node.host.write(() -> collect(current, request)); // the directory
         });
   }
 
-  private void collect(int current, Request request, boolean skipsPreVotes) {
-    long askedMs = cluster.nowMs();
-    int[] votes = new int[Vote.values().length];
+  private void startRatisTimer(int current, boolean skipsPreVotes) {
     replica.node.host.after(
         drawTimeoutMs(),
         () ->
@@ -190,6 +196,22 @@ final class Election {
                 () -> {
                   if (round == current) {
                     stand(skipsPreVotes);
+                  }
+                }));
+  }
+
+  private void collect(int current, Request request) {
+    long askedMs = cluster.nowMs();
+    int[] votes = new int[Vote.values().length];
+    replica.node.host.after(
+        Math.min(TimeoutParts.REQUEST_MS, timeouts.voteMs(request.isTransfer())),
+        () ->
+            replica.locked(
+                () -> {
+                  if (round == current) {
+                    onCallEnded(request);
+                    replica.trace("gives up");
+                    replica.follow(replica.term);
                   }
                 }));
     for (int member : replica.members) {
@@ -203,15 +225,18 @@ final class Election {
               replica.locked(
                   () -> {
                     long waitedMs = cluster.nowMs() - askedMs;
-                    if (isCandidate
+                    if (replica.leaderId == 0
                         && reply.vote() != Vote.FAILED
                         && waitedMs < TimeoutParts.REQUEST_MS) {
                       timeouts.onVoteReply(
-                          waitedMs, !request.isPreVote() && reply.vote() == Vote.REFUSED);
+                          waitedMs,
+                          !request.isPreVote() && reply.vote() == Vote.REFUSED,
+                          replica.members.stream().sorted().toList().indexOf(replica.id));
                     }
                     if (round != current) {
                       return;
                     }
+                    onCallEnded(request);
                     votes[reply.vote().ordinal()]++;
                     if (reply.term() > request.term()) {
                       replica.follow(reply.term());
@@ -222,6 +247,12 @@ final class Election {
                       replica.follow(replica.term);
                     }
                   }));
+    }
+  }
+
+  private void onCallEnded(Request request) {
+    if (!request.isPreVote()) {
+      timeouts.afterVoteRequest();
     }
   }
 

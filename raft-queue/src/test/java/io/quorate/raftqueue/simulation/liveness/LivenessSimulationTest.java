@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -14,20 +13,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Runs simulations of faults that stay. {@code -Dquorate.liveness.first} and {@code
  * -Dquorate.liveness.seeds} name a range, {@code -Dquorate.liveness.seed=N,M} runs these and prints
- * their traces. Then every finding fails the test, also a known one.
+ * their traces.
  */
 class LivenessSimulationTest {
 
   private static final int DEFAULT_SEEDS = 24;
 
-  /**
-   * The default seeds that fail a check. A shard whose majority needs a node that flaps elects a
-   * leader each time that the node returns.
-   */
-  private static final Set<String> KNOWN = Set.of("15 TERMS");
-
   /** Beside the default seeds: the product has missed its promise in these. */
-  private static final long[] REGRESSIONS = {27, 72, 181, 294, 352};
+  private static final long[] REGRESSIONS = {27, 72, 133, 181, 294, 303, 348, 352};
 
   @Test
   void keepsThePromise() {
@@ -58,8 +51,7 @@ class LivenessSimulationTest {
     System.out.printf(
         "%d seeds: %d failed, %d operations of covered clients%n",
         seeds.length, failed, operations);
-    assertThat(found)
-        .containsExactlyInAnyOrderElementsOf(chosen == null && count == null ? KNOWN : Set.of());
+    assertThat(found).isEmpty();
     assertThat(operations).isGreaterThan(100L * seeds.length);
   }
 

@@ -172,7 +172,7 @@ final class Node {
         replica.shard, replica.members, known == null ? null : known.node(), false);
   }
 
-  private FitnessReport report(int of) {
+  FitnessReport report(int of) {
     if (of == id) {
       boolean isOverdue = cluster.nowMs() - reportedMs > Fitness.MIN_LIMIT_MS / 2;
       return isOverdue ? report.withStrains(EnumSet.allOf(Ailment.class)) : report;

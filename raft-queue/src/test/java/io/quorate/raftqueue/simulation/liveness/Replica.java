@@ -65,8 +65,14 @@ final class Replica {
     this.id = node.id;
     this.shard = shard;
     this.members = cluster.plan.members(shard);
-    this.timeouts = node.timeouts.new Group(() -> leader != null, () -> leaderId != 0);
+    this.timeouts =
+        node.timeouts
+        .new Group(() -> leader != null, this::isCandidate, () -> leaderId != 0, () -> term);
     this.election = new Election(this);
+  }
+
+  private boolean isCandidate() {
+    return election.isCandidate;
   }
 
   int lastIndex() {
