@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Much work of one queue is spread over bursts. In these scripts {@code timer 0} starts the next.
@@ -47,6 +50,30 @@ class BoundedBurstsTest {
     publish(7, "");
     assertThat(run("grant c1 1000")).isEqualTo(deliveries(0, 2));
     assertThat(run("drain c1")).containsAll(deliveries(2, 7)).endsWith("drain c1: ok");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1024", "1, 2048", "2, 2500"})
+  void newSettingsReachManyQueuesInParts(int laterBursts, int reached) {
+    List<String> events = new ArrayList<>();
+    SteppedShard shard = new SteppedShard(Set.of(), false, events::add);
+    shard.endTimeout(SteppedShard.HANDOVER_TIMEOUT);
+    shard.endTimeout(SteppedShard.RECONNECT_GRACE);
+    shard.commit();
+    shard.listsQueues = true;
+    shard.defineQueues(1, 2_500);
+    shard.expire(7_000);
+    shard.skipQueues(2_500);
+    shard.run();
+    for (int burst = 0; burst < laterBursts; burst++) {
+      shard.endTimeout(0);
+      shard.run();
+    }
+    shard.pass(7);
+    shard.endTimeout(7_000); // only the queues that were reached have this timer
+    shard.commit();
+    assertThat(events.stream().filter(event -> event.endsWith(" deleted")).distinct().count())
+        .isEqualTo(reached);
   }
 
   @Test

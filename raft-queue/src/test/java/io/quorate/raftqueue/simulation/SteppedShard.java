@@ -74,6 +74,9 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   /** Whether a leader that begins throws an exception. */
   boolean throwsAtStart;
 
+  /** Whether settings also reach the queues that no client has used. */
+  boolean listsQueues;
+
   /** Runs when the shard asks its node for something. */
   Runnable onQuestion = () -> {};
 
@@ -442,17 +445,12 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     if (throwsFor != null && throwsFor.test(queueId)) {
       throw new IllegalStateException("a defect in queue " + queueId);
     }
-    return queues.contains(queueId)
-        ? new QueueDefinition(
-            new QueueRef(queueId, SimRaft.SHARD),
-            "/",
-            "q" + queueId,
-            true,
-            false,
-            autoDelete,
-            null,
-            Map.of())
-        : null;
+    return queues.contains(queueId) ? definition(queueId) : null;
+  }
+
+  private QueueDefinition definition(long id) {
+    return new QueueDefinition(
+        new QueueRef(id, SimRaft.SHARD), "/", "q" + id, true, false, autoDelete, null, Map.of());
   }
 
   @Override
@@ -520,7 +518,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public List<QueueDefinition> queuesOf(int shard) {
-    return List.of();
+    return listsQueues ? queues.stream().map(this::definition).toList() : List.of();
   }
 
   @Override

@@ -1,14 +1,18 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.StatsReply;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +34,9 @@ final class QueueLeaders {
   /** Of all queues together. */
   private static final long MAX_BYTES_FORWARDING = 8 << 20;
 
+  /** The steps of a burst that a queue counts: one that is not in the caches takes that long. */
+  private static final int QUEUE_STEPS = 4;
+
   private final LeaderContext context;
   private final Map<Long, QueueLeader> queues = new HashMap<>();
 
@@ -45,6 +52,9 @@ final class QueueLeaders {
   /** Queues with consumers of an earlier leadership that the log may not record. */
   private final Set<QueueLeader> unrecorded = new HashSet<>();
 
+  /** Queues whose settings may have changed, so that they expire when they are unused. */
+  private Iterator<QueueDefinition> mayExpire = Collections.emptyIterator();
+
   /** Of dead letters in flight. */
   private long bytesForwarding;
 
@@ -59,7 +69,7 @@ final class QueueLeaders {
   private boolean stopped;
   private boolean retryScheduled;
 
-  /** Of this burst: a queue is a step, and so is each of its messages. */
+  /** Of this burst: each message is a step, and each queue {@link #QUEUE_STEPS}. */
   private long stepsLeft;
 
   private boolean isNextBurstScheduled;
@@ -152,9 +162,11 @@ final class QueueLeaders {
   }
 
   private static void addTo(PriorityQueue<Busy> chosen, Busy one, int count) {
-    chosen.add(one);
-    if (chosen.size() > count) {
+    if (chosen.size() < count) {
+      chosen.add(one);
+    } else if (chosen.comparator().compare(one, chosen.element()) > 0) {
       chosen.remove();
+      chosen.add(one);
     }
   }
 
@@ -189,6 +201,12 @@ final class QueueLeaders {
   /** The catalog has all changes from before this leadership. */
   void catalogRefreshed() {
     catalogRefreshed = true;
+    touchAll();
+  }
+
+  /** Matching all queues with the policies takes long, so the next bursts share that. */
+  void settingsChanged() {
+    mayExpire = context.definitions().queuesOf(context.shard()).iterator();
     touchAll();
   }
 
@@ -321,6 +339,23 @@ final class QueueLeaders {
 
   void beginBurst() {
     stepsLeft = context.bounds().burstSteps();
+    if (mayExpire.hasNext()) {
+      scheduleSomeLeases();
+    }
+  }
+
+  private void scheduleSomeLeases() {
+    for (long left = stepsLeft; left > 0 && mayExpire.hasNext(); left -= QUEUE_STEPS) {
+      long id = mayExpire.next().ref().id();
+      if (context.definitions().settings(id).expires() != QueueSettings.UNLIMITED) {
+        get(id).rules().scheduleLease();
+      }
+    }
+    if (mayExpire.hasNext()) {
+      scheduleNextBurst();
+    } else {
+      mayExpire = Collections.emptyIterator(); // frees the list
+    }
   }
 
   /** Lets the touched queues deliver, in turns. What exceeds this burst follows in the next. */
@@ -334,7 +369,7 @@ final class QueueLeaders {
       if (!loaded.isEmpty()) {
         loaded.remove(queue);
       }
-      stepsLeft -= 1L + deliver(queue, context.bounds().burstSteps());
+      stepsLeft -= (long) QUEUE_STEPS + deliver(queue, context.bounds().burstSteps());
     }
     if (!loaded.isEmpty()) {
       List<QueueLeader> late = List.copyOf(loaded);

@@ -13,8 +13,6 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Transaction;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.QueueState;
@@ -385,12 +383,7 @@ public final class ShardLeader implements ApplyListener {
   private void applySettings() {
     if (settingsVersion != definitions.settingsVersion()) {
       settingsVersion = definitions.settingsVersion();
-      for (QueueDefinition queue : definitions.queuesOf(context.shard())) {
-        if (definitions.settings(queue.ref().id()).expires() != QueueSettings.UNLIMITED) {
-          queues.get(queue.ref().id()).rules().scheduleLease();
-        }
-      }
-      queues.touchAll();
+      queues.settingsChanged();
     }
   }
 
