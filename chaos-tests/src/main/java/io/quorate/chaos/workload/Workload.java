@@ -68,9 +68,17 @@ public final class Workload implements AutoCloseable {
   void describe(String name, Set<Kind> more) {
     Set<Kind> expected = EnumSet.copyOf(EXPECTED);
     expected.addAll(more);
+    if (!hasBalance()) {
+      expected.remove(Kind.BALANCE);
+    }
     String kinds = expected.stream().map(Kind::text).sorted().collect(Collectors.joining(" "));
     history.record(Event.phase("workload").on(name));
     history.record(Event.phase("expects").on(kinds));
+  }
+
+  /** Release 0.1.0 does not count messages. */
+  private boolean hasBalance() {
+    return !cluster.isMixed();
   }
 
   /** Records a fact about the run that checkers need. */
@@ -212,7 +220,7 @@ public final class Workload implements AutoCloseable {
     }
     new DrainProof(cluster, history, queues.keySet()).drain(consumers, DRAIN_LIMIT);
     stop(consumers);
-    if (!cluster.isMixed()) { // release 0.1.0 does not count messages
+    if (hasBalance()) {
       BalanceReading.record(cluster, history);
     }
     history.record(Event.phase("end"));
