@@ -41,7 +41,7 @@ public final class ShardSettings {
           ValueTypes.integer(1, 64, "entries"),
           "2",
           "Maximum number of Raft entries that a shard replicates at the same time. Further"
-              + " operations are collected for the next entry.");
+              + " operations are collected for the next entry. Full entries that have waited for a second exceed this limit.");
 
   public static final Setting<Integer> BATCH_THRESHOLD =
       GROUP.declare(
