@@ -167,7 +167,7 @@ final class ElectionCandidate {
    * Any thread.
    */
   private void startElection(int leader, TermIndex last) {
-    if (division.getInfo().getCurrentTerm() != last.getTerm()) {
+    if (division.getInfo().getCurrentTerm() != last.getTerm() || timeouts.yields()) {
       return;
     }
     timeouts.beforeCandidacy(last.getTerm() + 1);

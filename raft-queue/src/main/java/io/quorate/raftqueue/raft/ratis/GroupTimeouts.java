@@ -41,6 +41,7 @@ final class GroupTimeouts implements DivisionProperties {
   private volatile long electionTerm = -1;
   private volatile long candidateTerm = -1;
   private volatile long afterSplitMs;
+  private volatile long yieldsUntilMs = Long.MIN_VALUE;
   private volatile long leaderTerm = -1;
   private volatile boolean expectsHeartbeat;
   private volatile long heardMs;
@@ -104,6 +105,21 @@ final class GroupTimeouts implements DivisionProperties {
   /** The next gap between two appends has another cause than a slow cluster. */
   void ignoreNextGap() {
     expectsHeartbeat = false;
+  }
+
+  /** This replica has granted a pre-vote to another. */
+  void onPreVoteGranted(int candidate, int self) {
+    if (candidate < self) {
+      yieldsUntilMs = clockMs.getAsLong() + electionMs();
+    }
+  }
+
+  /**
+   * Returns whether this replica leaves the election to a rival. Two followers that have granted
+   * each other a pre-vote would split the votes, so only the one with the lower number stands.
+   */
+  boolean yields() {
+    return clockMs.getAsLong() < yieldsUntilMs;
   }
 
   /** This replica requests binding votes, or is asked for one. */

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import java.io.IOException;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -8,6 +9,8 @@ import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -116,6 +119,18 @@ final class RaftRpcInterceptor implements ServerInterceptor {
         : null;
   }
 
+  private static boolean mayGrantPreVote(RatisGroup group, RaftRpcRequestProto header) {
+    if (group.voteGuard().isBound(System.nanoTime())) {
+      return false;
+    }
+    group.timeouts().onPreVoteGranted(node(header.getRequestorId()), node(header.getReplyId()));
+    return true;
+  }
+
+  private static int node(ByteString peer) {
+    return Objects.requireNonNull(RatisGroup.nodeOf(RaftPeerId.valueOf(peer)));
+  }
+
   /** Returns the header of a request; null for a request that no node sends by gRPC. */
   private static @Nullable RaftRpcRequestProto header(Object message) {
     if (message instanceof RequestVoteRequestProto request) {
@@ -174,7 +189,7 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       }
       if (request.getPreVote()) {
         return !reply.getServerReply().getSuccess()
-            || !group.voteGuard().isBound(System.nanoTime());
+            || mayGrantPreVote(group, request.getServerRequest());
       }
       try {
         group.forceLogDirectory();

@@ -98,6 +98,14 @@ public final class TimeoutParts {
       timeouts.onElection(term);
     }
 
+    public void onPreVoteGranted(int candidate, int self) {
+      timeouts.onPreVoteGranted(candidate, self);
+    }
+
+    public boolean yields() {
+      return timeouts.yields();
+    }
+
     public void beforeCandidacy(long term) {
       timeouts.beforeCandidacy(term);
     }

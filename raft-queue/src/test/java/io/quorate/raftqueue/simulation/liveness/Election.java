@@ -122,7 +122,8 @@ final class Election {
               if (reply.vote() == Vote.GRANTED
                   && reply.term() <= request.term()
                   && cluster.nowMs() - askedMs < timeouts.maxMs()
-                  && ++granted[0] == majority) {
+                  && ++granted[0] == majority
+                  && !timeouts.yields()) {
                 standAtOnce(request.term());
               }
             });
@@ -305,6 +306,9 @@ final class Election {
             replica.heardMs = cluster.nowMs();
           }
           if (request.isPreVote() || !isRecognized) {
+            if (isGranted && !timeouts.isBound()) {
+              timeouts.onPreVoteGranted(request.candidate(), replica.id);
+            }
             reply.accept(
                 isGranted && timeouts.isBound()
                     ? new Reply(Vote.FAILED, 0)

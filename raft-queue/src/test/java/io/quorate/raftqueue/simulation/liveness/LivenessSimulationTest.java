@@ -20,7 +20,7 @@ class LivenessSimulationTest {
   private static final int DEFAULT_SEEDS = 24;
 
   /** Beside the default seeds: the product has missed its promise in these. */
-  private static final long[] REGRESSIONS = {27, 72, 133, 181, 294, 303, 348, 352};
+  private static final long[] REGRESSIONS = {27, 72, 120, 133, 181, 294, 303, 348, 352};
 
   @Test
   void keepsThePromise() {
