@@ -96,7 +96,7 @@ class LostMajorityTest {
   /** The lost nodes were only away, and elect a leader of their own. */
   @Test
   void lostMembersThatReturnChangeNothing() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       List<String> expected = propose(cluster, 5);
       cluster.awaitSizeEverywhere(5);
       cluster.close();
@@ -128,7 +128,7 @@ class LostMajorityTest {
 
   @Test
   void aReplicaThatIsSetAsideIsMadeAnew() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       propose(cluster, 5);
       cluster.awaitSizeEverywhere(5);
       int stale = cluster.follower();

@@ -47,7 +47,7 @@ class RatisNodeTest {
 
   @Test
   void entriesAreAppliedInOrderEverywhereWithContextOnTheProposerOnly() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       TestCluster.Member leader = cluster.leading();
       List<CompletableFuture<Void>> proposed = new ArrayList<>();
       for (int i = 0; i < 500; i++) {
@@ -74,7 +74,7 @@ class RatisNodeTest {
 
   @Test
   void committedEntriesSurviveTheLossOfTheLeader() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       for (int i = 0; i < 20; i++) {
         cluster.propose("e" + i, null);
       }
@@ -149,7 +149,7 @@ class RatisNodeTest {
    */
   @Test
   void aNodeWithAnOlderCopyOfItsDiskCatchesUpAlsoWhenNothingIsProposed() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       for (int i = 0; i < 20; i++) {
         cluster.propose("a" + i, null);
       }
@@ -206,7 +206,7 @@ class RatisNodeTest {
   /** The same defect: the other two replicas start empty in later terms. */
   @Test
   void aFirstEntryThatTheOthersDoNotKnowIsReplaced() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       cluster.propose("a", null);
       cluster.awaitSizeEverywhere(1);
       int late = cluster.follower();
@@ -257,7 +257,7 @@ class RatisNodeTest {
 
   @Test
   void allNodesRestoreTheirStateFromDisk() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       for (int i = 0; i < 20; i++) {
         cluster.propose("e" + i, null);
       }
@@ -292,8 +292,9 @@ class RatisNodeTest {
             directory,
             3,
             List.of(TestCluster.GROUP),
-            new RatisConfig.Limits(300, 600, 8 << 20, 1 << 30, 64 << 10))) {
+            new RatisConfig.Limits(300, 4_000, 8 << 20, 1 << 30, 64 << 10))) {
       cluster.startAll();
+      cluster.awaitCaughtUp();
       cluster.propose("first", null);
       int down = cluster.follower();
       cluster.stop(down);
@@ -451,8 +452,9 @@ class RatisNodeTest {
 
   @Test
   void leadershipMovesOnRequest() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       cluster.propose("e", null);
+      cluster.awaitSizeEverywhere(1);
       TestCluster.Member old = cluster.leading();
       int target = cluster.follower();
       old.group().transferLeadership(target).get(10, TimeUnit.SECONDS);
@@ -467,7 +469,7 @@ class RatisNodeTest {
   /** A member that has just joined holds no election until its timer has noticed the change. */
   @Test
   void aTargetThatIgnoresTheFirstRequestOfATransferIsAskedAgain() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       cluster.propose("e", null);
       cluster.awaitSizeEverywhere(1);
       int node = cluster.follower();
@@ -500,7 +502,7 @@ class RatisNodeTest {
    */
   @Test
   void aLeadershipThatCannotBeTransferredGoesOn() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       cluster.propose("e", null);
       cluster.awaitSizeEverywhere(1);
       int gone = cluster.follower();
@@ -572,7 +574,7 @@ class RatisNodeTest {
 
   @Test
   void aReadBarrierOnAFollowerWaitsForAllCommittedEntries() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       TestCluster.Member follower = cluster.running.get(cluster.follower());
       for (int i = 0; i < 50; i++) {
         cluster.propose("e" + i, null);
@@ -623,7 +625,7 @@ class RatisNodeTest {
 
   @Test
   void aFollowerLearnsOfALoneCommitWellBeforeTheNextHeartbeat() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
       cluster.propose("warm up", null);
       cluster.awaitSizeEverywhere(1);
       List<Long> millis = new ArrayList<>();

@@ -77,6 +77,8 @@ class SlowNetworkTest {
 
   @Test
   void aTransferToASilentNodeDoesNotInterruptTheLeader() throws Exception {
+    stop();
+    cluster = TestCluster.steady(directory.resolve("steady"));
     int silent = cluster.follower();
     cluster.stop(silent);
     cluster.propose("missed", null);

@@ -22,6 +22,12 @@ final class TestCluster implements AutoCloseable {
   static final int GROUP = 0;
   static final RatisConfig.Limits LIMITS = new RatisConfig.Limits(300, 600, 8 << 20, 1 << 30);
 
+  /**
+   * For a test that needs one leader throughout. Followers wait 4 s for it, and it waits 12 s for
+   * them. Heartbeats and leases are as with {@link #LIMITS}.
+   */
+  static final RatisConfig.Limits STEADY = new RatisConfig.Limits(300, 4_000, 8 << 20, 1 << 30);
+
   /** For a node that votes but must not lead: it draws its election timeout from 23 days. */
   static final RatisConfig.Limits NEVER_A_CANDIDATE =
       new RatisConfig.Limits(300, 2_000_000_000, 8 << 20, 1 << 30);
@@ -77,6 +83,22 @@ final class TestCluster implements AutoCloseable {
     TestCluster cluster = new TestCluster(directory, nodes);
     cluster.startAll();
     return cluster;
+  }
+
+  /** Starts three nodes whose leader outlasts a stall of the machine, and waits for all of them. */
+  static TestCluster steady(Path directory) throws IOException {
+    TestCluster cluster = new TestCluster(directory, 3, List.of(GROUP), STEADY);
+    cluster.startAll();
+    cluster.awaitCaughtUp();
+    return cluster;
+  }
+
+  /** A founder that started late has an empty replica, which elects nobody if the leader fails. */
+  void awaitCaughtUp() {
+    leader();
+    for (Member member : running.values()) {
+      await(() -> member.group().standing() == RaftGroup.Standing.CAUGHT_UP);
+    }
   }
 
   void startAll() throws IOException {
