@@ -25,6 +25,7 @@ class SlowNetworkTest {
     }
     cluster.startAll();
     await(() -> cluster.tryPropose("first"));
+    cluster.awaitCaughtUp();
   }
 
   @AfterEach
