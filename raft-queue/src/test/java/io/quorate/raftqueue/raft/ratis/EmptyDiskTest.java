@@ -30,8 +30,8 @@ class EmptyDiskTest {
   @BeforeEach
   void confirmWithoutOneNode() throws Exception {
     cluster = TestCluster.started(directory, 3);
-    cluster.propose("first", null);
-    cluster.awaitSizeEverywhere(1);
+    await(() -> cluster.tryPropose("first"));
+    cluster.running.values().forEach(member -> await(() -> member.state().size() > 0));
     stale = cluster.follower();
     cluster.stop(stale);
     for (int i = 1; i < CONFIRMED; i++) {

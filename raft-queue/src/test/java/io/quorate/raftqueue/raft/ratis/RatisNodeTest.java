@@ -588,21 +588,23 @@ class RatisNodeTest {
 
   @Test
   void theLeaseEndsWithoutFollowers() throws Exception {
-    try (TestCluster cluster = TestCluster.started(directory, 3)) {
-      TestCluster.Member leader = cluster.leading();
-      cluster.propose("e", null);
-      await(Duration.ofSeconds(2), leader.group()::leaseValid);
-      int one = cluster.follower();
-      cluster.stop(one);
-      int other = cluster.follower();
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.ownLimits.put(2, TestCluster.NEVER_A_CANDIDATE);
+      cluster.ownLimits.put(3, TestCluster.NEVER_A_CANDIDATE);
+      cluster.startAll();
+      cluster.awaitCaughtUp();
+      TestCluster.Member leader = cluster.running.get(1);
+      await(() -> cluster.tryPropose("e"));
       await(leader.group()::leaseValid);
-      cluster.stop(other);
+      cluster.stop(2);
+      await(leader.group()::leaseValid);
+      cluster.stop(3);
       await(Duration.ofSeconds(1), () -> !leader.group().leaseValid());
       await(() -> leader.state().events().contains("lost"));
       assertThatThrownBy(() -> leader.group().propose(bytes("x"), null).get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(NotProposedException.class);
-      cluster.start(other);
-      cluster.propose("again", null);
+      cluster.start(3);
+      await(() -> cluster.tryPropose("again"));
     }
   }
 
