@@ -174,7 +174,13 @@ final class TestCluster implements AutoCloseable {
             members.values().stream()
                 .flatMap(member -> member.groups().stream())
                 .noneMatch(group -> group.standing() == RaftGroup.Standing.BEHIND));
+    // A node is ready without its links to nodes that lead nothing.
+    awaitOrTell(() -> members.values().stream().allMatch(this::reachesAll));
     return this;
+  }
+
+  private boolean reachesAll(ClusterMember member) {
+    return members.keySet().stream().allMatch(member.status()::isReachable);
   }
 
   void start(int id) throws IOException {
