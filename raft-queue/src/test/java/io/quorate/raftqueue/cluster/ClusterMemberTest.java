@@ -43,7 +43,7 @@ class ClusterMemberTest {
 
   @BeforeEach
   void start() throws IOException {
-    cluster = new TestCluster(directory, 3).startAll();
+    cluster = new TestCluster(directory, 3).steady().startAll();
   }
 
   @AfterEach

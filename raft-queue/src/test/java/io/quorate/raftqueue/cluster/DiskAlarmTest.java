@@ -150,7 +150,7 @@ class DiskAlarmTest {
 
   @Test
   void aNodeThatSomeShardsNeedBlocksOnlyTheirPublishersAndDeadLetters() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 4).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 4).steady().startAll()) {
       Broker broker = cluster.broker(2);
       QueueRef needy = ClusterMemberTest.declare(broker, "needy", 0); // on nodes 1, 2 and 3
       Map<String, Object> expiring =

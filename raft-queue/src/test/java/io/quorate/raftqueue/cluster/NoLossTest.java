@@ -73,7 +73,7 @@ class NoLossTest {
 
   @Test
   void consumersWithoutAcksAtAnotherNodeGetEachCopyOfALargeMessage() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 2).replication(1).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 2).replication(1).steady().startAll()) {
       Broker other = cluster.broker(3 - cluster.leader(1, 0));
       Collector collector = new Collector();
       List<QueueRef> queues = new ArrayList<>();

@@ -31,7 +31,8 @@ class PeekTest {
 
   @Test
   void readsAPagedOutBacklogInPagesAndLeavesItOnDisk() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3).pageOutBytes(200_000).startAll()) {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3).pageOutBytes(200_000).steady().startAll()) {
       QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
       List<String> sent = new ArrayList<>();
       for (int i = 0; i < MESSAGES; i++) {
@@ -76,7 +77,7 @@ class PeekTest {
 
   @Test
   void readsFromBothEndsAndShowsWhoHasAMessage() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3).steady().startAll()) {
       QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
       Broker other = cluster.broker(1 + cluster.leader(1, 0) % 3);
       assertThat(peek(other, queue, new PeekOptions(PeekOptions.FRONT, false, 9, 9)))

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.FreePort;
+import io.quorate.raftqueue.link.LinkSettings;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -36,6 +37,7 @@ final class TestCluster implements AutoCloseable {
   private String keyFile = "";
   private int requestTimeoutMs = 20_000;
   private long scrubRate;
+  private boolean isSteady;
   private int replication = SettingValues.DEFAULTS.get(ClusterSettings.REPLICATION);
   private Duration replaceAfter = SettingValues.DEFAULTS.get(ClusterSettings.REPLACE_AFTER);
   private long pageOutBytes = 64L << 20;
@@ -163,6 +165,12 @@ final class TestCluster implements AutoCloseable {
     return this;
   }
 
+  /** For a test that a stall of the machine must not cost a leader, a link or a declaration. */
+  TestCluster steady() {
+    isSteady = true;
+    return this;
+  }
+
   TestCluster startAll() throws IOException {
     for (ClusterConfig.Node node : nodes) {
       start(node.id());
@@ -201,6 +209,13 @@ final class TestCluster implements AutoCloseable {
             .with(ClusterSettings.REQUEST_TIMEOUT, Duration.ofMillis(requestTimeoutMs))
             .with(PagingSettings.PAGE_OUT_BYTES, pageOutBytes)
             .with(PagingSettings.SCRUB_RATE, scrubRate);
+    if (isSteady) {
+      config =
+          config
+              .with(ClusterSettings.ELECTION_TIMEOUT_MAX, Duration.ofSeconds(4))
+              .with(ClusterSettings.CATALOG_TIMEOUT, Duration.ofSeconds(10))
+              .with(LinkSettings.TIMEOUT, Duration.ofSeconds(10));
+    }
     BackupRestore.run(config);
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     registries.put(id, registry);
