@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -344,7 +345,7 @@ class ClusterMemberTest {
     assertThat(consume).failsWithin(Duration.ofSeconds(10));
     startFollowers(leader);
     TestCluster.await(() -> stats(broker, queue).ready() == 10);
-    QueueStats stats = broker.stats(queue).get(20, TimeUnit.SECONDS);
+    QueueStats stats = stats(broker, queue);
     assertThat(stats.unacked()).isZero();
     assertThat(stats.consumers()).isZero();
     assertThat(collector.deliveries).isEmpty();
@@ -371,7 +372,7 @@ class ClusterMemberTest {
       Broker broker = cluster.broker(node);
       TestCluster.await(() -> stats(broker, queue).ready() == ready);
     }
-    assertThat(cluster.broker(leader).purge(queue)).succeedsWithin(Duration.ofSeconds(10));
+    awaitReply(() -> cluster.broker(leader).purge(queue));
     assertThat(stats(cluster.broker(leader), queue).ready()).isZero();
   }
 
@@ -395,7 +396,10 @@ class ClusterMemberTest {
   private QueueRef tenMessagesWithShortTimeout(String name) throws Exception {
     cluster.close();
     cluster = new TestCluster(directory.resolve(name), 3).requestTimeoutMs(2_000).startAll();
-    QueueRef queue = declare(cluster.broker(1), "q", 0);
+    CatalogChange change =
+        new CatalogChange.DeclareQueue("/", "q", true, false, false, null, 0, Map.of());
+    CatalogResult declared = awaitReply(() -> cluster.broker(1).changeCatalog(change));
+    QueueRef queue = ((CatalogResult.Queue) declared).queue().ref();
     for (int i = 0; i < 10; i++) {
       assertThat(outcomeOfPublish(1, queue)).isEqualTo(Outcome.ACCEPTED);
     }
@@ -428,9 +432,16 @@ class ClusterMemberTest {
                 .anyMatch(group -> group.id() == 0 && group.leader() == null));
   }
 
-  /** Empty without a leader. */
   private static QueueStats stats(Broker broker, QueueRef queue) {
-    return broker.stats(queue).exceptionally(failure -> QueueStats.EMPTY).join();
+    return awaitReply(() -> broker.stats(queue));
+  }
+
+  /** Repeats an idempotent request: the short timeout also ends those that are only slow. */
+  private static <T> T awaitReply(Supplier<CompletableFuture<T>> request) {
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    TestCluster.await(
+        () -> request.get().thenApply(reply::complete).exceptionally(failure -> false).join());
+    return reply.join();
   }
 
   private Outcome outcomeOfPublish(int node, QueueRef queue) {
