@@ -120,7 +120,11 @@ final class DeadLetterForwarder {
       }
       return;
     }
-    if (!broker.get().isWritable(targets) && broker.get().isWritable(List.of(source.ref()))) {
+    // A queue that deletes itself would take its waiting dead letters with it.
+    boolean canWait = !source.autoDelete() && settings.expires() == QueueSettings.UNLIMITED;
+    if (canWait
+        && !broker.get().isWritable(targets)
+        && broker.get().isWritable(List.of(source.ref()))) {
       done.accept(Fate.UNSETTLED); // or the source's publishers, who go on, would fill a low disk
       return;
     }

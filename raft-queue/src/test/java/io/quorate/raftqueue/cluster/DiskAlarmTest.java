@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
+import java.util.HashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.link.v1.Ping;
@@ -167,6 +168,13 @@ class DiskAlarmTest {
           ((CatalogResult.Queue) broker.changeCatalog(declaration).get(20, TimeUnit.SECONDS))
               .queue()
               .ref();
+      Map<String, Object> leased = new HashMap<>(expiring);
+      leased.put("x-expires", 600_000);
+      declaration = new CatalogChange.DeclareQueue("/", "brief", true, false, false, null, 1, leased);
+      QueueRef brief =
+          ((CatalogResult.Queue) broker.changeCatalog(declaration).get(20, TimeUnit.SECONDS))
+              .queue()
+              .ref();
       cluster.stop(3);
       cluster.freeSpace(1).set(LIMIT - 1);
       // Any node may lead the shard of the dead letter.
@@ -185,8 +193,12 @@ class DiskAlarmTest {
       Thread.sleep(500); // for a dead letter that must not come
       assertThat(broker.stats(needy).get(20, TimeUnit.SECONDS).ready()).isZero();
 
-      cluster.freeSpace(1).set(2 * LIMIT);
+      // This dead letter cannot wait: it would expire with its queue.
+      assertThat(publish(cluster, 2, brief, 1)).isEqualTo(Outcome.ACCEPTED);
       TestCluster.await(() -> broker.stats(needy).join().ready() == 1);
+
+      cluster.freeSpace(1).set(2 * LIMIT);
+      TestCluster.await(() -> broker.stats(needy).join().ready() == 2);
     }
   }
 
