@@ -38,6 +38,10 @@ final class ConnectionBudget implements PublisherBudget {
     // An alarm for all publishers has its own way to stop them.
     room = flowControl.isOpen() ? flowControl.awaitedRoom(queues) : null;
     if (room != null) {
+      ShardBudget.Turn last = turn;
+      if (last != null) { // the connection may be waiting for it, in the middle of a transaction
+        room.thenRun(() -> last.begin().complete(null));
+      }
       endTurn();
       return new Pause(room, true);
     }

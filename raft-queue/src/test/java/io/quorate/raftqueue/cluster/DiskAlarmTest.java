@@ -203,6 +203,23 @@ class DiskAlarmTest {
   }
 
   @Test
+  void aPauseForATurnEndsWithThePauseForRoomThatReplacesIt() {
+    PublisherFlowControl flowControl = new PublisherFlowControl(LIMIT);
+    PublisherBudget budget = new ConnectionBudget(flowControl);
+    Message message = ClusterMemberTest.message("m");
+    flowControl.budget(0).addInFlight(LIMIT * 3 / 4);
+    flowControl.setDiskAlarm(3, true, Set.of(1));
+    PublisherBudget.Pause forTurn = budget.charge(message, List.of(new QueueRef(1, 0)));
+    PublisherBudget.Pause forRoom = budget.charge(message, List.of(new QueueRef(2, 1)));
+    assertThat(forTurn.turn()).isNotDone();
+    assertThat(forRoom.turn()).isNotDone();
+
+    flowControl.setDiskAlarm(3, false, Set.of(1));
+    assertThat(forRoom.turn()).isDone();
+    assertThat(forTurn.turn()).isDone();
+  }
+
+  @Test
   void aConnectionPausesOnlyAtAShardWithoutRoom() {
     PublisherFlowControl flowControl = new PublisherFlowControl(LIMIT);
     PublisherBudget budget = new ConnectionBudget(flowControl);
