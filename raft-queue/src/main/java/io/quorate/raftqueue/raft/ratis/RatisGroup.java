@@ -662,7 +662,7 @@ final class RatisGroup implements RaftGroup {
         votedTerm = term;
       }
     }
-    return isTransfer;
+    return isTransfer && handoff.isTarget(term); // the request may have expired during the write
   }
 
   /** Reports a {@link FailedElection} as a log failure. Called at each tick of the timer. */
