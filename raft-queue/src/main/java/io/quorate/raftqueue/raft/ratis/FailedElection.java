@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import io.quorate.raftqueue.thread.DaemonThreads;
 
 /**
@@ -14,6 +15,7 @@ final class FailedElection {
   private static final int IDLE_TIMEOUTS = 5;
 
   private final Object ratisLock;
+  private final AtomicInteger openRequests = new AtomicInteger();
   private volatile boolean hasRequestedVotes;
   private volatile boolean isProbing;
 
@@ -27,12 +29,18 @@ final class FailedElection {
 
   /** Any thread. */
   void onVoteRequest() {
+    openRequests.incrementAndGet();
+  }
+
+  /** A request may wait for the disk without Ratis's lock, and then for its reply. Any thread. */
+  void onVoteRequestEnded() {
     hasRequestedVotes = true;
+    openRequests.decrementAndGet();
   }
 
   /** Returns whether the election has failed. Called at each tick. */
   boolean tick(boolean isCandidate, int maxTimeoutMs) {
-    if (!isCandidate || hasRequestedVotes) {
+    if (!isCandidate || openRequests.get() > 0 || hasRequestedVotes) {
       hasRequestedVotes = false;
       hasProbed = false;
       idleTicks = 0;

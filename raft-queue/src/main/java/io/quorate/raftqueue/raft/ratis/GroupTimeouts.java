@@ -129,15 +129,10 @@ final class GroupTimeouts implements DivisionProperties {
   }
 
   /**
-   * This replica may soon request binding votes. Ratis reads its timeout before the first request.
+   * This replica may soon request binding votes. Ratis may read its timeout before the first one.
    */
   void beforeCandidacy(long term) {
     candidateTerm = term;
-  }
-
-  /** A request for a binding vote has ended, so Ratis has read its timeout. */
-  void afterVoteRequest() {
-    candidateTerm = -1;
   }
 
   /**

@@ -74,15 +74,14 @@ final class RaftRpcServices implements GrpcServices {
     if (group == null) {
       throw new IOException("this replica has been closed");
     }
+    group.failedElection().onVoteRequest();
     try {
       RequestVoteReplyProto reply = requestVote(group, request);
       // The other replica does not know this one as a member. Ratis would close this one, although
       // the other may be behind.
       return reply.getShouldShutdown() ? reply.toBuilder().setShouldShutdown(false).build() : reply;
     } finally {
-      if (!request.getPreVote()) {
-        group.timeouts().afterVoteRequest();
-      }
+      group.failedElection().onVoteRequestEnded();
     }
   }
 

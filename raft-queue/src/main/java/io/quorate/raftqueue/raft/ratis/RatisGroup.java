@@ -640,7 +640,6 @@ final class RatisGroup implements RaftGroup {
    *     made durable
    */
   boolean prepareVoteRequest(boolean preVote, long term) throws IOException {
-    Objects.requireNonNull(failedElection, "the group has started").onVoteRequest();
     if (sitsOut) {
       throw new IOException(SITS_OUT);
     }
@@ -665,10 +664,13 @@ final class RatisGroup implements RaftGroup {
     return isTransfer && handoff.isTarget(term); // the request may have expired during the write
   }
 
+  FailedElection failedElection() {
+    return Objects.requireNonNull(failedElection, "the group has started");
+  }
+
   /** Reports a {@link FailedElection} as a log failure. Called at each tick of the timer. */
   void detectFailedElection(boolean isCandidate) {
-    FailedElection detector = Objects.requireNonNull(failedElection, "the group has started");
-    if (detector.tick(isCandidate, timeouts.roundMs())) {
+    if (failedElection().tick(isCandidate, timeouts.roundMs())) {
       LogDirectory directory = Objects.requireNonNull(logDirectory, "the group has started");
       reportLogFailure(DurableFiles.incompleteWrite(directory.path().resolve(VoteFiles.VOTE)));
     }

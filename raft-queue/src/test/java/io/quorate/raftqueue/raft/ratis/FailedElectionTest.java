@@ -23,4 +23,15 @@ class FailedElectionTest {
     election.onVoteRequest();
     assertThat(election.tick(true, 400)).isFalse();
   }
+
+  @Test
+  void aRequestThatWaitsForTheDiskIsNoFailure() throws Exception {
+    election.onVoteRequest();
+    for (int tick = 0; tick < 100; tick++) {
+      assertThat(election.tick(true, 40)).isFalse();
+      Thread.sleep(1); // for a probe of the lock
+    }
+    election.onVoteRequestEnded();
+    TestCluster.await(() -> election.tick(true, 40));
+  }
 }

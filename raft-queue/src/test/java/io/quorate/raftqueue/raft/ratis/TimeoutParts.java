@@ -110,10 +110,6 @@ public final class TimeoutParts {
       timeouts.beforeCandidacy(term);
     }
 
-    public void afterVoteRequest() {
-      timeouts.afterVoteRequest();
-    }
-
     public int voteMs(boolean isTransfer) {
       return timeouts.voteMs(isTransfer);
     }

@@ -178,7 +178,6 @@ final class Election {
           boolean isTransfer =
               transferTerm == replica.term && cluster.nowMs() - transferMs < TRANSFER_VALID_MS;
           if (replica.sitsOut || !timeouts.mayVote(replica.term, isTransfer)) {
-            timeouts.afterVoteRequest();
             replica.follow(replica.term);
             return;
           }
@@ -210,7 +209,6 @@ final class Election {
             replica.locked(
                 () -> {
                   if (round == current) {
-                    onCallEnded(request);
                     replica.trace("gives up");
                     replica.follow(replica.term);
                   }
@@ -237,7 +235,6 @@ final class Election {
                     if (round != current) {
                       return;
                     }
-                    onCallEnded(request);
                     votes[reply.vote().ordinal()]++;
                     if (reply.term() > request.term()) {
                       replica.follow(reply.term());
@@ -248,12 +245,6 @@ final class Election {
                       replica.follow(replica.term);
                     }
                   }));
-    }
-  }
-
-  private void onCallEnded(Request request) {
-    if (!request.isPreVote()) {
-      timeouts.afterVoteRequest();
     }
   }
 
