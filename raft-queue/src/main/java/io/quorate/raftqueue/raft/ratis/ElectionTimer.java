@@ -76,8 +76,8 @@ final class ElectionTimer implements AutoCloseable {
   private void tick() {
     long now = System.nanoTime();
     long nowMs = TimeUnit.NANOSECONDS.toMillis(now);
-    patience.advance(nowMs);
     patience.recordDelay(TimeUnit.NANOSECONDS.toMillis(now - lastTickNanos) - TICK_MS, nowMs);
+    patience.advance(nowMs);
     if (now - lastTickNanos > minTimeoutNanos) {
       // The process was paused. Appends that arrived during the pause must be read first.
       pausedUntilNanos = now + minTimeoutNanos;

@@ -252,14 +252,18 @@ final class GroupTimeouts implements DivisionProperties {
   /** At a leader, this is how long it goes on without a majority. */
   @Override
   public int maxRpcTimeoutMs() {
-    long current =
-        isLeader()
-            ? Math.max((long) LEADER_FACTOR * (minMs + spreadMs), 2L * patience.millis())
-            : ratisMs() + rangeMs();
+    long current = isLeader() ? leaderMs() : ratisMs() + rangeMs();
     int[] last = lastMinMs.get();
     int atLeast = last[0];
     last[0] = 0;
     return Math.max(bounded(current), atLeast);
+  }
+
+  /** After a pause of the process, Ratis may count the replies before the timer has ticked. */
+  private long leaderMs() {
+    long pausedMs = patience.unrecordedMs(clockMs.getAsLong());
+    return Math.max(
+        (long) LEADER_FACTOR * (minMs + spreadMs), 2L * Math.max(pausedMs, patience.millis()));
   }
 
   private static int bounded(long ms) {

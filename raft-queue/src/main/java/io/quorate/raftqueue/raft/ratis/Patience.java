@@ -31,11 +31,13 @@ final class Patience {
 
   private long slotStartMs;
   private volatile int currentMs;
+  private volatile long tickMs;
 
   Patience(int minMs, long nowMs) {
     this.minMs = minMs;
     this.currentMs = minMs;
     this.slotStartMs = nowMs;
+    this.tickMs = nowMs;
   }
 
   int millis() {
@@ -46,15 +48,25 @@ final class Patience {
   void recordDelay(long delayMs, long nowMs) {
     if (delayMs * MARGIN > minMs) {
       synchronized (this) {
-        advance(nowMs);
+        forget(nowMs);
         delays[0] = Math.max(delays[0], delayMs);
         update();
       }
     }
   }
 
-  /** Forgets old delays. */
+  /** Forgets old delays. To be called at each tick of the timer, after its delay is recorded. */
   synchronized void advance(long nowMs) {
+    forget(nowMs);
+    tickMs = nowMs;
+  }
+
+  /** Returns the time since the last tick: a pause that has just ended is not recorded yet. */
+  long unrecordedMs(long nowMs) {
+    return nowMs - tickMs;
+  }
+
+  private void forget(long nowMs) {
     long elapsed = (nowMs - slotStartMs) / SLOT_MS;
     if (elapsed > 0) {
       int shift = (int) Math.min(SLOTS, elapsed);

@@ -5,28 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class GroupTimeoutsTest {
-
-  private final GroupTimeouts timeouts =
-      new GroupTimeouts(
-          new RatisConfig.Limits(200, 400, 1 << 20, 1 << 20), new Patience(200, 0), () -> 0);
+  private long nowMs;
+  private final TimeoutParts node = new TimeoutParts(() -> nowMs * 1_000_000, true);
 
   @Test
-  void followersInALocalNetworkShareTheConfiguredRange() {
-    timeouts.onAppend(1, Promise.neededFor(1, 200));
-    assertThat(timeouts.candidateMs(0, 2)).isEqualTo(400);
-    assertThat(timeouts.candidateMs(1, 2)).isEqualTo(500);
-    timeouts.setLeaderUnreachable(true);
-    assertThat(timeouts.candidateMs(0, 2)).isEqualTo(200);
-    assertThat(timeouts.candidateMs(1, 2)).isEqualTo(300);
-    assertThat(timeouts.minRpcTimeoutMs()).isEqualTo(200);
-    assertThat(timeouts.maxRpcTimeoutMs()).isEqualTo(400);
+  void aLeaderOutlastsAPauseThatItsTimerHasNotSeenYet() {
+    TimeoutParts.Group leader = node.new Group(() -> true, () -> false, () -> true, () -> 1);
+    assertThat(leader.maxMs()).isEqualTo(1_200);
+    nowMs = 1_400;
+    assertThat(leader.maxMs()).isEqualTo(2_800);
+    node.onTick(1_400);
+    assertThat(leader.maxMs()).isEqualTo(3_000);
   }
 
   @Test
-  void distantFollowersStandARoundTripApart() {
-    int roundTripMs = 330;
-    timeouts.onAppend(1, Promise.neededFor(roundTripMs, 200));
-    assertThat(timeouts.candidateMs(1, 4) - timeouts.candidateMs(0, 4)).isEqualTo(roundTripMs);
-    assertThat(timeouts.maxRpcTimeoutMs() - timeouts.minRpcTimeoutMs()).isEqualTo(4 * roundTripMs);
+  void aCandidateGivesUpBeforeRatisDoes() {
+    TimeoutParts.Group candidate = node.new Group(() -> false, () -> true, () -> false, () -> 2);
+    candidate.beforeCandidacy(2);
+    assertThat(candidate.minMs()).isGreaterThan(candidate.voteMs(true));
+    assertThat(candidate.minMs()).isGreaterThan(candidate.voteMs(false));
   }
 }

@@ -36,8 +36,8 @@ public final class TimeoutParts {
   }
 
   public void onTick(long lateMs) {
-    patience.advance(nowMs());
     patience.recordDelay(isPatient ? lateMs : 0, nowMs());
+    patience.advance(nowMs());
   }
 
   public int patienceMs() {
