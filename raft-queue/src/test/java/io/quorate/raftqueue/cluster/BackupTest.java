@@ -73,7 +73,7 @@ class BackupTest {
   void aNewClusterHasEverythingThatWasConfirmedBeforeTheBackup() throws Exception {
     Path backup = directory.resolve("backup");
     try (TestCluster cluster =
-        new TestCluster(directory, 4).pageOutBytes(300_000).snapshotBytes(200_000)) {
+        new TestCluster(directory, 4).steady().pageOutBytes(300_000).snapshotBytes(200_000)) {
       cluster.startAll();
       Broker broker = cluster.broker(1);
       List<QueueRef> queues = new ArrayList<>();

@@ -122,7 +122,7 @@ final class GroupTimeouts implements DivisionProperties {
     return clockMs.getAsLong() < yieldsUntilMs;
   }
 
-  /** This replica requests binding votes, or is asked for one. */
+  /** This replica requests binding votes, is asked for one, or has asked another to stand. */
   void onElection(long term) {
     electionTerm = Math.max(electionTerm, term);
     isLeaderUnreachable = false;

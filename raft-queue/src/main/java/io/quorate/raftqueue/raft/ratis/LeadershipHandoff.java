@@ -73,6 +73,8 @@ final class LeadershipHandoff {
 
   private void start(int toNode, CompletableFuture<Void> result) {
     transfers.incrementAndGet();
+    // This replica can learn of the new term before the target's vote request, and must not stand.
+    group.timeouts().onElection(group.currentTerm() + 1);
     submit(toNode)
         .whenComplete(
             (reply, failure) -> {

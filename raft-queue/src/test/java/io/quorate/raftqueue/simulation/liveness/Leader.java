@@ -250,6 +250,7 @@ final class Leader {
         () -> {
           replica.trace("transfers to node " + to);
           transfers++;
+          replica.timeouts.onElection(term + 1);
           endEpoch();
           result.whenComplete(
               (done, failure) ->
