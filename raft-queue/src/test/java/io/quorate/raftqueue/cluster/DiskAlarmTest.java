@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.cluster;
 
-import java.util.HashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.link.v1.Ping;
@@ -26,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -170,7 +170,8 @@ class DiskAlarmTest {
               .ref();
       Map<String, Object> leased = new HashMap<>(expiring);
       leased.put("x-expires", 600_000);
-      declaration = new CatalogChange.DeclareQueue("/", "brief", true, false, false, null, 1, leased);
+      declaration =
+          new CatalogChange.DeclareQueue("/", "brief", true, false, false, null, 1, leased);
       QueueRef brief =
           ((CatalogResult.Queue) broker.changeCatalog(declaration).get(20, TimeUnit.SECONDS))
               .queue()

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Detects an election that has ended because Ratis could not write the vote, for example to a full
