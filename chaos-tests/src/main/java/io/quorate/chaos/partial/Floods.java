@@ -154,7 +154,7 @@ final class Floods {
             return null;
           });
     }
-    Await.pause(Duration.ofSeconds(20)); // for the JIT compilers
+    Await.pause(Duration.ofSeconds(60)); // for the JIT compilers
     long before = confirms(clients);
     Await.pause(Duration.ofSeconds(10));
     long capacity = (confirms(clients) - before) / 10;
