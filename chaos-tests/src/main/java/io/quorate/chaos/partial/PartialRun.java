@@ -59,7 +59,9 @@ final class PartialRun {
             .with("disk.free-limit", "256MiB")
             .withProvider(provider);
     if (fault == PartialFault.OVERLOAD) {
-      options = options.withJavaOptions(""); // both JIT compilers, as in production
+      // Both JIT compilers and a heap as in production. With 512 MiB the JVM stops for full
+      // collections, which the followers cannot tell from a frozen leader.
+      options = options.withJavaOptions("-Xms2g -Xmx2g");
     }
     if (fault.has(Trait.DEFECT)) {
       options = options.withMutant(FailingEntry.MUTANT);
