@@ -12,7 +12,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 /** Faults that other clients cause. Each method prepares a fault and returns what starts it. */
 final class Floods {
@@ -119,26 +121,36 @@ final class Floods {
 
   /**
    * Measures what the cluster carries, and then offers twice as much without waiting for confirms.
+   * A warm cluster carries more, so the offer follows the best rate of any ten seconds.
    */
   static Scene.Activity overload(Scene scene) throws Exception {
     List<Traffic> clients = new ArrayList<>();
     for (int node : scene.cluster().nodes()) {
       clients.add(scene.connect(node, scene.queue(node % 3 + 1, "load-" + node), true));
     }
-    long capacity = measureCapacity(clients);
-    scene.note("carries " + capacity + " messages a second");
-    long intervalNanos = TimeUnit.SECONDS.toNanos(clients.size()) / (2 * Math.max(1, capacity));
+    AtomicLong capacity = new AtomicLong(Math.max(1, measureCapacity(clients)));
+    LongSupplier intervalNanos =
+        () -> TimeUnit.SECONDS.toNanos(clients.size()) / (2 * capacity.get());
     return () -> {
       clients.forEach(client -> scene.start("a publisher", () -> offer(client, intervalNanos)));
       long start = System.nanoTime();
       long before = confirms(clients);
       try {
-        Thread.sleep(Long.MAX_VALUE);
+        while (true) {
+          capacity.accumulateAndGet(rateOfTenSeconds(clients), Math::max);
+        }
       } finally {
         long seconds = Math.max(1, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
+        scene.note("offered up to " + 2 * capacity.get() + " messages a second");
         scene.note("confirmed " + (confirms(clients) - before) / seconds + " a second");
       }
     };
+  }
+
+  private static long rateOfTenSeconds(List<Traffic> clients) throws InterruptedException {
+    long before = confirms(clients);
+    Thread.sleep(10_000);
+    return (confirms(clients) - before) / 10;
   }
 
   private static long measureCapacity(List<Traffic> clients) throws InterruptedException {
@@ -155,9 +167,7 @@ final class Floods {
           });
     }
     Await.pause(Duration.ofSeconds(60)); // for the JIT compilers
-    long before = confirms(clients);
-    Await.pause(Duration.ofSeconds(10));
-    long capacity = (confirms(clients) - before) / 10;
+    long capacity = rateOfTenSeconds(clients);
     publishers.shutdownNow();
     if (!publishers.awaitTermination(1, TimeUnit.MINUTES)) {
       throw new IllegalStateException("a publisher is still blocked after a minute");
@@ -169,8 +179,8 @@ final class Floods {
     return clients.stream().mapToLong(Traffic::confirms).sum();
   }
 
-  private static void offer(Traffic client, long intervalNanos) throws Exception {
-    for (long due = System.nanoTime(); !Thread.interrupted(); due += intervalNanos) {
+  private static void offer(Traffic client, LongSupplier intervalNanos) throws Exception {
+    for (long due = System.nanoTime(); !Thread.interrupted(); due += intervalNanos.getAsLong()) {
       LockSupport.parkNanos(due - System.nanoTime());
       client.awaitBacklogBelow(MAX_OVERLOAD_BACKLOG);
       client.publish(OVERLOAD_BYTES);

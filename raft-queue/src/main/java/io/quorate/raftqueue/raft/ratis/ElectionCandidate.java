@@ -136,7 +136,7 @@ final class ElectionCandidate {
               if (requestPreVote(member, term, last)
                   && System.nanoTime() - requestedNanos < nanos(timeouts.maxRpcTimeoutMs())
                   && granted.incrementAndGet() == majority) {
-                startElection(leader, last);
+                startElection(leader, last, silentMs);
               }
             };
         DaemonThreads.of(request, "raft-pre-vote").start();
@@ -166,10 +166,11 @@ final class ElectionCandidate {
    * Starts an election. Ratis checks again that this replica still follows the leader in that term.
    * Any thread.
    */
-  private void startElection(int leader, TermIndex last) {
+  private void startElection(int leader, TermIndex last, long silentMs) {
     if (division.getInfo().getCurrentTerm() != last.getTerm() || timeouts.yields()) {
       return;
     }
+    LOG.info("{}: leader {} was silent for {} ms, starting an election", this, leader, silentMs);
     timeouts.beforeCandidacy(last.getTerm() + 1);
     try {
       ((RaftServerProtocol) server)

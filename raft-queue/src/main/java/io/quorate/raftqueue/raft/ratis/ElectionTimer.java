@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PeriodicTask;
+import io.quorate.raftqueue.thread.Saturation;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -77,6 +78,7 @@ final class ElectionTimer implements AutoCloseable {
     long now = System.nanoTime();
     long nowMs = TimeUnit.NANOSECONDS.toMillis(now);
     patience.recordDelay(TimeUnit.NANOSECONDS.toMillis(now - lastTickNanos) - TICK_MS, nowMs);
+    patience.recordLoad(Saturation.MACHINE.isSaturated(), nowMs);
     patience.advance(nowMs);
     if (now - lastTickNanos > minTimeoutNanos) {
       // The process was paused. Appends that arrived during the pause must be read first.

@@ -175,7 +175,7 @@ final class GroupTimeouts implements DivisionProperties {
 
   /** Returns the silence of the leader before which this replica grants no pre-vote. */
   int electionMs() {
-    int waitMs = Math.max(promiseMs, isLeaderUnreachable ? minMs : patience.millis());
+    int waitMs = Math.max(promiseMs, isLeaderUnreachable ? minMs : patience.forLeaderMs());
     return electionTerm > leaderTerm ? Math.max(waitMs, ELECTION_FACTOR * minMs) : waitMs;
   }
 
@@ -263,7 +263,7 @@ final class GroupTimeouts implements DivisionProperties {
   private long leaderMs() {
     long pausedMs = patience.unrecordedMs(clockMs.getAsLong());
     return Math.max(
-        (long) LEADER_FACTOR * (minMs + spreadMs), 2L * Math.max(pausedMs, patience.millis()));
+        (long) LEADER_FACTOR * (minMs + spreadMs), 2L * Math.max(pausedMs, patience.forLeaderMs()));
   }
 
   private static int bounded(long ms) {

@@ -9,6 +9,9 @@ import java.util.Arrays;
  * <p>A single delay may be a node that froze once. It counts briefly and up to a limit, so that it
  * cannot slow the next failover much. Delays that repeat count in full.
  *
+ * <p>Under lasting overload, pauses are too rare to be remembered and too long for the minimum. The
+ * wait for a leader then has a floor: an election would only add to the load.
+ *
  * <p>The caller passes the time, in milliseconds from any origin. Thread-safe.
  */
 final class Patience {
@@ -24,6 +27,12 @@ final class Patience {
   private static final int SLOTS_FOR_SINGLE_DELAY = 6;
   private static final int REPEATS = 3;
 
+  /** The processors have been saturated for this long before the floor applies. */
+  private static final int OVERLOAD_MS = 30_000;
+
+  /** A stalled disk idles the processors, so the floor outlasts the saturation by 7.5 s. */
+  private static final int RELIEF_FACTOR = 4;
+
   private final int minMs;
 
   /** The longest delay of each of the latest slots, the newest first. */
@@ -32,6 +41,7 @@ final class Patience {
   private long slotStartMs;
   private volatile int currentMs;
   private volatile long tickMs;
+  private volatile long saturatedMs;
 
   Patience(int minMs, long nowMs) {
     this.minMs = minMs;
@@ -42,6 +52,18 @@ final class Patience {
 
   int millis() {
     return currentMs;
+  }
+
+  /** Returns the wait for a connected leader, or for its majority. */
+  int forLeaderMs() {
+    return saturatedMs >= OVERLOAD_MS ? Math.max(currentMs, MAX_AFTER_SINGLE_DELAY_MS) : currentMs;
+  }
+
+  /** To be called at each tick of the timer, before {@link #advance}. */
+  synchronized void recordLoad(boolean isSaturated, long nowMs) {
+    long elapsedMs = Math.min(nowMs - tickMs, SLOT_MS);
+    long changeMs = isSaturated ? elapsedMs : -RELIEF_FACTOR * elapsedMs;
+    saturatedMs = Math.max(0, Math.min(2 * OVERLOAD_MS, saturatedMs + changeMs));
   }
 
   /** Raises the patience at once. */

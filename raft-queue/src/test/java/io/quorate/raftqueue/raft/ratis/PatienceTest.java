@@ -51,4 +51,35 @@ class PatienceTest {
       }
     }
   }
+
+  @Test
+  void lastingOverloadSetsAFloorThatOutlastsAStall() {
+    long now = load(0, 29_000, true);
+    assertThat(patience.forLeaderMs()).isEqualTo(200);
+    now = load(now, 40_000, true);
+    assertThat(patience.forLeaderMs()).isEqualTo(1_500);
+    assertThat(patience.millis()).as("the limits of fitness").isEqualTo(200);
+    now = load(now, 7_000, false);
+    assertThat(patience.forLeaderMs()).isEqualTo(1_500);
+    load(now, 1_000, false);
+    assertThat(patience.forLeaderMs()).isEqualTo(200);
+  }
+
+  @Test
+  void burstsOfLoadSetNoFloor() {
+    long now = 0;
+    for (int burst = 0; burst < 100; burst++) {
+      now = load(now, 20_000, true);
+      assertThat(patience.forLeaderMs()).isEqualTo(200);
+      now = load(now, 5_000, false);
+    }
+  }
+
+  private long load(long fromMs, long lengthMs, boolean isSaturated) {
+    for (long now = fromMs + 20; now <= fromMs + lengthMs; now += 20) {
+      patience.recordLoad(isSaturated, now);
+      patience.advance(now);
+    }
+    return fromMs + lengthMs;
+  }
 }
