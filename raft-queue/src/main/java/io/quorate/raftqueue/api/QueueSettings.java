@@ -1,5 +1,9 @@
 package io.quorate.raftqueue.api;
 
+import java.util.function.ToLongFunction;
+import java.util.function.Function;
+import java.util.Map;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,26 +52,7 @@ public record QueueSettings(
   public static final long UNLIMITED = Long.MAX_VALUE;
 
   /** Without any limit. */
-  public static final QueueSettings NONE =
-      new QueueSettings(
-          UNLIMITED,
-          UNLIMITED,
-          UNLIMITED,
-          UNLIMITED,
-          Overflow.DROP_HEAD,
-          null,
-          null,
-          false,
-          UNLIMITED,
-          0,
-          UNLIMITED,
-          false,
-          UNLIMITED,
-          0,
-          0,
-          false,
-          null,
-          false);
+  public static final QueueSettings NONE = of(Map.of(), Map.of(), Map.of());
 
   /** What happens when a limit of the length is reached. */
   public enum Overflow {
@@ -77,6 +62,52 @@ public record QueueSettings(
     REJECT_PUBLISH,
     /** A new message is refused and dead-lettered. */
     REJECT_PUBLISH_DLX
+  }
+
+  /** The settings of a queue with these arguments, and with these keys in its two policies. */
+  public static QueueSettings of(
+      Map<String, Object> arguments, Map<String, Object> policy, Map<String, Object> operator) {
+    QueueType type = QueueType.of(arguments);
+    Function<QueueArgument, @Nullable Object> value =
+        row -> row.valueOf(type, arguments, policy, operator);
+    Function<QueueArgument, @Nullable String> text =
+        row -> value.apply(row) instanceof String string ? string : null;
+    ToLongFunction<QueueArgument> limit = row -> row.limitOf(value.apply(row));
+
+    boolean single = Boolean.TRUE.equals(value.apply(QueueArgument.SINGLE_ACTIVE_CONSUMER));
+    // Neither a retry delay nor a priority may let a later message of a group overtake.
+    boolean groups = Boolean.TRUE.equals(value.apply(QueueArgument.MESSAGE_GROUPS));
+    String overflow = text.apply(QueueArgument.OVERFLOW);
+    String retryType = text.apply(QueueArgument.RETRY_TYPE);
+    long retryDelay = limit.applyAsLong(QueueArgument.RETRY_MIN);
+    boolean retries = retryType != null && !retryType.equals("disabled") && retryDelay != UNLIMITED;
+    int maxPriority =
+        type.maxPriority == 0 && value.apply(QueueArgument.MAX_PRIORITY) instanceof Number own
+            ? own.intValue()
+            : type.maxPriority;
+    return new QueueSettings(
+        limit.applyAsLong(QueueArgument.MESSAGE_TTL),
+        limit.applyAsLong(QueueArgument.EXPIRES),
+        limit.applyAsLong(QueueArgument.MAX_LENGTH),
+        limit.applyAsLong(QueueArgument.MAX_LENGTH_BYTES),
+        overflow == null
+            ? Overflow.DROP_HEAD
+            : Overflow.valueOf(overflow.replace('-', '_').toUpperCase(Locale.ROOT)),
+        text.apply(QueueArgument.DEAD_LETTER_EXCHANGE),
+        text.apply(QueueArgument.DEAD_LETTER_ROUTING_KEY),
+        "at-least-once".equals(value.apply(QueueArgument.DEAD_LETTER_STRATEGY)),
+        value.apply(QueueArgument.DELIVERY_LIMIT) == null
+            ? type.defaultDeliveryLimit()
+            : limit.applyAsLong(QueueArgument.DELIVERY_LIMIT),
+        retries && !groups ? retryDelay : 0,
+        limit.applyAsLong(QueueArgument.RETRY_MAX),
+        single,
+        limit.applyAsLong(QueueArgument.CONSUMER_TIMEOUT),
+        groups ? 0 : maxPriority,
+        groups ? 0 : type.defaultPriority,
+        groups && !single,
+        text.apply(QueueArgument.TRANSFORMATION),
+        Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE)));
   }
 
   public boolean limitsLength() {

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.simulation;
 
+import java.util.Map;
 import io.quorate.log.v1.Batch;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
@@ -57,47 +58,7 @@ final class Simulation implements AutoCloseable {
 
   private static final long ANY = QueueSettings.UNLIMITED;
 
-  static final QueueSettings MESSAGE_GROUPS =
-      new QueueSettings(
-          ANY,
-          ANY,
-          ANY,
-          ANY,
-          Overflow.DROP_HEAD,
-          null,
-          null,
-          false,
-          ANY,
-          0,
-          ANY,
-          false,
-          ANY,
-          0,
-          0,
-          true,
-          null,
-          false);
-
-  private static final QueueSettings LAST_VALUE =
-      new QueueSettings(
-          ANY,
-          ANY,
-          ANY,
-          ANY,
-          Overflow.DROP_HEAD,
-          null,
-          null,
-          false,
-          ANY,
-          0,
-          ANY,
-          false,
-          ANY,
-          0,
-          0,
-          false,
-          null,
-          true);
+  static final QueueSettings MESSAGE_GROUPS = declared(Map.of("x-message-groups", true));
 
   private static final List<QueueSettings> RULES =
       List.of(
@@ -107,27 +68,14 @@ final class Simulation implements AutoCloseable {
           rule(ANY, 6, Overflow.REJECT_PUBLISH, ANY, false),
           rule(ANY, ANY, Overflow.DROP_HEAD, 2, false),
           rule(ANY, ANY, Overflow.DROP_HEAD, ANY, true),
-          new QueueSettings(
-              ANY,
-              ANY,
-              ANY,
-              ANY,
-              Overflow.DROP_HEAD,
-              null,
-              null,
-              false,
-              ANY,
-              15,
-              40,
-              false,
-              ANY,
-              9,
-              0,
-              false,
-              null,
-              false),
+          declared(
+              Map.of(
+                  "x-delayed-retry-type", "all",
+                  "x-delayed-retry-min", 15,
+                  "x-delayed-retry-max", 40,
+                  "x-max-priority", 9)),
           MESSAGE_GROUPS,
-          LAST_VALUE);
+          declared(Map.of("x-last-value", true)));
 
   static final SettingValues SETTINGS = settings(400, 2, 4, 32, 3_000, 3_000);
 
@@ -543,25 +491,17 @@ final class Simulation implements AutoCloseable {
 
   static QueueSettings rule(
       long ttl, long length, Overflow overflow, long deliveries, boolean single) {
-    return new QueueSettings(
-        ttl,
-        QueueSettings.UNLIMITED,
-        length,
-        QueueSettings.UNLIMITED,
-        overflow,
-        null,
-        null,
-        false,
-        deliveries,
-        0,
-        QueueSettings.UNLIMITED,
-        single,
-        QueueSettings.UNLIMITED,
-        0,
-        0,
-        false,
-        null,
-        false);
+    return declared(
+        Map.of(
+            "x-message-ttl", ttl,
+            "x-max-length", length,
+            "x-overflow", overflow.name(),
+            "x-delivery-limit", deliveries,
+            "x-single-active-consumer", single));
+  }
+
+  static QueueSettings declared(Map<String, Object> arguments) {
+    return QueueSettings.of(arguments, Map.of(), Map.of());
   }
 
   /** As {@link #queueSettings}, for a leader. */

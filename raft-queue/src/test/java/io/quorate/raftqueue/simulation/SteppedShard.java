@@ -470,27 +470,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   /** All queues are deleted when they were unused for this time. */
   void expire(long ms) {
-    long any = QueueSettings.UNLIMITED;
-    settings =
-        new QueueSettings(
-            any,
-            ms,
-            any,
-            any,
-            Overflow.DROP_HEAD,
-            null,
-            null,
-            false,
-            any,
-            0,
-            any,
-            false,
-            any,
-            0,
-            0,
-            false,
-            null,
-            false);
+    settings = Simulation.declared(Map.of("x-expires", ms));
   }
 
   /** All queues drop their oldest messages beyond this length. */

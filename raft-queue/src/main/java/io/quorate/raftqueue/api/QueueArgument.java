@@ -1,0 +1,249 @@
+package io.quorate.raftqueue.api;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The arguments of {@code queue.declare} that have a meaning, one row for each: its valid values,
+ * who can set it, and which value applies if several set it. Any other argument is stored with the
+ * queue and has no effect. Source of the merge: RabbitMQ 4, {@code rabbit_policy} and {@code
+ * rabbit_queue_type_util}.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // the lists and maps are unmodifiable
+public enum QueueArgument {
+  TYPE(
+      "queue-type",
+      oneOf(Arrays.stream(QueueType.values()).map(QueueType::label).toArray()),
+      Use.PROPERTY),
+  MESSAGE_TTL("message-ttl", millis(0), Use.LIMIT, Merge.LOWEST),
+  EXPIRES("expires", millis(1), Use.LIMIT, Merge.LOWEST),
+  CONSUMER_TIMEOUT("consumer-timeout", millis(0), Use.LIMIT, Merge.LOWEST_ABOVE_0),
+  MAX_LENGTH("max-length", atLeast(0), Use.LIMIT, Merge.LOWEST),
+  MAX_LENGTH_BYTES("max-length-bytes", atLeast(0), Use.LIMIT, Merge.LOWEST),
+  OVERFLOW(
+      "overflow",
+      oneOf("drop-head", "reject-publish", "reject-publish-dlx"),
+      Use.LIMIT,
+      Merge.ARGUMENT_IF_CLASSIC),
+  DELIVERY_LIMIT("delivery-limit", Values.INTEGER, Use.LIMIT, Merge.LOWEST),
+  RETRY_MIN("delayed-retry-min", millis(1), Use.LIMIT, Merge.LOWEST),
+  RETRY_MAX("delayed-retry-max", millis(1), Use.LIMIT, Merge.LOWEST),
+  RETRY_TYPE(
+      "delayed-retry-type",
+      oneOf("disabled", "all", "failed", "returned"),
+      Use.SETTING,
+      Merge.POLICY),
+  DEAD_LETTER_EXCHANGE("dead-letter-exchange", Values.STRING, Use.SETTING),
+  DEAD_LETTER_ROUTING_KEY("dead-letter-routing-key", Values.STRING, Use.SETTING),
+  DEAD_LETTER_STRATEGY("dead-letter-strategy", oneOf("at-most-once", "at-least-once"), Use.SETTING),
+  TRANSFORMATION("transform", Values.STRING, Use.SETTING),
+  MAX_PRIORITY(
+      "max-priority",
+      range(0, 255),
+      Use.FIXED_SETTING,
+      Merge.ARGUMENT,
+      Map.of(QueueType.QUORUM, "quorum queues have the priorities 0 to 31")),
+  SINGLE_ACTIVE_CONSUMER("single-active-consumer", Values.BOOLEAN, Use.FIXED_SETTING),
+  MESSAGE_GROUPS("message-groups", Values.BOOLEAN, Use.FIXED_SETTING),
+  LAST_VALUE("last-value", Values.BOOLEAN, Use.FIXED_SETTING),
+  MODE("queue-mode", oneOf("default", "lazy"), Use.PROPERTY),
+  VERSION("queue-version", oneOf(1L, 2L), Use.PROPERTY),
+  MAX_IN_MEMORY_LENGTH("max-in-memory-length", atLeast(0), Use.PROPERTY),
+  MAX_IN_MEMORY_BYTES("max-in-memory-bytes", atLeast(0), Use.PROPERTY),
+  LEADER_LOCATOR("queue-leader-locator", oneOf("client-local", "balanced"), Use.PLACEMENT),
+  MASTER_LOCATOR(
+      "queue-master-locator", oneOf("client-local", "min-masters", "random"), Use.PLACEMENT),
+  INITIAL_GROUP_SIZE("quorum-initial-group-size", atLeast(1), Use.PLACEMENT),
+  TARGET_GROUP_SIZE("quorum-target-group-size", atLeast(1), Use.PLACEMENT),
+  MAX_AGE("max-age", Values.ANY, Use.UNSUPPORTED),
+  MAX_SEGMENT_SIZE("stream-max-segment-size-bytes", Values.ANY, Use.UNSUPPORTED),
+  FILTER_SIZE("stream-filter-size-bytes", Values.ANY, Use.UNSUPPORTED),
+  INITIAL_CLUSTER_SIZE("initial-cluster-size", Values.ANY, Use.UNSUPPORTED);
+
+  /** What an argument does, and who can set it. */
+  public enum Use {
+    /** A setting that policies and operator policies can set too. */
+    LIMIT,
+    /** A setting that policies can set too. */
+    SETTING,
+    /** A setting that only the declaration can set. */
+    FIXED_SETTING,
+    /** No setting, but a later declaration must have the same value. */
+    PROPERTY,
+    /** It chooses the replicas of a new queue; a later declaration can have another value. */
+    PLACEMENT,
+    /** A declaration with this argument is refused. */
+    UNSUPPORTED
+  }
+
+  /** Which value applies. A string of the operator policy always comes first. */
+  private enum Merge {
+    /** The lowest number; a negative number means no limit. */
+    LOWEST,
+    /** The lowest number; 0 means no limit. */
+    LOWEST_ABOVE_0,
+    ARGUMENT,
+    POLICY,
+    /** The argument for a classic queue, else the policy. */
+    ARGUMENT_IF_CLASSIC
+  }
+
+  /**
+   * The valid values of an argument, and how error texts describe them.
+   *
+   * @param type {@code Number} stands for the integers from {@code min} to {@code max}
+   * @param choices if there are any, only these are valid
+   */
+  public record Values(Class<?> type, long min, long max, List<Object> choices, String text) {
+    static final Values ANY = new Values(Object.class, 0, 0, List.of(), "any value");
+    static final Values STRING = new Values(String.class, 0, 0, List.of(), "a string");
+    static final Values BOOLEAN = new Values(Boolean.class, 0, 0, List.of(), "a boolean");
+    static final Values INTEGER =
+        new Values(Number.class, Long.MIN_VALUE, Long.MAX_VALUE, List.of(), "an integer");
+  }
+
+  /** Ten years. */
+  private static final long MAX_MILLIS = 315_360_000_000L;
+
+  private static final Map<String, QueueArgument> BY_LABEL =
+      Arrays.stream(values()).collect(Collectors.toMap(QueueArgument::label, row -> row));
+
+  private final String policyKey;
+  private final String label;
+  private final Values validValues;
+  private final Use use;
+  private final Merge merge;
+  private final Map<QueueType, String> refusals;
+
+  QueueArgument(String key, Values values, Use use) {
+    this(key, values, use, Merge.ARGUMENT);
+  }
+
+  QueueArgument(String key, Values values, Use use, Merge merge) {
+    this(key, values, use, merge, Map.of());
+  }
+
+  QueueArgument(String key, Values values, Use use, Merge merge, Map<QueueType, String> refusals) {
+    this.policyKey = key;
+    this.label = "x-" + key;
+    this.validValues = values;
+    this.use = use;
+    this.merge = merge;
+    this.refusals = refusals;
+  }
+
+  /** The argument with a name such as {@code x-expires}; null if the name has no meaning. */
+  public static @Nullable QueueArgument find(String label) {
+    return BY_LABEL.get(label);
+  }
+
+  /** The name in a declaration. */
+  public String label() {
+    return label;
+  }
+
+  /** The name in a policy. */
+  public String policyKey() {
+    return policyKey;
+  }
+
+  public Values validValues() {
+    return validValues;
+  }
+
+  public Use use() {
+    return use;
+  }
+
+  /** Why queues of a type cannot have this argument; null if they can. */
+  public @Nullable String refusal(QueueType type) {
+    return refusals.get(type);
+  }
+
+  /** Whether it is a part of {@link QueueSettings}. */
+  public boolean isSetting() {
+    return use == Use.FIXED_SETTING || isPolicyKey(false);
+  }
+
+  public boolean isPolicyKey(boolean ofOperator) {
+    return use == Use.LIMIT || (use == Use.SETTING && !ofOperator);
+  }
+
+  /** The keys of a policy and an operator policy, sorted, each with the value that applies. */
+  public static Map<String, Object> effectivePolicy(
+      @Nullable PolicyDefinition policy, @Nullable PolicyDefinition operatorPolicy) {
+    Map<String, Object> effective = new TreeMap<>();
+    if (policy != null) {
+      effective.putAll(policy.settings());
+    }
+    if (operatorPolicy != null) {
+      for (Map.Entry<String, Object> setting : operatorPolicy.settings().entrySet()) {
+        QueueArgument row = find("x-" + setting.getKey());
+        Merge merge = row == null ? Merge.LOWEST : row.merge;
+        Object own = effective.get(setting.getKey());
+        effective.put(setting.getKey(), prefer(merge, setting.getValue(), own));
+      }
+    }
+    return effective;
+  }
+
+  /** The value that applies to a queue; null if nothing sets it. */
+  @Nullable Object valueOf(
+      QueueType type,
+      Map<String, Object> arguments,
+      Map<String, Object> policy,
+      Map<String, Object> operatorPolicy) {
+    Object declared = arguments.get(label);
+    Object ofPolicy = isPolicyKey(false) ? policy.get(policyKey) : null;
+    boolean isPolicyFirst =
+        merge == Merge.POLICY || (merge == Merge.ARGUMENT_IF_CLASSIC && type != QueueType.CLASSIC);
+    Object own =
+        isPolicyFirst ? prefer(merge, ofPolicy, declared) : prefer(merge, declared, ofPolicy);
+    return isPolicyKey(true) ? prefer(merge, operatorPolicy.get(policyKey), own) : own;
+  }
+
+  /** The limit that a value sets. */
+  long limitOf(@Nullable Object value) {
+    return limitOf(merge, value);
+  }
+
+  private static long limitOf(Merge merge, @Nullable Object value) {
+    long least = merge == Merge.LOWEST_ABOVE_0 ? 1 : 0;
+    return value instanceof Number number && number.longValue() >= least
+        ? number.longValue()
+        : QueueSettings.UNLIMITED;
+  }
+
+  /** The first value, unless it is missing or the second value is a lower limit. */
+  private static @Nullable Object prefer(
+      Merge merge, @Nullable Object first, @Nullable Object second) {
+    return first == null || limitOf(merge, second) < limitOf(merge, first) ? second : first;
+  }
+
+  private static Values millis(long min) {
+    return range(min, MAX_MILLIS);
+  }
+
+  private static Values range(long min, long max) {
+    return new Values(Number.class, min, max, List.of(), "an integer from " + min + " to " + max);
+  }
+
+  private static Values atLeast(long min) {
+    return new Values(
+        Number.class, min, Long.MAX_VALUE, List.of(), "an integer of at least " + min);
+  }
+
+  private static Values oneOf(Object... choices) {
+    String texts =
+        Arrays.stream(choices)
+            .map(value -> value instanceof String ? "'" + value + "'" : value.toString())
+            .collect(Collectors.joining(", "));
+    int last = texts.lastIndexOf(", ");
+    String text = texts.substring(0, last) + " or " + texts.substring(last + 2);
+    return new Values(Object.class, 0, 0, List.of(choices), text);
+  }
+}
