@@ -64,7 +64,7 @@ final class QueueLeader {
   private final ArrayDeque<PendingCancel> cancels = new ArrayDeque<>();
   private final QueueDeletion deletion;
   private final QueueRules rules;
-  private final DeadLetters deadLetters;
+  private final Forwarder deadLetters;
   private final WatermarkStep step;
   private final QueueStatistics statistics;
   private long requestedWatermark;
@@ -107,7 +107,7 @@ final class QueueLeader {
             ? 0
             : Math.min(state.deliveryWatermark(), state.messages().nextPosition() - 1);
     this.rules = new QueueRules(this, context, leaders);
-    this.deadLetters = new DeadLetters(this, context, leaders);
+    this.deadLetters = new Forwarder(this, context, leaders);
     if (state != null) {
       deadLetters.list(state.messages());
       for (long chunk : state.messages().chunksWith(Column.PRIORITY)) {
@@ -141,7 +141,7 @@ final class QueueLeader {
     return deletion;
   }
 
-  DeadLetters deadLetters() {
+  Forwarder deadLetters() {
     return deadLetters;
   }
 

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * <p>A dead letter that no queue takes is tried again each second. When it holds back too many
  * later ones, it is parked: see {@link ParkedLetters}.
  */
-final class DeadLetters {
+final class Forwarder {
 
   /**
    * @param bytes of body and properties
@@ -100,7 +100,7 @@ final class DeadLetters {
   /** By number, since each waits for all dead letters of its time. */
   private final ArrayDeque<Awaited> awaited = new ArrayDeque<>();
 
-  DeadLetters(QueueLeader queue, LeaderContext context, QueueLeaders leaders) {
+  Forwarder(QueueLeader queue, LeaderContext context, QueueLeaders leaders) {
     this.queue = queue;
     this.context = context;
     this.leaders = leaders;
