@@ -333,7 +333,7 @@ public final class ShardState {
         setValue(queue, Column.EXPIRES_AT, position, placement.getExpiresAtMs());
         setValue(queue, Column.READY_AT, position, placement.getReadyAtMs());
         setValue(queue, Column.PRIORITY, position, placement.getPriority());
-        setValue(queue, Column.GROUP, position, placement.getGroup());
+        setValue(queue, Column.KEY, position, placement.getGroup());
       }
       listener.onEnqueued(queue, position);
       outcome = outcome == Outcome.REFUSED ? outcome : Outcome.ACCEPTED;

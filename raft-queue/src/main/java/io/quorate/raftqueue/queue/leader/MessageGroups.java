@@ -94,7 +94,7 @@ final class MessageGroups {
   }
 
   private void take(QueueMessages messages, long position, @Nullable Consumer consumer) {
-    long id = messages.value(Column.GROUP, position);
+    long id = messages.value(Column.KEY, position);
     if (id == 0) {
       return;
     }
@@ -147,7 +147,7 @@ final class MessageGroups {
 
   /** The only consumer that may receive a message; null if any may. */
   @Nullable Consumer consumer(QueueMessages messages, long position) {
-    Group group = groups.isEmpty() ? null : groups.get(messages.value(Column.GROUP, position));
+    Group group = groups.isEmpty() ? null : groups.get(messages.value(Column.KEY, position));
     return group == null ? null : group.consumer;
   }
 
@@ -157,7 +157,7 @@ final class MessageGroups {
    * Whether a message has to wait for others of its group, or for a consumer. It is listed then.
    */
   private boolean hasToWait(QueueMessages messages, long position) {
-    long id = messages.value(Column.GROUP, position);
+    long id = messages.value(Column.KEY, position);
     if (id == 0) {
       return false;
     }

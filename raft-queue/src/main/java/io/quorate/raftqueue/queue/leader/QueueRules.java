@@ -179,7 +179,7 @@ final class QueueRules {
     return proposed;
   }
 
-  /** The value of the column {@link Column#GROUP}. */
+  /** The value of the column {@link Column#KEY}. */
   private static long group(QueueSettings rules, Enqueue enqueue) {
     return rules.lastValue()
         ? PublishOptions.group(enqueue.getMessage().getRoutingKey())
@@ -246,7 +246,7 @@ final class QueueRules {
   /** A message has come, or is ready again: drops it or another one with its routing key. */
   private void replaceEarlier(QueueMessages messages, long position) {
     Map<Long, Long> known = lastValues;
-    long key = known == null ? 0 : messages.value(Column.GROUP, position);
+    long key = known == null ? 0 : messages.value(Column.KEY, position);
     if (known != null && key != 0) {
       replaceEarlier(known, key, position);
     }
@@ -265,7 +265,7 @@ final class QueueRules {
   private boolean isReplaced(QueueMessages messages, long position) {
     Map<Long, Long> known = lastValues;
     return known != null
-        && known.getOrDefault(messages.value(Column.GROUP, position), position) > position;
+        && known.getOrDefault(messages.value(Column.KEY, position), position) > position;
   }
 
   private void dropReplaced(QueueMessages messages) {
@@ -276,8 +276,8 @@ final class QueueRules {
     if (lastValues == null || lastValues.size() > 2 * messages.count() + MAX_STALE_VALUES) {
       Map<Long, Long> found = new HashMap<>();
       lastValues = found;
-      for (long chunk : messages.chunksWith(Column.GROUP)) {
-        messages.forEachValue(chunk, Column.GROUP, (at, key) -> replaceEarlier(found, key, at));
+      for (long chunk : messages.chunksWith(Column.KEY)) {
+        messages.forEachValue(chunk, Column.KEY, (at, key) -> replaceEarlier(found, key, at));
       }
     }
     if (!replaced.isEmpty()) {

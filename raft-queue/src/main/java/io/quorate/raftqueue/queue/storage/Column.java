@@ -16,6 +16,6 @@ public enum Column {
   READY_AT,
   /** By how much the priority is above the default of the queue, or below it. */
   PRIORITY,
-  /** A hash of the group, if the queue has message groups. */
-  GROUP
+  /** A hash that relates messages: of their group, or in a last-value queue of their routing key. */
+  KEY
 }

@@ -50,7 +50,7 @@ class MessageGroupsTest {
   private long append(long group) {
     long position = messages.append(MessageStore.content(Message.getDefaultInstance(), 1));
     if (group != 0) {
-      messages.setValue(Column.GROUP, position, group);
+      messages.setValue(Column.KEY, position, group);
     }
     return position;
   }
@@ -90,13 +90,13 @@ class MessageGroupsTest {
   private long expected() {
     List<Long> seen = new ArrayList<>();
     for (long at = messages.firstFrom(0); at >= 0; at = messages.firstFrom(at + 1)) {
-      long group = messages.value(Column.GROUP, at);
+      long group = messages.value(Column.KEY, at);
       if (unacked.containsKey(at) || seen.contains(group)) {
         continue;
       }
       Consumer holder =
           unacked.entrySet().stream()
-              .filter(entry -> messages.value(Column.GROUP, entry.getKey()) == group)
+              .filter(entry -> messages.value(Column.KEY, entry.getKey()) == group)
               .map(Map.Entry::getValue)
               .findFirst()
               .orElse(null);
