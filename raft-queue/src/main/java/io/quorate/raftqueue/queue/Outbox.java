@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.EndHold;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
@@ -10,13 +11,16 @@ import io.quorate.message.v1.Message;
 
 /**
  * The queue in which a shard keeps what its transactions have for another shard. Its messages are
- * dead letters from the beginning: the leader forwards them in order, and again after a failover.
+ * numbered like dead letters, and the leader forwards them in order, and again after a failover.
  * The body of each is an {@link Operation} that takes effect once.
  *
  * <p>There is one for each pair of shards, so a shard without a majority delays no other. The
  * catalog does not know these queues. Their ids are negative and have both shards.
  */
 public final class Outbox {
+
+  /** The stored number of a letter includes a reason. In an outbox that reason means nothing. */
+  static final Drop.Reason STORED_REASON = Drop.Reason.REJECTED;
 
   private Outbox() {}
 

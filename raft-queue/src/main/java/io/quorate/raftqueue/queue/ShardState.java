@@ -520,7 +520,7 @@ public final class ShardState {
   private void applyOutgoing(Outgoing outgoing, ApplyListener listener) {
     QueueState outbox = createQueue(outgoing.getQueueId());
     long position = outbox.messages().append(MessageStore.content(outgoing.getMessage(), 1));
-    outbox.deadLetter(position, Drop.Reason.REJECTED, lettersAbove());
+    outbox.deadLetter(position, Outbox.STORED_REASON, lettersAbove());
     listener.onDeadLettered(outbox, position);
   }
 

@@ -5,7 +5,6 @@ import io.quorate.log.v1.DeliveredMessages.Cause;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
-import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
@@ -17,17 +16,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
- * Forwards the dead letters of a queue, in the order in which they were dropped. A new leader
- * begins with all that are still there: those that an earlier one had forwarded have no effect at
- * their targets.
+ * Forwards the letters of a queue in the order of their numbers: its {@link DeadLetters}, or the
+ * operations in an {@link OutboxLeader}. A new leader begins with all that are still there: those
+ * that an earlier one had forwarded have no effect at their targets.
  *
- * <p>A dead letter that no queue takes is tried again each second. When it holds back too many
- * later ones, it is parked: see {@link ParkedLetters}.
+ * <p>A letter that its target does not take is tried again each second. When one that no queue wants
+ * holds back too many later ones, it is parked: see {@link ParkedLetters}.
  */
-final class Forwarder {
+abstract class Forwarder {
 
   /**
    * @param bytes of body and properties
@@ -46,14 +45,11 @@ final class Forwarder {
   /** Maximum dead letters that are listed here; the queue has the others. */
   private static final int MAX_LISTED = 100_000;
 
-  private static final long MAX_DELETION_DELAY_MS = 1_000;
-
   /** Pause before dead letters are forwarded again that no queue has taken. */
   private static final long RETRY_MS = 1_000;
 
-  private final QueueLeader queue;
-  private final LeaderContext context;
-  private final QueueLeaders leaders;
+  final ScheduledQueue queue;
+  final LeaderContext context;
   private final ParkedLetters parked;
 
   /**
@@ -82,9 +78,6 @@ final class Forwarder {
 
   private long bytesInFlight;
 
-  /** When the deletion of the queue was asked for; 0: not yet. */
-  private long deletionDelayedNanos;
-
   private long lastRetried;
   private boolean retryScheduled;
 
@@ -98,14 +91,28 @@ final class Forwarder {
   private boolean loading;
 
   /** By number, since each waits for all dead letters of its time. */
-  private final ArrayDeque<Awaited> awaited = new ArrayDeque<>();
+  private final ArrayDeque<Awaited> awaited = new ArrayDeque<>(1);
 
-  Forwarder(QueueLeader queue, LeaderContext context, QueueLeaders leaders) {
+  Forwarder(ScheduledQueue queue) {
     this.queue = queue;
-    this.context = context;
-    this.leaders = leaders;
+    this.context = queue.context;
     this.parked = new ParkedLetters(queue.id(), context);
   }
+
+  /**
+   * Whether another letter may be sent now. If not, the queue is touched when it may.
+   *
+   * @param anyFailed whether an earlier letter waits for its next attempt
+   */
+  abstract boolean maySend(boolean anyFailed);
+
+  /**
+   * @param done called later on the leader's thread
+   */
+  abstract void send(DeadLetter letter, Consumer<Fate> done);
+
+  /** The bytes in flight have changed by so many. */
+  void onInFlight(long change) {}
 
   /** Dead letters in the queue. */
   long count() {
@@ -172,7 +179,7 @@ final class Forwarder {
     return count - parked.count() - listed.size();
   }
 
-  void onDeadLettered(QueueMessages messages, long position) {
+  void add(QueueMessages messages, long position) {
     listLast(messages, position, false);
     count++;
     bytes += messages.payload(position);
@@ -208,7 +215,7 @@ final class Forwarder {
     } else {
       listLast(messages, position, true);
       parked.add(-1);
-      leaders.touch(queue);
+      queue.touch();
     }
   }
 
@@ -223,7 +230,7 @@ final class Forwarder {
       unwanted.remove(key);
       parking.remove(key);
     }
-    leaders.touch(queue);
+    queue.touch();
   }
 
   private void endFlight(long key) {
@@ -232,9 +239,7 @@ final class Forwarder {
   }
 
   private void setBytesInFlight(long now) {
-    if (!Outbox.isOutbox(queue.id())) {
-      leaders.forwarding(now - bytesInFlight);
-    }
+    onInFlight(now - bytesInFlight);
     bytesInFlight = now;
   }
 
@@ -243,21 +248,9 @@ final class Forwarder {
     setBytesInFlight(0);
   }
 
-  /**
-   * Whether the deletion of the queue has to wait for dead letters that are about to leave it: for
-   * a second at most.
-   */
-  boolean delayDeletion() {
-    if (waiting.isEmpty() && inFlight.isEmpty()) {
-      deletionDelayedNanos = 0;
-      return false;
-    }
-    if (deletionDelayedNanos == 0) {
-      deletionDelayedNanos = context.nanoTime();
-      context.schedule(() -> leaders.touch(queue), MAX_DELETION_DELAY_MS);
-    }
-    return context.nanoTime() - deletionDelayedNanos
-        < TimeUnit.MILLISECONDS.toNanos(MAX_DELETION_DELAY_MS);
+  /** Whether no letter is about to leave the queue. */
+  boolean isIdle() {
+    return waiting.isEmpty() && inFlight.isEmpty();
   }
 
   /** Forwards what is waiting, as far as the limits and the disk allow. */
@@ -271,8 +264,7 @@ final class Forwarder {
         && inFlight.size() < MAX_IN_FLIGHT
         && bytesInFlight < MAX_BYTES_IN_FLIGHT
         && (next = waiting.firstEntry()) != null
-        // an outbox keeps its order
-        && (Outbox.isOutbox(queue.id()) ? failed.isEmpty() : leaders.mayForward(queue))) {
+        && maySend(!failed.isEmpty())) {
       if (DeadLetter.distance(listed.firstKey(), next.getKey()) >= context.bounds().letterSpan()) {
         parkUnwanted();
         return;
@@ -281,7 +273,8 @@ final class Forwarder {
       Letter letter = next.getValue();
       QueuedMessage message = messages.get(letter.position());
       if (message == null) {
-        load(messages, letter.position());
+        loading = true;
+        queue.load(messages, letter.position(), () -> loading = false);
         return;
       }
       waiting.remove(key);
@@ -295,14 +288,7 @@ final class Forwarder {
               DeadLetter.number(listed.firstKey()),
               DeadLetter.reason(key),
               message.message());
-      if (Outbox.isOutbox(queue.id())) {
-        context.send(
-            Outbox.target(queue.id()),
-            Outbox.operation(forwarded),
-            done -> onForwarded(key, done ? Fate.TAKEN : Fate.UNSETTLED));
-      } else {
-        context.forward(forwarded, fate -> onForwarded(key, fate));
-      }
+      send(forwarded, fate -> onForwarded(key, fate));
     }
   }
 
@@ -360,24 +346,9 @@ final class Forwarder {
     return unlisted() == 0;
   }
 
-  private void load(QueueMessages messages, long position) {
-    loading = true;
-    context
-        .state()
-        .store()
-        .load(
-            messages,
-            position,
-            () -> {
-              loading = false;
-              leaders.onLoaded(queue);
-            });
-    context.state().store().readAhead(messages, position);
-  }
-
   private void onForwarded(long key, Fate fate) {
     Letter letter = listed.get(key);
-    if (leaders.find(queue.id()) != queue || letter == null) {
+    if (queue.isDeleted() || letter == null) {
       return; // deleted or purged, or the leadership has ended
     }
     switch (fate) {
@@ -411,23 +382,23 @@ final class Forwarder {
   private void keep(long key, Letter letter) {
     endFlight(key);
     failed.put(key, letter);
-    leaders.touch(queue);
+    queue.touch();
     scheduleRetry();
   }
 
   private void scheduleRetry() {
     if (!retryScheduled) {
       retryScheduled = true;
-      leaders.schedule(
+      queue.leaders.schedule(
           queue,
           () -> {
             retryScheduled = false;
             retry(MAX_IN_FLIGHT);
             if (parked.count() > 0) {
               isResumeDue = true;
-              leaders.touch(queue);
+              queue.touch();
             }
-            if (!failed.isEmpty() && leaders.find(queue.id()) == queue) {
+            if (!failed.isEmpty() && !queue.isDeleted()) {
               scheduleRetry();
             }
           },
@@ -443,7 +414,7 @@ final class Forwarder {
       lastRetried = next.getKey();
       failed.remove(lastRetried);
       waiting.put(lastRetried, next.getValue());
-      leaders.touch(queue);
+      queue.touch();
     }
   }
 }

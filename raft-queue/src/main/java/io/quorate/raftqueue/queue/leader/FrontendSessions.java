@@ -127,7 +127,7 @@ final class FrontendSessions {
     if (before != null) {
       removeConsumers(before);
       for (QueueLeader queue : queues.all()) {
-        queue.reclaim(before);
+        queue.subscriptions().reclaim(before);
       }
     }
     fresh.attached(opened);
@@ -140,7 +140,7 @@ final class FrontendSessions {
   private void handOver(FrontendSession session, ConsumerState consumer) {
     long queueId = consumer.getQueueId();
     if (context.definitions().exists(queueId) || queueId > context.definitions().lastQueueId()) {
-      queues.get(queueId).handOver(new Consumer(session, consumer), consumer);
+      queues.get(queueId).subscriptions().handOver(new Consumer(session, consumer), consumer);
     } else {
       session.consumerEnded(consumer.getId());
     }
@@ -181,7 +181,7 @@ final class FrontendSessions {
     session.connected = false;
     removeConsumers(session);
     for (QueueLeader queue : queues.all()) {
-      queue.decideRequeueAll(consumer -> consumer.frontend() == session);
+      queue.subscriptions().requeueAll(consumer -> consumer.frontend() == session);
     }
   }
 
@@ -190,7 +190,7 @@ final class FrontendSessions {
       consumer.cancelled = true;
       QueueLeader queue = queues.find(consumer.queueId());
       if (queue != null) {
-        queue.removeConsumer(consumer);
+        queue.subscriptions().remove(consumer);
       }
     }
     removeGets(session);
@@ -198,7 +198,7 @@ final class FrontendSessions {
 
   private void removeGets(FrontendSession session) {
     for (QueueLeader queue : queues.all()) {
-      queue.removeGets(session);
+      queue.subscriptions().removeGets(session);
     }
   }
 

@@ -80,6 +80,10 @@ final class MessageGroups {
     this.mayBeUnacked = mayBeUnacked;
   }
 
+  static boolean hasGroup(QueueMessages messages, long position) {
+    return messages.value(Column.KEY, position) != 0;
+  }
+
   // ---- unacknowledged messages
 
   /** A message is delivered to a consumer, or handed over with it. */

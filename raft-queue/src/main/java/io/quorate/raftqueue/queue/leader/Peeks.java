@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import io.quorate.link.v1.PeekReply;
 import io.quorate.link.v1.PeekRequest;
 import io.quorate.link.v1.Reply;
+import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayDeque;
@@ -30,7 +32,7 @@ final class Peeks {
     this.context = context;
   }
 
-  void add(FrontendSession frontend, long requestId, QueueLeader queue, PeekRequest request) {
+  void add(FrontendSession frontend, long requestId, FifoLeader queue, PeekRequest request) {
     waiting.add(new Peek(frontend, requestId, queue, request));
   }
 
@@ -55,7 +57,7 @@ final class Peeks {
 
     private final FrontendSession frontend;
     private final long requestId;
-    private final QueueLeader queue;
+    private final FifoLeader queue;
     private final PeekRequest request;
     private final PeekReply.Builder reply = PeekReply.newBuilder();
     private long bytes;
@@ -68,7 +70,7 @@ final class Peeks {
 
     private boolean damaged;
 
-    Peek(FrontendSession frontend, long requestId, QueueLeader queue, PeekRequest request) {
+    Peek(FrontendSession frontend, long requestId, FifoLeader queue, PeekRequest request) {
       this.frontend = frontend;
       this.requestId = requestId;
       this.queue = queue;
@@ -111,7 +113,7 @@ final class Peeks {
         end = positions.indexOf(position);
         return false;
       }
-      PeekedMessage.Builder peeked = queue.describe(messages, position);
+      PeekedMessage.Builder peeked = describe(messages, position);
       peeked.getDeliveryBuilder().setMessage(cut(message));
       reply.addMessages(peeked.setBodyBytes(message.getBody().size()));
       bytes += MessageSize.inFlight(peeked.getDelivery().getMessage());
@@ -120,6 +122,35 @@ final class Peeks {
         return false;
       }
       return true;
+    }
+
+    /** What becomes of a message now; without its content. */
+    private PeekedMessage.Builder describe(QueueMessages messages, long position) {
+      int deliveryCount = messages.deliveryCount(position);
+      PeekedMessage.Builder described =
+          PeekedMessage.newBuilder()
+              .setDelivery(
+                  Delivery.newBuilder()
+                      .setPosition(position)
+                      .setDeliveryCount(deliveryCount)
+                      .setRedelivered(queue.watermark.isRedelivered(position, deliveryCount)));
+      Unacked delivered = queue.unacked.get(position);
+      if (delivered != null) {
+        return described
+            .setState(PeekedMessage.State.UNACKED)
+            .setConsumerNode(delivered.consumer().frontend().node())
+            .setConsumer(delivered.consumer().id())
+            .setUnackedMs((context.nanoTime() - delivered.sinceNanos()) / 1_000_000);
+      }
+      if (queue.unacked.isHeld(position)) {
+        return described.setState(PeekedMessage.State.UNACKED);
+      }
+      return described.setState(
+          messages.isDeadLetter(position)
+              ? PeekedMessage.State.DEAD_LETTER
+              : queue.rules.delays.isDelayed(messages, position)
+                  ? PeekedMessage.State.DELAYED
+                  : PeekedMessage.State.READY);
     }
 
     /** A copy, so that the reply does not keep the whole body in memory. */

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.DeleteRequest;
 import io.quorate.log.v1.CloseQueue;
+import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.RequestId;
 import io.quorate.log.v1.SetHadConsumer;
@@ -40,6 +41,7 @@ final class QueueDeletion {
   private final QueueLeaders leaders;
   private final QueueDefinitions definitions;
   private Proposed proposed = Proposed.NONE;
+  private boolean creationProposed;
   private boolean closing;
 
   /** How often the queue has lost its last consumer. */
@@ -50,6 +52,20 @@ final class QueueDeletion {
     this.context = context;
     this.leaders = leaders;
     this.definitions = context.definitions();
+  }
+
+  /** Whether the queue is in the shard's state, or will be. */
+  boolean isCreated() {
+    return creationProposed || queue.state() != null;
+  }
+
+  /** A queue enters the shard's state with its first message. */
+  void createIfMissing() {
+    if (!isCreated()) {
+      creationProposed = true;
+      context.append(
+          Operation.newBuilder().setCreateQueue(CreateQueue.newBuilder().setQueueId(queue.id())));
+    }
   }
 
   /** Whether it is being decided. Meanwhile the queue accepts no consumer and delivers nothing. */
@@ -95,11 +111,11 @@ final class QueueDeletion {
       if (!queue.isEmpty()) {
         return Decision.NOT_EMPTY;
       }
-      if (queue.unacked().anyRequeuing()) {
+      if (queue.releases().anyRequeuing()) {
         return Decision.PENDING;
       }
     }
-    if (!closing && !queue.deadLetters().delayDeletion()) {
+    if (!closing && !queue.delayDeletion()) {
       // Messages in flight are not counted yet: one that is applied first makes the operation void.
       QueueState state = queue.state();
       long next = state == null ? 1 : state.messages().nextPosition();
@@ -115,7 +131,7 @@ final class QueueDeletion {
 
   private void close(CloseQueue.Builder close) {
     closing = true;
-    queue.createIfMissing();
+    createIfMissing();
     context.append(Operation.newBuilder().setCloseQueue(close.setQueueId(queue.id())));
   }
 
@@ -169,8 +185,8 @@ final class QueueDeletion {
       return proposed != Proposed.HAD_NONE;
     }
     // An old catalog can still have a queue that an earlier leader has deleted.
-    if (proposed != Proposed.HAD_CONSUMER && (queue.isCreated() || leaders.isCatalogRefreshed())) {
-      queue.createIfMissing();
+    if (proposed != Proposed.HAD_CONSUMER && (isCreated() || leaders.isCatalogRefreshed())) {
+      createIfMissing();
       propose(Proposed.HAD_CONSUMER);
     }
     return false;

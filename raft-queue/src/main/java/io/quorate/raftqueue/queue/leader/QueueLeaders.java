@@ -3,10 +3,11 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.Outbox;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -39,15 +40,14 @@ final class QueueLeaders {
 
   private final LeaderContext context;
   private final Map<Long, QueueLeader> queues = new HashMap<>();
-
-  /** Those of {@link #queues} that are outboxes. */
-  private final List<QueueLeader> outboxes = new ArrayList<>();
+  private final Map<Long, OutboxLeader> outboxes = new HashMap<>();
+  final Peeks peeks;
 
   /** Queues that may have something to deliver. */
-  private final ArrayDeque<QueueLeader> touched = new ArrayDeque<>();
+  private final ArrayDeque<ScheduledQueue> touched = new ArrayDeque<>();
 
   /** Those of {@link #touched} that do not wait for a later burst; see {@link #onLoaded}. */
-  private final Set<QueueLeader> loaded = new LinkedHashSet<>();
+  private final Set<ScheduledQueue> loaded = new LinkedHashSet<>();
 
   /** Queues with consumers of an earlier leadership that the log may not record. */
   private final Set<QueueLeader> unrecorded = new HashSet<>();
@@ -58,7 +58,7 @@ final class QueueLeaders {
   /** Of dead letters in flight. */
   private long bytesForwarding;
 
-  private final Set<QueueLeader> waitingToForward = new LinkedHashSet<>();
+  private final Set<ScheduledQueue> waitingToForward = new LinkedHashSet<>();
 
   /** Whether all consumers of earlier leaders were handed over, or are gone. */
   private boolean consumersKnown;
@@ -76,21 +76,46 @@ final class QueueLeaders {
 
   QueueLeaders(LeaderContext context) {
     this.context = context;
-    context.state().queues().forEach(queue -> get(queue.id()));
+    this.peeks = new Peeks(context);
+    for (QueueState queue : context.state().queues()) {
+      if (Outbox.isOutbox(queue.id())) {
+        outbox(queue.id());
+      } else {
+        get(queue.id());
+      }
+    }
   }
 
-  /** The leader of a queue, which may have no state yet. */
+  /** The leader of a queue, which may have no state yet. Only here is its class chosen. */
   QueueLeader get(long id) {
-    QueueLeader known = queues.get(id);
-    if (known != null) {
-      return known;
-    }
-    QueueLeader queue = new QueueLeader(id, context, this);
-    queues.put(id, queue);
-    if (Outbox.isOutbox(id)) {
-      outboxes.add(queue);
+    QueueLeader queue = queues.get(id);
+    if (queue == null) {
+      queue = new FifoLeader(id, context, this);
+      queues.put(id, queue);
     }
     return queue;
+  }
+
+  /** As {@link #get}. */
+  OutboxLeader outbox(long id) {
+    return outboxes.computeIfAbsent(id, key -> new OutboxLeader(id, context, this));
+  }
+
+  /** A queue has no leader from the deletion of its definition on, while its entries still come. */
+  ApplyListener listener(long id) {
+    ApplyListener leader = Outbox.isOutbox(id) ? outboxes.get(id) : queues.get(id);
+    return leader == null ? ApplyListener.NONE : leader;
+  }
+
+  /** Runs a task when another shard has all that an outbox has for it now. */
+  void whenForwarded(long outboxId, Runnable task) {
+    OutboxLeader outbox = outboxes.get(outboxId);
+    QueueState state = context.state().queue(outboxId);
+    if (outbox == null || state == null) {
+      task.run();
+    } else {
+      outbox.operations.whenForwarded(state.lastLetter(), task);
+    }
   }
 
   @Nullable QueueLeader find(long id) {
@@ -112,7 +137,7 @@ final class QueueLeaders {
     int consumers = 0;
     for (QueueLeader queue : queues.values()) {
       ready += queue.readyCount();
-      unacked += queue.unacked().count();
+      unacked += queue.statistics().unackedCount();
       consumers += queue.consumers().count();
     }
     StatsReply.Builder totals =
@@ -128,8 +153,8 @@ final class QueueLeaders {
   /** Messages in the outboxes. */
   long outboxMessages() {
     long messages = 0;
-    for (QueueLeader outbox : outboxes) {
-      messages += outbox.deadLetters().count();
+    for (OutboxLeader outbox : outboxes.values()) {
+      messages += outbox.operations.count();
     }
     return messages;
   }
@@ -138,8 +163,8 @@ final class QueueLeaders {
   long oldestOutboxNanos() {
     long now = context.nanoTime();
     long longest = 0;
-    for (QueueLeader outbox : outboxes) {
-      longest = Math.max(longest, now - outbox.deadLetters().oldestNanos());
+    for (OutboxLeader outbox : outboxes.values()) {
+      longest = Math.max(longest, now - outbox.operations.oldestNanos());
     }
     return now - longest;
   }
@@ -149,12 +174,8 @@ final class QueueLeaders {
     PriorityQueue<Busy> busiest = new PriorityQueue<>(Busy.BY_TRAFFIC); // the least one on top
     PriorityQueue<Busy> longest = new PriorityQueue<>(Busy.BY_MESSAGES);
     for (QueueLeader queue : queues.values()) {
-      if (Outbox.isOutbox(queue.id())) {
-        continue;
-      }
-      Busy one =
-          new Busy(
-              queue, queue.statistics().traffic(), queue.readyCount() + queue.unacked().count());
+      long messages = queue.readyCount() + queue.statistics().unackedCount();
+      Busy one = new Busy(queue, queue.statistics().traffic(), messages);
       addTo(busiest, one, count);
       addTo(longest, one, count);
     }
@@ -194,7 +215,6 @@ final class QueueLeaders {
 
   void remove(QueueLeader queue) {
     queues.remove(queue.id());
-    queue.deadLetters().clear();
     unrecorded.remove(queue);
   }
 
@@ -235,10 +255,10 @@ final class QueueLeaders {
   // ---- timers
 
   /** Sets a timer of a queue. One that keeps throwing exceptions is put off. */
-  void schedule(QueueLeader queue, Runnable task, long delayMs) {
+  void schedule(ScheduledQueue queue, Runnable task, long delayMs) {
     context.schedule(
         () -> {
-          if (!runUnlessRefused(queue, task) && !stopped) {
+          if (!runUnlessRefused(queue.id(), task) && !stopped) {
             schedule(queue, task, TimeUnit.NANOSECONDS.toMillis(FailedDecisions.REFUSAL_NANOS));
           }
         },
@@ -247,23 +267,23 @@ final class QueueLeaders {
 
   /** Closes an auto-delete queue that lost its last consumer, unless that keeps throwing. */
   void closeIfAbandoned(QueueLeader queue) {
-    runUnlessRefused(queue, queue.deletion()::closeIfAbandoned);
+    runUnlessRefused(queue.id(), queue.deletion()::closeIfAbandoned);
   }
 
-  private boolean runUnlessRefused(QueueLeader queue, Runnable task) {
-    return context.failedDecisions().runUnlessRefused(Attempt.ofTimer(queue.id()), task, context);
+  private boolean runUnlessRefused(long queueId, Runnable task) {
+    return context.failedDecisions().runUnlessRefused(Attempt.ofTimer(queueId), task, context);
   }
 
   /** The leadership has ended. */
   void stop() {
     stopped = true;
-    queues.values().forEach(QueueLeader::countUndelivered);
+    queues.values().forEach(QueueLeader::stop);
   }
 
   // ---- dead letters
 
   /** Whether a queue may forward another dead letter; if not, it is touched when it may. */
-  boolean mayForward(QueueLeader queue) {
+  boolean mayForward(ScheduledQueue queue) {
     if (bytesForwarding < MAX_BYTES_FORWARDING) {
       return true;
     }
@@ -285,7 +305,7 @@ final class QueueLeaders {
   // ---- deliveries
 
   /** A queue may have something to deliver at the end of the burst. */
-  void touch(QueueLeader queue) {
+  void touch(ScheduledQueue queue) {
     if (!queue.touched) {
       queue.touched = true;
       touched.add(queue);
@@ -296,7 +316,7 @@ final class QueueLeaders {
    * The next message of a queue was read from its page. The queue delivers in this burst, however
    * long that is: at its end the message may be paged out again, and the queue would never get on.
    */
-  void onLoaded(QueueLeader queue) {
+  void onLoaded(ScheduledQueue queue) {
     touch(queue);
     loaded.add(queue);
   }
@@ -305,7 +325,7 @@ final class QueueLeaders {
   void touchWaiting() {
     for (QueueLeader queue : queues.values()) {
       if (queue.anyCanReceive()) {
-        touch(queue);
+        queue.touch();
       }
     }
   }
@@ -329,7 +349,8 @@ final class QueueLeaders {
   }
 
   void touchAll() {
-    queues.values().forEach(this::touch);
+    outboxes.values().forEach(this::touch);
+    queues.values().forEach(QueueLeader::touch);
   }
 
   /** Pauses deliveries during a transfer of the leadership. */
@@ -348,7 +369,7 @@ final class QueueLeaders {
     for (long left = stepsLeft; left > 0 && mayExpire.hasNext(); left -= QUEUE_STEPS) {
       long id = mayExpire.next().ref().id();
       if (context.definitions().settings(id).expires() != QueueSettings.UNLIMITED) {
-        get(id).rules().scheduleLease();
+        get(id).scheduleLease();
       }
     }
     if (mayExpire.hasNext()) {
@@ -363,7 +384,7 @@ final class QueueLeaders {
     if (touched.isEmpty() || !mayDeliver()) {
       return;
     }
-    QueueLeader queue;
+    ScheduledQueue queue;
     while (stepsLeft > 0 && (queue = touched.poll()) != null) {
       queue.touched = false;
       if (!loaded.isEmpty()) {
@@ -372,7 +393,7 @@ final class QueueLeaders {
       stepsLeft -= (long) QUEUE_STEPS + deliver(queue, context.bounds().burstSteps());
     }
     if (!loaded.isEmpty()) {
-      List<QueueLeader> late = List.copyOf(loaded);
+      List<ScheduledQueue> late = List.copyOf(loaded);
       loaded.clear();
       late.forEach(one -> deliver(one, context.bounds().burstSteps()));
     }
@@ -385,16 +406,15 @@ final class QueueLeaders {
    * As {@link #deliver()}, and one queue delivers all that it can, since a request is about to see
    * it. The request cannot wait for a later burst instead: a busy queue may never be done.
    */
-  void deliverAllOf(QueueLeader queue) {
+  void deliverAllOf(ScheduledQueue queue) {
     deliver();
     if (queue.touched && mayDeliver()) {
       stepsLeft -= deliver(queue, Integer.MAX_VALUE);
     }
   }
 
-  private int deliver(QueueLeader queue, int maxSteps) {
-    boolean isDeleted = queues.get(queue.id()) != queue;
-    if (isDeleted || !knows(queue.id())) {
+  private int deliver(ScheduledQueue queue, int maxSteps) {
+    if (queue.isDeleted() || !knows(queue.id())) {
       return 0;
     }
     FailedDecisions failures = context.failedDecisions();

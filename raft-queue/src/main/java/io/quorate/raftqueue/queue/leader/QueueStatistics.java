@@ -10,9 +10,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The statistics of one queue at its leader. */
-final class QueueStatistics {
+final class QueueStatistics implements QueueLeader.Statistics {
 
-  private final QueueLeader queue;
+  private final FifoLeader queue;
   private final LeaderContext context;
   private final Throughput published;
   private final Throughput delivered;
@@ -22,7 +22,7 @@ final class QueueStatistics {
   /** Most queues drop nothing. */
   private final Map<Drop.Reason, Throughput> dropped = new HashMap<>();
 
-  QueueStatistics(QueueLeader queue, LeaderContext context) {
+  QueueStatistics(FifoLeader queue, LeaderContext context) {
     this.queue = queue;
     this.context = context;
     this.published = new Throughput(context.nanoTime());
@@ -53,19 +53,25 @@ final class QueueStatistics {
         .add(1, context.burstNanos());
   }
 
-  /** Messages that entered or left the queue, per second. */
-  double traffic() {
+  @Override
+  public int unackedCount() {
+    return queue.unacked.count();
+  }
+
+  @Override
+  public double traffic() {
     long now = context.nanoTime();
     return published.perSecond(now) + acked.perSecond(now);
   }
 
-  StatsReply ofQueue() {
+  @Override
+  public StatsReply ofQueue() {
     StatsReply.Builder stats =
         StatsReply.newBuilder()
             .setReady(queue.readyCount())
-            .setUnacked(queue.unacked().count())
-            .setDelayed(queue.rules().delayedCount())
-            .setDeadLetters(queue.deadLetters().count())
+            .setUnacked(unackedCount())
+            .setDelayed(queue.rules.delays.count())
+            .setDeadLetters(queue.deadLetters.count())
             .setConsumers(queue.consumers().count())
             .setPublished(toMessage(published))
             .setDelivered(toMessage(delivered))
@@ -100,14 +106,15 @@ final class QueueStatistics {
 
   /** Whether a limit has no room for a message of the usual size. */
   private boolean isRefusing(QueueMessages messages) {
-    return !queue.rules().hasRoom(1, messages.payload() / Math.max(1, messages.count()));
+    long bytes = messages.payload() / Math.max(1, messages.count());
+    return !queue.rules.length.hasRoom(queue.settings(), 1, bytes);
   }
 
   /** The consumers that have messages. */
   StatsReply ofConsumers() {
     StatsReply.Builder stats = StatsReply.newBuilder();
     queue
-        .unacked()
+        .unacked
         .oldestNanos()
         .forEach(
             (consumer, sinceNanos) ->

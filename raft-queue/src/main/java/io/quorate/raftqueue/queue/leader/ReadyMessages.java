@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.log.v1.Enqueue;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.Comparator;
@@ -34,6 +36,20 @@ final class ReadyMessages {
 
   ReadyMessages() {
     levels.put(DEFAULT, defaultLevel);
+  }
+
+  /** The value of the column {@link Column#PRIORITY}. */
+  static int priority(QueueSettings rules, Enqueue enqueue) {
+    if (rules.maxPriority() == 0 || !enqueue.hasPriority()) {
+      return 0;
+    }
+    return Math.min(enqueue.getPriority(), rules.maxPriority()) - rules.defaultPriority();
+  }
+
+  void addPriorities(QueueMessages messages) {
+    for (long chunk : messages.chunksWith(Column.PRIORITY)) {
+      messages.forEachValue(chunk, Column.PRIORITY, (at, value) -> addPriority(value, at));
+    }
   }
 
   /** A queue may have messages of this priority from a position on. */

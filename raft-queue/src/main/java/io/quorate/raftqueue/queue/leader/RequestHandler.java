@@ -5,7 +5,6 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.StatsRequest;
 import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,13 +19,11 @@ final class RequestHandler {
   private final LeaderContext context;
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
-  private final Peeks peeks;
 
-  RequestHandler(LeaderContext context, QueueLeaders queues, Peeks peeks) {
+  RequestHandler(LeaderContext context, QueueLeaders queues) {
     this.context = context;
     this.definitions = context.definitions();
     this.queues = queues;
-    this.peeks = peeks;
   }
 
   /** Runs the requests of a frontend in order, up to the first that has to wait. */
@@ -66,25 +63,23 @@ final class RequestHandler {
     if (queueId == 0 && request.hasStats()) {
       return stats(frontend, request.getId(), request.getStats());
     }
-    QueueLeader known = queues.find(queueId);
     if (request.hasForwarded()) {
-      QueueState outbox = known == null ? null : known.state();
-      if (known == null || outbox == null) {
-        frontend.confirm(request.getId());
-      } else {
-        known
-            .deadLetters()
-            .whenForwarded(outbox.lastLetter(), () -> frontend.confirm(request.getId()));
-      }
+      queues.whenForwarded(queueId, () -> frontend.confirm(request.getId()));
       return true;
     }
+    QueueLeader known = queues.find(queueId);
     Long removed = frontend.result(request.getId());
     if (removed != null) { // an earlier leader may have ended before its reply
       replyRemoved(frontend, request, known, removed);
       return true;
     }
     if (request.getKindCase() == Request.KindCase.CANCEL) {
-      return deliverPending(known) && cancel(frontend, request, known);
+      if (known != null) {
+        return known.deliverPending() && known.serve(frontend, request);
+      }
+      frontend.consumers().remove(request.getCancel());
+      frontend.confirmLast(request.getId());
+      return true;
     }
     if (queueId > definitions.lastQueueId()) {
       return false; // a queue that this node's catalog does not know yet
@@ -98,7 +93,7 @@ final class RequestHandler {
       return true;
     }
     boolean needsConsumers = !request.hasGet(); // a new leader does not know them yet
-    if ((needsConsumers && !queues.isDelivering()) || !deliverPending(known)) {
+    if ((needsConsumers && !queues.isDelivering()) || (known != null && !known.deliverPending())) {
       return false;
     }
     return run(frontend, request, queues.get(queueId));
@@ -136,60 +131,16 @@ final class RequestHandler {
       return true;
     }
     QueueDeletion deletion = queue.deletion();
-    switch (request.getKindCase()) {
-      case CONSUME -> {
-        if (deletion.isPending()
-            || (definitions.isAutoDelete(queue.id()) && !deletion.recordConsumer())
-            || (request.getConsume().getTakesOver() && !queue.endConsumers())) {
-          return false;
-        }
-        queue.consume(frontend, id, request.getConsume());
-      }
-      case REDECLARE -> {
-        if (deletion.isPending() || !deletion.redeclare()) {
-          return false;
-        }
-        queue.rules().onRedeclared();
-        reply(frontend, id, queue.statistics().ofQueue());
-      }
-      case DELETE -> {
-        return delete(frontend, request, queue);
-      }
-      case GET -> queue.get(frontend, id, request.getGet());
-      case STATS -> {
-        QueueStatistics statistics = queue.statistics();
-        boolean ofConsumers = request.getStats().getWithConsumers();
-        reply(frontend, id, ofConsumers ? statistics.ofConsumers() : statistics.ofQueue());
-      }
-      case PEEK -> peeks.add(frontend, id, queue, request.getPeek());
-      case PURGE -> {
-        return queue.decidePurge(frontend, request);
-      }
-      case ROOM -> {
-        if (queue.rules().hasRoom(request.getRoom().getMessages(), request.getRoom().getBytes())) {
-          frontend.confirm(id);
-        } else {
-          frontend.refuse(
-              id,
-              Reason.PRECONDITION_FAILED,
-              "the transaction had no effect: a queue of another shard is full");
-        }
-      }
-      case DRAIN -> {
-        if (queue.isLoading()) {
-          return false; // paged out, and ready all the same
-        }
-        Consumer consumer = frontend.consumers().get(request.getDrain());
-        if (consumer == null) {
-          frontend.confirmLast(id);
-        } else {
-          queue.drain(consumer, id);
-        }
-      }
-      case CANCEL, FORWARDED, KIND_NOT_SET ->
-          frontend.refuse(id, Reason.UNAVAILABLE, "request of unknown kind");
-    }
-    return true;
+    return switch (request.getKindCase()) {
+      case CONSUME ->
+          !deletion.isPending()
+              && (!definitions.isAutoDelete(queue.id()) || deletion.recordConsumer())
+              && queue.serve(frontend, request);
+      case REDECLARE ->
+          !deletion.isPending() && deletion.redeclare() && queue.serve(frontend, request);
+      case DELETE -> delete(frontend, request, queue);
+      default -> queue.serve(frontend, request);
+    };
   }
 
   private static void replyRemoved(
@@ -202,28 +153,6 @@ final class RequestHandler {
           queue == null ? StatsReply.getDefaultInstance() : queue.statistics().ofQueue();
       frontend.reply(reply.setStats(stats.toBuilder().setReady(messages)));
     }
-  }
-
-  /** Delivers what is ready; false while a consumer waits for the delivery watermark or a purge. */
-  private boolean deliverPending(@Nullable QueueLeader queue) {
-    if (queue != null) {
-      queues.deliverAllOf(queue);
-    }
-    return queue == null || !(queue.isPurging() || queue.waitsForWatermark());
-  }
-
-  private static boolean cancel(
-      FrontendSession frontend, Request request, @Nullable QueueLeader queue) {
-    Consumer consumer = frontend.consumers().remove(request.getCancel());
-    if (queue == null) {
-      frontend.confirmLast(request.getId());
-    } else if (consumer == null) {
-      queue.cancelAgain(frontend, request.getCancel(), request.getId());
-    } else {
-      consumer.cancelled = true;
-      queue.cancel(consumer, request.getId());
-    }
-    return true;
   }
 
   private boolean delete(FrontendSession frontend, Request request, QueueLeader queue) {

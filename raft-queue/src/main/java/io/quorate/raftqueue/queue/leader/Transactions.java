@@ -62,7 +62,7 @@ final class Transactions {
       }
     }
     for (Outgoing outgoing : transaction.getOutgoingList()) {
-      queues.get(outgoing.getQueueId()); // before it has messages
+      queues.outbox(outgoing.getQueueId()); // before it has messages
     }
     return decided.build();
   }
@@ -103,7 +103,7 @@ final class Transactions {
   private void beginRelease(Operation operation) {
     QueueLeader queue = operation.hasEnqueue() ? null : queues.find(Holds.queueId(operation));
     if (queue != null) {
-      queue.beginRelease(Holds.positions(operation));
+      queue.releases().begin(Holds.positions(operation));
     }
   }
 
@@ -115,11 +115,9 @@ final class Transactions {
     if (operation.hasEnqueue()) {
       return true;
     }
-    DeliveredMessages messages = operation.hasAck() ? operation.getAck() : operation.getRequeue();
+    DeliveredMessages messages = Decisions.released(operation);
     QueueLeader queue = queues.find(messages.getQueueId());
-    return queue != null
-        && queue.state() != null
-        && queue.unacked().hasAll(frontend, messages, meant);
+    return queue != null && queue.releases().hasAll(frontend, messages, meant);
   }
 
   /** An operation of any kind was decided and does not take effect. */
@@ -139,7 +137,7 @@ final class Transactions {
       } else {
         QueueLeader queue = queues.find(Holds.queueId(operation));
         if (queue != null) {
-          queue.endRelease(Holds.positions(operation));
+          queue.releases().end(Holds.positions(operation));
         }
       }
     }
@@ -150,7 +148,7 @@ final class Transactions {
       QueueLeader queue = queues.find(enqueue.getQueueIds(i));
       boolean refused = enqueue.getPlacementsCount() > 0 && enqueue.getPlacements(i).getRefused();
       if (queue != null && !refused) {
-        queue.onNotEnqueued(enqueue.getMessage());
+        queue.unplace(enqueue.getMessage());
       }
     }
   }
@@ -163,7 +161,7 @@ final class Transactions {
         (queueId, positions) -> {
           QueueLeader queue = queues.find(queueId);
           if (queue != null) {
-            queue.onHeld(positions);
+            queue.releases().onHeld(positions);
           }
         });
     long left = hold.getUntilMs() - context.clusterTimeMs();

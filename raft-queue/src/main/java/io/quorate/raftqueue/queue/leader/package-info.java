@@ -2,10 +2,12 @@
  * What the leader of a shard does: <em>decide</em> and <em>react</em>.
  *
  * <ul>
- *   <li>{@code ShardLeader}: the way of every operation through the leader
- *   <li>{@code QueueLeader}: one queue, with {@code QueueConsumers}, {@code UnackedMessages} and
- *       {@code ReadyMessages}; {@code QueueDeletion}: whether it is deleted; {@code
- *       QueueStatistics}
+ *   <li>{@code ShardLeader}: the way of every operation through the leader; {@code Decisions}: what
+ *       the log has for it
+ *   <li>{@code QueueLeader}: one queue of any type; {@code QueueDeletion}: whether it is deleted
+ *   <li>{@code FifoLeader}: a classic or quorum queue. {@code QueueRules} lists its features, each
+ *       of which is one class; {@code Dispatch} chooses message and consumer for {@code Deliverer}
+ *   <li>{@code Forwarder}: sends {@code DeadLetters}, and the operations in an {@code OutboxLeader}
  *   <li>{@code FrontendSession}: the frontends of one node; {@code ConsumerHandover}: what a new
  *       leader learns from them
  *   <li>{@code Transactions}: which transactions commit, and what is held for those of other shards

@@ -1,0 +1,51 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.DeadLetter.Fate;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** The dead letters of a queue, on their way to its dead-letter exchange. */
+final class DeadLetters extends Forwarder {
+
+  private static final long MAX_DELETION_DELAY_MS = 1_000;
+
+  /** When the deletion of the queue was asked for; 0: not yet. */
+  private long deletionDelayedNanos;
+
+  DeadLetters(ScheduledQueue queue) {
+    super(queue);
+  }
+
+  @Override
+  boolean maySend(boolean anyFailed) {
+    return queue.leaders.mayForward(queue);
+  }
+
+  @Override
+  void send(DeadLetter letter, Consumer<Fate> done) {
+    context.forward(letter, done);
+  }
+
+  @Override
+  void onInFlight(long change) {
+    queue.leaders.forwarding(change);
+  }
+
+  /**
+   * Whether the deletion of the queue has to wait for dead letters that are about to leave it: for
+   * a second at most.
+   */
+  boolean delayDeletion() {
+    if (isIdle()) {
+      deletionDelayedNanos = 0;
+      return false;
+    }
+    if (deletionDelayedNanos == 0) {
+      deletionDelayedNanos = context.nanoTime();
+      context.schedule(queue::touch, MAX_DELETION_DELAY_MS);
+    }
+    return context.nanoTime() - deletionDelayedNanos
+        < TimeUnit.MILLISECONDS.toNanos(MAX_DELETION_DELAY_MS);
+  }
+}

@@ -1,0 +1,265 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.ForgetRefused;
+import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Placement;
+import io.quorate.log.v1.Transaction;
+import io.quorate.raftqueue.queue.SessionState;
+import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
+import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns the operations of frontends into those of the log: in the order of their numbers, each
+ * once, and with what their queues have decided.
+ */
+final class Decisions {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ShardLeader.class);
+
+  private final LeaderContext context;
+  private final QueueDefinitions definitions;
+  private final QueueLeaders queues;
+  private final Transactions transactions;
+  private boolean hasLoggedOversized;
+
+  Decisions(LeaderContext context, QueueLeaders queues, Transactions transactions) {
+    this.context = context;
+    this.definitions = context.definitions();
+    this.queues = queues;
+    this.transactions = transactions;
+  }
+
+  void forgetRefused(FrontendSession frontend, long answered) {
+    SessionState session = context.state().session(frontend.session());
+    if (session != null && answered > frontend.answered && session.anyRefusedUpTo(answered)) {
+      frontend.answered = answered;
+      context.append(
+          Operation.newBuilder()
+              .setForgetRefused(
+                  ForgetRefused.newBuilder()
+                      .setSession(frontend.session())
+                      .setUpToSequence(answered)));
+    }
+  }
+
+  /** Appends an operation; false if it names a queue that this node's catalog does not know yet. */
+  boolean decide(FrontendSession frontend, Operation operation) {
+    if (operation.getSequence() != frontend.lastReceived + 1) {
+      return true; // received before
+    }
+    FailedDecisions failures = context.failedDecisions();
+    if (!failures.isEmpty()
+        && failures.isRefused(Attempt.of(frontend.session(), operation), context.nanoTime())) {
+      frontend.resent.remove(operation.getSequence());
+      append(frontend, refusal(operation));
+      return true;
+    }
+    try {
+      return decideNext(frontend, operation);
+    } catch (RuntimeException e) {
+      failures.add(Attempt.of(frontend.session(), operation), e, context);
+      return true; // the frontend sends it to the next leadership
+    }
+  }
+
+  private boolean decideNext(FrontendSession frontend, Operation operation) {
+    Operation decided = operation;
+    switch (operation.getKindCase()) {
+      case ENQUEUE -> {
+        if (!createMissingQueues(operation.getEnqueue())) {
+          return false;
+        }
+        if (operation.getSequence() > frontend.proposedBefore) { // else apply skips this copy
+          decided = decideEnqueue(operation);
+        }
+      }
+      case ACK, REQUEUE -> {
+        DeliveredMessages messages = released(operation);
+        boolean hasRules = operation.hasRequeue() || messages.getRejected();
+        if (hasRules && !queues.knows(messages.getQueueId())) {
+          return false;
+        }
+        decided = decideRelease(frontend, operation, meant(frontend, operation));
+      }
+      case TRANSACTION -> {
+        Transaction transaction = operation.getTransaction();
+        if (!knowsQueues(transaction.getOperationsList())) {
+          return false;
+        }
+        Predicate<Unacked> meant = meant(frontend, operation);
+        decided =
+            operation.toBuilder()
+                .setTransaction(
+                    operation.getSequence() > frontend.proposedBefore
+                        ? transactions.decide(
+                            frontend, transaction, meant, part -> decide(frontend, part, meant))
+                        : Transactions.refusal(transaction)) // apply skips this copy
+                .build();
+      }
+      case HOLD -> {
+        Hold hold = operation.getHold();
+        if (!knowsQueues(hold.getOperationsList())) {
+          return false;
+        }
+        Predicate<Unacked> meant = meant(frontend, operation);
+        decided =
+            operation.toBuilder()
+                .setHold(
+                    operation.getSequence() > frontend.proposedBefore
+                        ? transactions.hold(
+                            frontend, hold, meant, part -> decide(frontend, part, meant))
+                        : Transactions.refusal(hold)) // apply skips this copy
+                .build();
+      }
+      case CANCEL_TRANSACTION ->
+          queues.outbox(operation.getCancelTransaction().getOutgoing().getQueueId());
+      default -> {}
+    }
+    if (decided.getSerializedSize() > context.bounds().operationBytes()) {
+      decided = refuseOversized(decided, operation.getSequence() > frontend.proposedBefore);
+    }
+    append(frontend, decided);
+    return true;
+  }
+
+  private void append(FrontendSession frontend, Operation decided) {
+    frontend.lastReceived = decided.getSequence();
+    context.append(frontend.session(), decided);
+  }
+
+  /**
+   * The refusal of an operation that fits into no Raft entry, such as a large message for tens of
+   * thousands of queues. Proposing it would fail under every leader, and stop the whole shard.
+   *
+   * @param wasDecided whether the queues have counted it
+   */
+  private Operation refuseOversized(Operation operation, boolean wasDecided) {
+    if (wasDecided) {
+      transactions.undo(operation);
+    }
+    if (!hasLoggedOversized) {
+      hasLoggedOversized = true;
+      LOG.warn(
+          "shard {}: refused a message or transaction that is too large together with the list of its queues: expected at most {} bytes, got {}",
+          context.shard(),
+          context.bounds().operationBytes(),
+          operation.getSerializedSize());
+    }
+    return refusal(operation);
+  }
+
+  private static Operation refusal(Operation operation) {
+    // Each release answers a refused transaction with a nack, whatever the operation was.
+    return Operation.newBuilder()
+        .setSequence(operation.getSequence())
+        .setTransaction(Transactions.refusal(operation.getTransaction()))
+        .build();
+  }
+
+  /** Whether the operations of a transaction can be decided; queues are created if need be. */
+  private boolean knowsQueues(List<Operation> operations) {
+    for (Operation operation : operations) {
+      boolean known =
+          operation.hasEnqueue()
+              ? createMissingQueues(operation.getEnqueue())
+              : queues.knows(released(operation).getQueueId());
+      if (!known) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** An operation of a transaction as the log has it. */
+  private Operation decide(
+      FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+    return operation.hasEnqueue()
+        ? decideEnqueue(operation)
+        : decideRelease(frontend, operation, meant);
+  }
+
+  /** An operation with what becomes of its message in each queue, if a queue has rules for it. */
+  private Operation decideEnqueue(Operation operation) {
+    Enqueue enqueue = operation.getEnqueue();
+    Enqueue.Builder placed = null;
+    for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
+      QueueLeader queue = queues.find(enqueue.getQueueIds(i));
+      Placement placement = queue == null ? null : queue.place(enqueue);
+      if (placement != null && placed == null) {
+        placed = enqueue.toBuilder().clearTtlMs();
+        for (int before = 0; before < i; before++) {
+          placed.addPlacements(Placement.getDefaultInstance());
+        }
+      }
+      if (placed != null) {
+        placed.addPlacements(placement == null ? Placement.getDefaultInstance() : placement);
+      }
+    }
+    return placed == null ? operation : operation.toBuilder().setEnqueue(placed).build();
+  }
+
+  private boolean createMissingQueues(Enqueue enqueue) {
+    for (long id : enqueue.getQueueIdsList()) {
+      if (!queues.knows(id)) {
+        return false;
+      }
+      QueueLeader known = queues.find(id);
+      if (context.state().queue(id) != null || (known != null && known.deletion().isCreated())) {
+        continue;
+      }
+      if (definitions.exists(id)) {
+        if (!queues.isCatalogRefreshed()) {
+          return false; // it may have been deleted
+        }
+        queues.get(id).deletion().createIfMissing();
+      } else if (id > definitions.lastQueueId()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  static DeliveredMessages released(Operation operation) {
+    return operation.hasAck() ? operation.getAck() : operation.getRequeue();
+  }
+
+  /**
+   * Which deliveries an operation can be about: the same message may have been delivered to its
+   * consumer again. An operation from before the frontend was attached is about deliveries from
+   * before; one that is sent again, only about those that it named.
+   */
+  private static Predicate<Unacked> meant(FrontendSession frontend, Operation operation) {
+    Set<Unacked> named = frontend.resent.remove(operation.getSequence());
+    boolean before = operation.getSequence() <= frontend.lastBeforeAttached;
+    return unacked -> named == null ? !before || unacked.fromHandover() : named.contains(unacked);
+  }
+
+  private Operation decideRelease(
+      FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+    QueueLeader queue = queues.find(released(operation).getQueueId());
+    return queue == null
+        ? withPositions(operation, List.of(), List.of())
+        : queue.releases().decide(frontend, operation, meant);
+  }
+
+  /** An ack or a requeue with its valid positions only, and the times of their retries. */
+  static Operation withPositions(Operation operation, List<Long> valid, List<Long> retries) {
+    DeliveredMessages messages = released(operation);
+    if (valid.size() == messages.getPositionsCount() && retries.isEmpty()) {
+      return operation;
+    }
+    DeliveredMessages.Builder checked =
+        messages.toBuilder().clearPositions().addAllPositions(valid).addAllReadyAtMs(retries);
+    return operation.hasAck()
+        ? operation.toBuilder().setAck(checked).build()
+        : operation.toBuilder().setRequeue(checked).build();
+  }
+}

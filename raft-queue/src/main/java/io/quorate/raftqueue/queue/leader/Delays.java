@@ -1,0 +1,182 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Messages that are not ready before their time: those published with {@code x-delay}, and requeued
+ * ones in a queue with {@code x-delayed-retry-type}.
+ */
+final class Delays {
+
+  private final FifoLeader queue;
+  private final DueMessages delayed = new DueMessages(Column.READY_AT);
+
+  /** Messages whose delay has not passed, and their bytes. */
+  private long delayedCount;
+
+  private long delayedBytes;
+
+  /** Messages that are not delayed, although their time has not come: a consumer has had them. */
+  private final Set<Long> delivered = new HashSet<>();
+
+  /** The delays up to this time have passed, in milliseconds since 1970. */
+  private long releasedUpToMs;
+
+  /**
+   * Many delays are released over several bursts, chunk by chunk. Meanwhile this earlier time holds
+   * for the chunks that are still due; otherwise it equals {@link #releasedUpToMs}.
+   */
+  private long allReleasedUpToMs;
+
+  Delays(FifoLeader queue) {
+    this.queue = queue;
+    this.releasedUpToMs = queue.context.clusterTimeMs();
+    this.allReleasedUpToMs = releasedUpToMs;
+  }
+
+  /** As {@link DueMessages#next}. */
+  long nextMs() {
+    return delayed.next();
+  }
+
+  long count() {
+    return delayedCount;
+  }
+
+  long bytes() {
+    return delayedBytes;
+  }
+
+  /** Holds a message back until a time, in milliseconds since 1970; false if that has passed. */
+  boolean delay(QueueMessages messages, long position, long readyAtMs) {
+    if (readyAtMs <= releasedUpToMs(messages, position)) {
+      return false;
+    }
+    delivered.remove(position);
+    delayedCount++;
+    delayedBytes += messages.payload(position);
+    delayed.add(messages, messages.chunkOf(position), readyAtMs);
+    return true;
+  }
+
+  /** Counts the delayed messages again; at the beginning and after a purge. */
+  void recount(QueueMessages messages) {
+    delayedCount = 0;
+    delayedBytes = 0;
+    delivered.removeIf(position -> !messages.has(position));
+    for (long chunk : messages.chunksWith(Column.READY_AT)) {
+      messages.forEachValue(
+          chunk,
+          Column.READY_AT,
+          (position, readyAt) -> {
+            if (!messages.isDeadLetter(position) && !delivered.contains(position)) {
+              delay(messages, position, readyAt);
+            }
+          });
+    }
+  }
+
+  /**
+   * When messages that are about to be requeued are ready again, in milliseconds since 1970; empty
+   * if the queue does not delay retries. One that was requeued too often is dropped at once.
+   */
+  List<Long> retryTimes(List<Long> positions) {
+    QueueState state = queue.state();
+    QueueSettings rules = queue.settings();
+    if (rules.retryDelay() == 0 || state == null) {
+      return List.of();
+    }
+    return positions.stream()
+        .map(position -> retryTime(rules, state.messages().deliveryCount(position) + 1))
+        .toList();
+  }
+
+  private long retryTime(QueueSettings rules, int requeues) {
+    return requeues > rules.deliveryLimit()
+        ? 0
+        : queue.context.clusterTimeMs()
+            + (long) Math.min((double) rules.retryDelay() * requeues, rules.maxRetryDelay());
+  }
+
+  /** Whether the delay of a message has not passed. */
+  boolean isDelayed(QueueMessages messages, long position) {
+    return delayedCount > 0
+        && messages.value(Column.READY_AT, position) > releasedUpToMs(messages, position)
+        && !delivered.contains(position);
+  }
+
+  private long releasedUpToMs(QueueMessages messages, long position) {
+    return isReleasing() && delayed.isDue(messages.chunkOf(position), releasedUpToMs)
+        ? allReleasedUpToMs
+        : releasedUpToMs;
+  }
+
+  /** Whether {@link #release} has stopped at its limit. */
+  boolean isReleasing() {
+    return allReleasedUpToMs < releasedUpToMs;
+  }
+
+  /**
+   * A frontend still has a message. It counts as delayed here if an earlier leader's clock was
+   * ahead, or if it was requeued while the frontend was away.
+   */
+  void onHandedOver(QueueMessages messages, long position) {
+    if (isDelayed(messages, position)) {
+      delayedCount--;
+      delayedBytes -= messages.payload(position);
+      delivered.add(position);
+    }
+  }
+
+  /**
+   * Makes the messages ready whose delay has passed, and returns their number.
+   *
+   * @param max after which it stops, at the end of a chunk
+   */
+  int release(QueueMessages messages, int max) {
+    if (!isReleasing()) {
+      if (delayed.next() == Long.MAX_VALUE) {
+        return 0;
+      }
+      long now = queue.context.clusterTimeMs();
+      if (delayed.next() > now) {
+        return 0;
+      }
+      releasedUpToMs = Math.max(releasedUpToMs, now);
+    }
+    int count = 0;
+    while (delayed.next() <= releasedUpToMs && count < max) {
+      for (long position :
+          delayed.take(
+              messages,
+              releasedUpToMs,
+              position -> messages.value(Column.READY_AT, position) > allReleasedUpToMs,
+              Math.min(max, MessageSize.MAX_POSITIONS))) {
+        count++;
+        makeReady(messages, position);
+      }
+    }
+    if (delayed.next() > releasedUpToMs) {
+      allReleasedUpToMs = releasedUpToMs;
+      if (!delivered.isEmpty()) {
+        delivered.removeIf(position -> !messages.has(position));
+      }
+    }
+    return count;
+  }
+
+  private void makeReady(QueueMessages messages, long position) {
+    if (!delivered.remove(position)) {
+      delayedCount--;
+      delayedBytes -= messages.payload(position);
+      queue.rules.onDelayPassed(messages, position);
+    }
+  }
+}

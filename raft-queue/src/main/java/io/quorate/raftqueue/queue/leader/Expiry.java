@@ -1,0 +1,94 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.Enqueue;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The time to live of messages ({@code x-message-ttl}, and their own). A message expires only after
+ * it has had one chance to be delivered, so a waiting consumer gets it even with a time of 0.
+ */
+final class Expiry {
+
+  private final FifoLeader queue;
+  private final DueMessages expiring = new DueMessages(Column.EXPIRES_AT);
+
+  /** Messages from here on have not had their chance to be delivered: they do not expire yet. */
+  private long fresh = Long.MAX_VALUE;
+
+  /** The same of messages whose delay has just passed. */
+  private final Set<Long> released = new HashSet<>();
+
+  Expiry(FifoLeader queue) {
+    this.queue = queue;
+  }
+
+  static long ttl(QueueSettings settings, Enqueue enqueue) {
+    return enqueue.hasTtlMs()
+        ? Math.min(settings.messageTtl(), enqueue.getTtlMs())
+        : settings.messageTtl();
+  }
+
+  /** As {@link DueMessages#next}. */
+  long nextMs() {
+    return expiring.next();
+  }
+
+  void watchAll(QueueMessages messages) {
+    expiring.addAll(messages);
+  }
+
+  /** False if the message never expires. */
+  private boolean watch(QueueMessages messages, long position) {
+    long expiresAt = messages.value(Column.EXPIRES_AT, position);
+    if (expiresAt != 0) {
+      expiring.add(messages, messages.chunkOf(position), expiresAt);
+    }
+    return expiresAt != 0;
+  }
+
+  void onEnqueued(QueueMessages messages, long position) {
+    if (watch(messages, position)) {
+      fresh = Math.min(fresh, position);
+    }
+  }
+
+  void onDelayPassed(QueueMessages messages, long position) {
+    if (watch(messages, position) && messages.deliveryCount(position) == 0) {
+      released.add(position);
+    }
+  }
+
+  void onReady(QueueMessages messages, long position) {
+    released.remove(position);
+    if (position >= fresh) {
+      fresh = position + 1; // all before it were delivered earlier
+    }
+    watch(messages, position);
+  }
+
+  boolean isExpired(QueueMessages messages, long position, int deliveryCount) {
+    long expiresAt = messages.value(Column.EXPIRES_AT, position);
+    return expiresAt != 0
+        && (deliveryCount > 0 || (position < fresh && !released.contains(position)))
+        && expiresAt <= queue.context.clusterTimeMs();
+  }
+
+  /** No consumer waits, so all messages have had their chance. Many take several bursts. */
+  List<Long> takeExpired(QueueMessages messages) {
+    fresh = Long.MAX_VALUE;
+    released.clear();
+    if (expiring.next() == Long.MAX_VALUE) {
+      return List.of();
+    }
+    long now = queue.context.clusterTimeMs();
+    return expiring.next() > now
+        ? List.of()
+        : expiring.take(messages, now, queue::isReady, MessageSize.MAX_POSITIONS);
+  }
+}

@@ -1,0 +1,378 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.link.v1.Request;
+import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Placement;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A classic or quorum queue at its leader: which of its messages are ready, and how that changes
+ * when operations are applied. {@link FifoRequests} and {@link FifoReleases} decide, {@link
+ * QueueRules} has the features, and {@link Deliverer} sends ready messages.
+ *
+ * <p>Invariant: each message is either ready, unacknowledged, delayed, a dead letter, or about to
+ * be removed.
+ */
+final class FifoLeader extends ScheduledQueue implements QueueLeader {
+
+  private static final Dispatch ROUND_ROBIN = new Dispatch.RoundRobin();
+  private static final Dispatch SINGLE = new Dispatch.SingleActive();
+  private static final Dispatch BY_GROUP = new Dispatch.ByGroup();
+
+  final UnackedMessages unacked = new UnackedMessages(this::onReleased);
+  final ReadyMessages ready = new ReadyMessages();
+  final Watermark watermark;
+  final Deliverer deliverer;
+  final QueueRules rules;
+  final DeadLetters deadLetters;
+  private final QueueConsumers consumers = new QueueConsumers();
+  private final QueueDeletion deletion;
+  private final FifoReleases releases;
+  private final FifoSubscriptions subscriptions;
+  private final QueueStatistics statistics;
+
+  /** Null until it is needed: most queues have no groups. */
+  private @Nullable MessageGroups groups;
+
+  private QueueSettings settings = QueueSettings.NONE;
+  private @Nullable Object settingsVersion;
+
+  /**
+   * Whether a purge is in the log and not applied. Meanwhile nothing is delivered: if the purge is
+   * lost with this leader, later messages must not have overtaken those that it was to remove.
+   */
+  boolean purging;
+
+  FifoLeader(long id, LeaderContext context, QueueLeaders leaders) {
+    super(id, context, leaders);
+    this.deletion = new QueueDeletion(this, context, leaders);
+    this.watermark = new Watermark(this);
+    this.deliverer = new Deliverer(this);
+    this.releases = new FifoReleases(this);
+    this.subscriptions = new FifoSubscriptions(this);
+    this.statistics = new QueueStatistics(this, context);
+    this.rules = new QueueRules(this);
+    this.deadLetters = new DeadLetters(this);
+    QueueState state = state();
+    if (state != null) {
+      rules.begin(state.messages());
+      deadLetters.list(state.messages());
+      ready.addPriorities(state.messages());
+    }
+  }
+
+  @Override
+  public QueueConsumers consumers() {
+    return consumers;
+  }
+
+  @Override
+  public QueueDeletion deletion() {
+    return deletion;
+  }
+
+  @Override
+  public FifoReleases releases() {
+    return releases;
+  }
+
+  @Override
+  public FifoSubscriptions subscriptions() {
+    return subscriptions;
+  }
+
+  @Override
+  public QueueStatistics statistics() {
+    return statistics;
+  }
+
+  QueueSettings settings() {
+    Object version = context.definitions().settingsVersion();
+    if (version != settingsVersion && context.definitions().exists(id())) {
+      settings = context.definitions().settings(id());
+      settingsVersion = version;
+    }
+    return settings;
+  }
+
+  /** The queue was declared again, perhaps with other arguments. */
+  void onRedeclared() {
+    settingsVersion = null;
+    rules.lease.renew();
+  }
+
+  Dispatch dispatch() {
+    QueueSettings now = settings();
+    return now.messageGroups() ? BY_GROUP : now.singleActiveConsumer() ? SINGLE : ROUND_ROBIN;
+  }
+
+  MessageGroups groups() {
+    if (groups == null) {
+      groups = new MessageGroups(watermark::mayBeUnacked);
+    }
+    return groups;
+  }
+
+  private void onReleased(long position) {
+    if (groups != null) {
+      groups.onReleased(position);
+    }
+  }
+
+  // ---- ready messages
+
+  @Override
+  public long readyCount() {
+    QueueState state = state();
+    if (state == null) {
+      return 0;
+    }
+    long all = state.messages().count();
+    long letters = deadLetters.count();
+    long delayed = rules.delays.count();
+    long proposed = rules.length.proposed();
+    long count = all - unacked.notReady() - letters - delayed;
+    if (count < 0 || letters < 0 || delayed < 0 || proposed < 0) {
+      context.onDefect(
+          "queue %d has %d messages, but its leader counts %d with consumers, %d dead letters, %d delayed and %d proposed"
+              .formatted(id(), all, unacked.notReady(), letters, delayed, proposed));
+    }
+    return count;
+  }
+
+  @Override
+  public boolean isEmpty() {
+    QueueState state = state();
+    return state == null || state.messages().count() == unacked.count();
+  }
+
+  /** Bytes of bodies and properties of the ready messages. */
+  long readyBytes() {
+    QueueState state = state();
+    return state == null
+        ? 0
+        : state.messages().payload() - deadLetters.bytes() - rules.delays.bytes() - unacked.bytes();
+  }
+
+  boolean isReady(long position) {
+    QueueState state = state();
+    return state != null
+        && state.messages().has(position)
+        && !isHeldBack(state.messages(), position);
+  }
+
+  /** Empties a list of positions, and returns those of ready messages. */
+  List<Long> takeReady(List<Long> positions) {
+    if (positions.isEmpty()) {
+      return List.of();
+    }
+    List<Long> taken = positions.stream().filter(this::isReady).toList();
+    positions.clear();
+    return taken;
+  }
+
+  /** Whether a message is with a consumer, about to be removed, a dead letter, or delayed. */
+  private boolean isHeldBack(QueueMessages messages, long position) {
+    return unacked.has(position)
+        || messages.isDeadLetter(position)
+        || rules.delays.isDelayed(messages, position);
+  }
+
+  LongPredicate heldBack(QueueMessages messages) {
+    return position -> isHeldBack(messages, position);
+  }
+
+  /** A ready message is going to be dropped. */
+  void leave(long position) {
+    QueueState state = state();
+    unacked.leave(position, state == null ? 0 : state.messages().payload(position));
+    ready.remove(position);
+  }
+
+  void makeReady(long position) {
+    unacked.remove(position);
+    QueueState state = state();
+    if (state != null && !state.messages().isDeadLetter(position)) {
+      ready.add(state.messages(), position);
+      rules.onReady(state.messages(), position);
+    }
+    touch();
+  }
+
+  // ---- decide
+
+  @Override
+  public @Nullable Placement place(Enqueue enqueue) {
+    return rules.place(enqueue);
+  }
+
+  @Override
+  public void unplace(Message message) {
+    rules.length.onApplied(MessageStore.payload(message));
+  }
+
+  @Override
+  public boolean serve(FrontendSession frontend, Request request) {
+    return FifoRequests.serve(this, frontend, request);
+  }
+
+  @Override
+  public void scheduleLease() {
+    rules.lease.schedule();
+  }
+
+  @Override
+  public boolean delayDeletion() {
+    return deadLetters.delayDeletion();
+  }
+
+  // ---- deliver
+
+  @Override
+  public boolean anyCanReceive() {
+    return deliverer.anyCanReceive();
+  }
+
+  @Override
+  public boolean deliverPending() {
+    leaders.deliverAllOf(this);
+    return !purging && !deliverer.waitsForWatermark();
+  }
+
+  @Override
+  int deliver(int maxSteps) {
+    QueueState state = state();
+    if (state == null) {
+      deliverer.replyEmpty();
+      return 0;
+    }
+    if (isSetAside()) {
+      return 0;
+    }
+    if (deletion.isPending() || purging) {
+      return 0; // the operation in the log names the ready messages
+    }
+    int released = rules.delays.release(state.messages(), maxSteps);
+    if (rules.delays.isReleasing()) { // messages that are due together are delivered in their order
+      touch();
+      return released;
+    }
+    rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps));
+    deadLetters.forward(state.messages());
+    return released + deliverer.steps();
+  }
+
+  // ---- react
+
+  @Override
+  public void onEnqueued(QueueState state, long position) {
+    statistics.onPublished();
+    rules.onEnqueued(state.messages(), position);
+    ready.addPriority(state.messages().value(Column.PRIORITY, position), position);
+    touch();
+  }
+
+  @Override
+  public void onNotEnqueued(QueueState state, Message message) {
+    unplace(message);
+  }
+
+  /** A client has acked a message, or the leader has for a consumer without acks. */
+  @Override
+  public void onAcked(QueueState state, long position) {
+    Unacked message = release(position);
+    ready.remove(position);
+    statistics.onAcked();
+    if (message != null) {
+      deliverer.sendIfAutoAcked(message);
+    }
+    watermark.onRemoved(position);
+    dispatch().onAcked(this);
+  }
+
+  @Override
+  public void onDropped(QueueState state, long position, Drop.Reason reason) {
+    statistics.onDropped(reason);
+    release(position);
+    if (state.messages().isDeadLetter(position)) {
+      deadLetters.add(state.messages(), position);
+    }
+    touch(); // the queue may still be too long
+    watermark.onRemoved(position);
+  }
+
+  /** Takes a message from its consumer, if one has it: it was acked or rejected. */
+  private @Nullable Unacked release(long position) {
+    Unacked message = unacked.remove(position);
+    if (message != null) {
+      message.consumer().idleSinceNanos = context.burstNanos();
+    }
+    return message;
+  }
+
+  @Override
+  public void onRequeued(QueueState state, long position, long readyAtMs) {
+    statistics.onRequeued();
+    if (rules.delays.delay(state.messages(), position, readyAtMs)) {
+      unacked.remove(position);
+      touch();
+    } else {
+      makeReady(position);
+    }
+  }
+
+  @Override
+  public void onDeadLettered(QueueState state, long position) {
+    deadLetters.add(state.messages(), position);
+    touch();
+  }
+
+  @Override
+  public void onLetterLeaving(QueueState state, long position) {
+    deadLetters.onLeaving(state.messages(), position);
+  }
+
+  @Override
+  public void onLetterParked(QueueState state, long position, boolean parked) {
+    deadLetters.onParked(state.messages(), position, parked);
+  }
+
+  @Override
+  public void onPurged(QueueState state, long purged) {
+    QueueMessages messages = state.messages();
+    purging = false;
+    unacked.allPositions().toList().stream()
+        .filter(position -> !messages.has(position))
+        .forEach(unacked::remove);
+    watermark.onPurged(messages);
+    deadLetters.list(messages);
+    rules.delays.recount(messages);
+    touch();
+  }
+
+  @Override
+  public void onWatermarkRaised(QueueState state) {
+    touch();
+  }
+
+  @Override
+  public void onDeleted() {
+    deliverer.onDeleted();
+    deadLetters.clear();
+  }
+
+  @Override
+  public void stop() {
+    deliverer.countUndelivered();
+  }
+}

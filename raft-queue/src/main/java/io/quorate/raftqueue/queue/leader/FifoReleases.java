@@ -1,0 +1,92 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.Operation;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Decides the acks, rejections and requeues of one queue. */
+final class FifoReleases implements QueueLeader.Releases {
+
+  private final FifoLeader queue;
+
+  FifoReleases(FifoLeader queue) {
+    this.queue = queue;
+  }
+
+  @Override
+  public Operation decide(FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+    DeliveredMessages messages = Decisions.released(operation);
+    List<Long> valid =
+        queue.unacked.decideRelease(frontend, messages, meant, operation.hasRequeue());
+    if (messages.getRejected() && queue.settings().deadLetterExchange() != null) {
+      return operation.toBuilder()
+          .setDrop(
+              Drop.newBuilder()
+                  .setQueueId(queue.id())
+                  .addAllPositions(valid)
+                  .setReason(Drop.Reason.REJECTED)
+                  .setDeadLetter(true))
+          .build();
+    }
+    List<Long> retries = operation.hasAck() ? List.of() : queue.rules.delays.retryTimes(valid);
+    return Decisions.withPositions(operation, valid, retries);
+  }
+
+  @Override
+  public boolean hasAll(
+      FrontendSession frontend, DeliveredMessages released, Predicate<Unacked> meant) {
+    return queue.state() != null && queue.unacked.hasAll(frontend, released, meant);
+  }
+
+  @Override
+  public void begin(List<Long> positions) {
+    positions.forEach(queue.unacked::beginRequeue);
+  }
+
+  @Override
+  public void end(List<Long> positions) {
+    requeue(new ArrayList<>(positions.stream().filter(queue.unacked::endRequeue).toList()));
+  }
+
+  @Override
+  public boolean anyRequeuing() {
+    return queue.unacked.anyRequeuing();
+  }
+
+  /** The leader itself requeues messages. It changes the list. */
+  void requeue(List<Long> positions) {
+    positions.removeIf(position -> !queue.unacked.beginRequeue(position));
+    for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
+      int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
+      List<Long> some = positions.subList(from, to);
+      queue.context.append(
+          Operation.newBuilder()
+              .setRequeue(
+                  DeliveredMessages.newBuilder()
+                      .setQueueId(queue.id())
+                      .addAllPositions(some)
+                      .addAllReadyAtMs(queue.rules.delays.retryTimes(some))));
+    }
+  }
+
+  @Override
+  public void onHeld(List<Long> positions) {
+    QueueState state = queue.state();
+    for (long position : positions) {
+      if (state != null && state.messages().has(position)) {
+        queue.rules.delays.onHandedOver(state.messages(), position);
+        queue.unacked.hold(position, state.messages().payload(position));
+        if (MessageGroups.hasGroup(state.messages(), position)) {
+          queue.groups().onHeld(state.messages(), position);
+        }
+        queue.ready.remove(position);
+      }
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.link.v1.ConsumerState;
+import io.quorate.link.v1.Get;
+import io.quorate.link.v1.Reply;
+import io.quorate.link.v1.Request;
+import io.quorate.link.v1.StatsReply;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Purge;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.UnackedMessages.PendingGet;
+
+/** Answers the requests that are about one classic or quorum queue. */
+final class FifoRequests {
+
+  private FifoRequests() {}
+
+  /** False if the request has to wait. */
+  static boolean serve(FifoLeader queue, FrontendSession frontend, Request request) {
+    long id = request.getId();
+    switch (request.getKindCase()) {
+      case CONSUME -> {
+        if (request.getConsume().getTakesOver() && !queue.subscriptions().endAll()) {
+          return false;
+        }
+        consume(queue, frontend, id, request.getConsume());
+      }
+      case CANCEL -> cancel(queue, frontend, id, request.getCancel());
+      case DRAIN -> {
+        if (queue.deliverer.isLoading()) {
+          return false; // paged out, and ready all the same
+        }
+        drain(queue, frontend, id, request.getDrain());
+      }
+      case GET -> {
+        Get get = request.getGet();
+        queue.rules.lease.renew();
+        queue.deliverer.addGet(new PendingGet(frontend, id, get.getConsumer(), get.getAutoAck()));
+      }
+      case REDECLARE -> {
+        queue.onRedeclared();
+        frontend.reply(Reply.newBuilder().setId(id).setStats(queue.statistics().ofQueue()));
+      }
+      case STATS -> {
+        QueueStatistics statistics = queue.statistics();
+        StatsReply stats =
+            request.getStats().getWithConsumers() ? statistics.ofConsumers() : statistics.ofQueue();
+        frontend.reply(Reply.newBuilder().setId(id).setStats(stats));
+      }
+      case PEEK -> queue.leaders.peeks.add(frontend, id, queue, request.getPeek());
+      case PURGE -> {
+        return purge(queue, frontend, request);
+      }
+      case ROOM -> {
+        long bytes = request.getRoom().getBytes();
+        if (queue.rules.length.hasRoom(queue.settings(), request.getRoom().getMessages(), bytes)) {
+          frontend.confirm(id);
+        } else {
+          frontend.refuse(
+              id,
+              Reason.PRECONDITION_FAILED,
+              "the transaction had no effect: a queue of another shard is full");
+        }
+      }
+      case DELETE, FORWARDED, KIND_NOT_SET ->
+          frontend.refuse(id, Reason.UNAVAILABLE, "request of unknown kind");
+    }
+    return true;
+  }
+
+  private static void consume(
+      FifoLeader queue, FrontendSession frontend, long requestId, ConsumerState state) {
+    if (queue.consumers().anyExclusive()
+        || (state.getExclusive()
+            && (queue.consumers().count() > 0 || !queue.dispatch().allowsExclusive()))) {
+      frontend.refuse(requestId, Reason.ACCESS_REFUSED, "queue in exclusive use");
+      return;
+    }
+    Consumer consumer = new Consumer(frontend, state);
+    frontend.consumers().add(consumer);
+    queue.consumers().add(consumer);
+    queue.touch();
+    frontend.confirm(requestId);
+  }
+
+  private static void cancel(
+      FifoLeader queue, FrontendSession frontend, long requestId, long consumerId) {
+    Consumer consumer = frontend.consumers().remove(consumerId);
+    if (consumer == null) {
+      queue.deliverer.cancelAgain(frontend, consumerId, requestId);
+    } else {
+      consumer.cancelled = true;
+      queue.subscriptions().remove(consumer);
+      queue.deliverer.confirmWhenSent(consumer, requestId);
+    }
+  }
+
+  /** What is ready was delivered: takes back the credit that is left. */
+  private static void drain(
+      FifoLeader queue, FrontendSession frontend, long requestId, long consumerId) {
+    Consumer consumer = frontend.consumers().get(consumerId);
+    if (consumer == null) {
+      frontend.confirmLast(requestId);
+    } else {
+      consumer.credit = 0;
+      queue.deliverer.confirmWhenSent(consumer, requestId);
+    }
+  }
+
+  /** False if the request has to wait: the session has its result when the purge is applied. */
+  private static boolean purge(FifoLeader queue, FrontendSession frontend, Request request) {
+    if (queue.purging) {
+      return false;
+    }
+    QueueState state = queue.state();
+    if (state == null || state.messages().count() == 0) {
+      frontend.reply(Reply.newBuilder().setId(request.getId()).setPurged(0));
+      return true;
+    }
+    Operation purge =
+        Operation.newBuilder()
+            .setPurge(
+                Purge.newBuilder()
+                    .setQueueId(queue.id())
+                    .setUpToPosition(state.messages().nextPosition() - 1)
+                    .addAllExceptPositions(queue.unacked.positions().toList())
+                    .setRequest(frontend.idInLog(request)))
+            .build();
+    if (purge.getSerializedSize() > queue.context.bounds().operationBytes()) {
+      frontend.refuse(
+          request.getId(),
+          Reason.PRECONDITION_FAILED,
+          "too many unacknowledged messages for a purge, which has to list all %d: acknowledge some, or close their consumers"
+              .formatted(queue.unacked.count()));
+      return true;
+    }
+    queue.purging = true;
+    queue.context.append(null, purge);
+    return false;
+  }
+}

@@ -1,0 +1,65 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.DeadLetter.Fate;
+import io.quorate.raftqueue.queue.Outbox;
+import io.quorate.raftqueue.queue.QueueState;
+import java.util.function.Consumer;
+
+/**
+ * An {@link Outbox} at its leader: sends what transactions have for one other shard, in order. It
+ * has no definition, no settings and no consumers.
+ */
+final class OutboxLeader extends ScheduledQueue {
+
+  final Forwarder operations;
+
+  OutboxLeader(long id, LeaderContext context, QueueLeaders leaders) {
+    super(id, context, leaders);
+    this.operations = new Operations(this);
+    QueueState state = state();
+    if (state != null) {
+      operations.list(state.messages());
+    }
+  }
+
+  @Override
+  int deliver(int maxSteps) {
+    QueueState state = state();
+    if (state != null && !isSetAside()) {
+      operations.forward(state.messages());
+    }
+    return 0;
+  }
+
+  @Override
+  public void onDeadLettered(QueueState state, long position) {
+    operations.add(state.messages(), position);
+    touch();
+  }
+
+  @Override
+  public void onLetterLeaving(QueueState state, long position) {
+    operations.onLeaving(state.messages(), position);
+  }
+
+  private static final class Operations extends Forwarder {
+
+    Operations(OutboxLeader outbox) {
+      super(outbox);
+    }
+
+    @Override
+    boolean maySend(boolean anyFailed) {
+      return !anyFailed; // no operation overtakes another
+    }
+
+    @Override
+    void send(DeadLetter letter, Consumer<Fate> done) {
+      context.send(
+          Outbox.target(queue.id()),
+          Outbox.operation(letter),
+          isTaken -> done.accept(isTaken ? Fate.TAKEN : Fate.UNSETTLED));
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.raftqueue.queue.ApplyListener;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue of any type, or an outbox, which {@link QueueLeaders} gives a turn at the end of a burst.
+ */
+abstract class ScheduledQueue implements ApplyListener {
+
+  final LeaderContext context;
+  final QueueLeaders leaders;
+  private final long id;
+
+  /** Whether it is listed in {@link QueueLeaders#touch}. */
+  boolean touched;
+
+  ScheduledQueue(long id, LeaderContext context, QueueLeaders leaders) {
+    this.id = id;
+    this.context = context;
+    this.leaders = leaders;
+  }
+
+  public final long id() {
+    return id;
+  }
+
+  public final @Nullable QueueState state() {
+    return context.state().queue(id);
+  }
+
+  public final boolean isSetAside() {
+    return context.state().quarantines().has(id);
+  }
+
+  public final void touch() {
+    leaders.touch(this);
+  }
+
+  final boolean isDeleted() {
+    return leaders.listener(id) != this;
+  }
+
+  /**
+   * Sends messages, as far as the watermark and memory allow.
+   *
+   * @param maxSteps messages after which it stops, and touches the queue for a later burst
+   * @return how many messages it has released, sent or dropped
+   */
+  abstract int deliver(int maxSteps);
+
+  /** Reads a message from its page. The queue then delivers in the same burst. */
+  final void load(QueueMessages messages, long position, Runnable loaded) {
+    MessageStore store = context.state().store();
+    store.load(
+        messages,
+        position,
+        () -> {
+          loaded.run();
+          leaders.onLoaded(this);
+        });
+    store.readAhead(messages, position);
+  }
+}

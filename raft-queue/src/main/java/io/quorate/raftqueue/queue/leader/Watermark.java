@@ -1,0 +1,88 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.DeliveryWatermark;
+import io.quorate.log.v1.Operation;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Which messages of a queue may have been delivered before.
+ *
+ * <p>Invariant: a message that needs an ack is delivered only up to the replicated delivery
+ * watermark. So the next leader knows which messages it has to flag redelivered.
+ */
+final class Watermark {
+
+  private final ScheduledQueue queue;
+  private final WatermarkStep step;
+  private long requested;
+
+  /** Messages up to here may have been delivered by an earlier leader. */
+  private final long redeliveredUpTo;
+
+  /** Messages that were sent on a link that broke: they may have been delivered. */
+  private final Set<Long> redelivered = new HashSet<>();
+
+  Watermark(ScheduledQueue queue) {
+    this.queue = queue;
+    LeaderContext.Options options = queue.context.options();
+    this.step = new WatermarkStep(options.watermarkMinStep(), options.watermarkMaxStep());
+    QueueState state = queue.state();
+    this.redeliveredUpTo =
+        state == null
+            ? 0
+            : Math.min(state.deliveryWatermark(), state.messages().nextPosition() - 1);
+  }
+
+  /** Proposes a higher watermark when deliveries come near it; false if this one has to wait. */
+  boolean admits(QueueState state, long position) {
+    long watermark = state.deliveryWatermark();
+    boolean near = position > watermark - step.messages() / 2;
+    if (near && requested <= watermark) {
+      requested = position + step.next(queue.context.nanoTime(), position > watermark);
+      queue.context.append(
+          Operation.newBuilder()
+              .setDeliveryWatermark(
+                  DeliveryWatermark.newBuilder().setQueueId(queue.id()).setPosition(requested)));
+    }
+    if (position > watermark) {
+      step.deliveryWaits();
+      return false;
+    }
+    return true;
+  }
+
+  /** Whether a higher watermark is in the log and not applied. */
+  boolean isRising(QueueState state) {
+    return requested > state.deliveryWatermark();
+  }
+
+  boolean isRedelivered(long position, int deliveryCount) {
+    return deliveryCount > 0 || position <= redeliveredUpTo || redelivered.contains(position);
+  }
+
+  /** Whether a consumer that is not handed over yet may have a message. */
+  boolean mayBeUnacked(long position) {
+    return position <= redeliveredUpTo && !queue.leaders.consumersKnown();
+  }
+
+  boolean anyMayBeUnacked() {
+    return redeliveredUpTo != 0 && !queue.leaders.consumersKnown();
+  }
+
+  void onLostWithLink(long position) {
+    redelivered.add(position);
+  }
+
+  void onRemoved(long position) {
+    if (!redelivered.isEmpty()) {
+      redelivered.remove(position);
+    }
+  }
+
+  void onPurged(QueueMessages messages) {
+    redelivered.removeIf(position -> !messages.has(position));
+  }
+}
