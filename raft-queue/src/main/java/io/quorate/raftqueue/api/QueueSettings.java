@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.api;
 
-import java.util.function.ToLongFunction;
-import java.util.function.Function;
-import java.util.Map;
 import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,19 +1,19 @@
 package io.quorate.raftqueue.catalog;
 
-import java.util.List;
-import io.quorate.raftqueue.api.QueueType;
-import io.quorate.raftqueue.api.QueueArgument.Values;
-import io.quorate.raftqueue.api.QueueArgument.Use;
-import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueArgument;
+import io.quorate.raftqueue.api.QueueArgument.Use;
+import io.quorate.raftqueue.api.QueueArgument.Values;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueType;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;

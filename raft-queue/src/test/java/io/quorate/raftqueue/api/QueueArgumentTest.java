@@ -26,7 +26,8 @@ class QueueArgumentTest {
     "target-group-size, 3, 5, 3"
   })
   void theEffectivePolicyHasTheStricterLimit(String key, long own, long operator, long expected) {
-    assertThat(QueueArgument.effectivePolicy(policy(Map.of(key, own)), policy(Map.of(key, operator))))
+    assertThat(
+            QueueArgument.effectivePolicy(policy(Map.of(key, own)), policy(Map.of(key, operator))))
         .isEqualTo(Map.of(key, expected));
   }
 
@@ -45,7 +46,8 @@ class QueueArgumentTest {
   void theEffectivePolicyAloneGivesTheSettingsOfBothPolicies() {
     for (long seed = 0; seed < 1_000; seed++) {
       Random random = new Random(seed);
-      Map<String, Object> type = Map.of("x-queue-type", random.nextBoolean() ? "quorum" : "classic");
+      Map<String, Object> type =
+          Map.of("x-queue-type", random.nextBoolean() ? "quorum" : "classic");
       Map<String, Object> own = someKeys(random, false);
       Map<String, Object> operator = someKeys(random, true);
       Map<String, Object> effective = QueueArgument.effectivePolicy(policy(own), policy(operator));

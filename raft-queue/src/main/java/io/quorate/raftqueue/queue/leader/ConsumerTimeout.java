@@ -29,7 +29,8 @@ final class ConsumerTimeout {
       queue.leaders.schedule(
           queue,
           this::checkTimeouts,
-          Math.max(MIN_TIMEOUT_CHECK_MS, Math.min(QueueRules.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
+          Math.max(
+              MIN_TIMEOUT_CHECK_MS, Math.min(QueueRules.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
     }
   }
 

@@ -200,7 +200,8 @@ final class Deliverer {
     Consumer consumer = get.frontend().consumers().get(get.consumer());
     if (consumer == null) {
       ConsumerState.Builder state = ConsumerState.newBuilder().setId(get.consumer());
-      consumer = new Consumer(get.frontend(), state.setQueueId(queue.id()).setForGets(true).build());
+      consumer =
+          new Consumer(get.frontend(), state.setQueueId(queue.id()).setForGets(true).build());
       get.frontend().consumers().add(consumer);
     }
     return consumer;

@@ -74,7 +74,12 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
     queue.rules.delays.onHandedOver(state.messages(), position);
     Unacked message =
         new Unacked(
-            consumer, true, null, null, queue.context.nanoTime(), state.messages().payload(position));
+            consumer,
+            true,
+            null,
+            null,
+            queue.context.nanoTime(),
+            state.messages().payload(position));
     queue.unacked.add(position, message);
     if (MessageGroups.hasGroup(state.messages(), position)) { // the settings may be unknown yet
       queue.groups().onDelivered(state.messages(), position, consumer);

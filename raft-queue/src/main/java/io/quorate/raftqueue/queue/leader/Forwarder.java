@@ -23,8 +23,8 @@ import java.util.function.Consumer;
  * operations in an {@link OutboxLeader}. A new leader begins with all that are still there: those
  * that an earlier one had forwarded have no effect at their targets.
  *
- * <p>A letter that its target does not take is tried again each second. When one that no queue wants
- * holds back too many later ones, it is parked: see {@link ParkedLetters}.
+ * <p>A letter that its target does not take is tried again each second. When one that no queue
+ * wants holds back too many later ones, it is parked: see {@link ParkedLetters}.
  */
 abstract class Forwarder {
 

@@ -101,7 +101,9 @@ interface QueueLeader extends ApplyListener {
 
   long readyCount();
 
-  /** Whether it has no other messages than unacknowledged ones; delayed ones and dead letters count. */
+  /**
+   * Whether it has no other messages than unacknowledged ones; delayed ones and dead letters count.
+   */
   boolean isEmpty();
 
   /** What becomes of a message in this queue; null if it is stored without a limit. */
@@ -113,7 +115,9 @@ interface QueueLeader extends ApplyListener {
   /** Answers a request, or refuses a kind that such a queue lacks. False if it has to wait. */
   boolean serve(FrontendSession frontend, Request request);
 
-  /** Delivers what is ready, since a request is about to see the queue. False if that has to wait. */
+  /**
+   * Delivers what is ready, since a request is about to see the queue. False if that has to wait.
+   */
   boolean deliverPending();
 
   /** Whether a consumer or a get could receive a message. */

@@ -16,6 +16,8 @@ public enum Column {
   READY_AT,
   /** By how much the priority is above the default of the queue, or below it. */
   PRIORITY,
-  /** A hash that relates messages: of their group, or in a last-value queue of their routing key. */
+  /**
+   * A hash that relates messages: of their group, or in a last-value queue of their routing key.
+   */
   KEY
 }
