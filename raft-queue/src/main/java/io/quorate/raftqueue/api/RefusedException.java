@@ -21,7 +21,13 @@ public final class RefusedException extends RuntimeException {
     /** The protocol does not have what the request names, such as an exchange type. */
     COMMAND_INVALID,
     /** No reply in time: no leader, or no majority. */
-    UNAVAILABLE
+    UNAVAILABLE,
+    /** The user may not enter the virtual host, or has reached a limit of connections. */
+    NOT_ALLOWED,
+    /** The broker ends a connection: for an operator, a deleted user, or its own shutdown. */
+    CONNECTION_FORCED,
+    /** A connection holds more memory than it may. */
+    RESOURCE_EXHAUSTED
   }
 
   private static final long serialVersionUID = 1L;
@@ -30,6 +36,21 @@ public final class RefusedException extends RuntimeException {
   public RefusedException(Reason reason, String text) {
     super(text, null, false, false);
     this.reason = reason;
+  }
+
+  public static RefusedException noQueue(String name, String vhost) {
+    return new RefusedException(
+        Reason.NOT_FOUND, "no queue '" + name + "' in vhost '" + vhost + "'");
+  }
+
+  public static RefusedException noExchange(String name, String vhost) {
+    return new RefusedException(
+        Reason.NOT_FOUND, "no exchange '" + name + "' in vhost '" + vhost + "'");
+  }
+
+  public static RefusedException defaultExchange() {
+    return new RefusedException(
+        Reason.ACCESS_REFUSED, "operation not permitted on the default exchange");
   }
 
   /** A future that has failed with this exception. */

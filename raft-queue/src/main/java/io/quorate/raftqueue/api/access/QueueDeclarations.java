@@ -1,0 +1,115 @@
+package io.quorate.raftqueue.api.access;
+
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Places and declares queues. Checks no rights: see {@link VhostOperations}. Thread-safe. */
+public final class QueueDeclarations {
+
+  /**
+   * A queue as a client asks for it.
+   *
+   * @param exclusive whether it belongs to the connection that declares it
+   */
+  public record NewQueue(
+      String name,
+      boolean durable,
+      boolean exclusive,
+      boolean autoDelete,
+      Map<String, Object> arguments) {}
+
+  /**
+   * @param isNew whether the queue did not exist before
+   */
+  public record Declared(QueueDefinition queue, QueueStats stats, boolean isNew) {}
+
+  private final Broker broker;
+
+  public QueueDeclarations(Broker broker) {
+    this.broker = broker;
+  }
+
+  /**
+   * Chooses the shard. The queue of a client has its leader on the client's node, unless the client
+   * asks for balance. The admin APIs always balance: their node says nothing about the clients.
+   *
+   * @param connection as in {@link QueueDefinition#owner}; null for the admin APIs
+   */
+  public DeclareQueue place(String vhost, NewQueue queue, @Nullable String connection) {
+    String owner = queue.exclusive() ? connection : null;
+    boolean isBalanced =
+        connection == null || "balanced".equals(queue.arguments().get("x-queue-leader-locator"));
+    return new DeclareQueue(
+        vhost,
+        queue.name(),
+        queue.durable(),
+        owner != null,
+        queue.autoDelete(),
+        owner,
+        queue.durable() && owner == null ? broker.placeQueue(isBalanced) : broker.localShard(),
+        queue.arguments());
+  }
+
+  /**
+   * Declares a queue. Replaces one of the same name that was lost with its node, whatever
+   * connection owned it. A client that reconnects from there finds its exclusive and transient
+   * queues deleted, as in RabbitMQ, and can declare them again.
+   */
+  public CompletableFuture<Declared> declare(DeclareQueue declaration) {
+    QueueDefinition known = broker.catalog().queue(declaration.vhost(), declaration.name());
+    if (known == null || known.ref().replicated() || known.ref().shard() == broker.localShard()) {
+      return create(declaration);
+    }
+    // waits for an unreachable node until it is back or given up
+    return broker
+        .stats(known.ref())
+        .handle((stats, error) -> error != null && broker.isLost(known.ref()))
+        .thenCompose(isLost -> isLost ? replace(known, declaration) : create(declaration));
+  }
+
+  private CompletableFuture<Declared> replace(QueueDefinition replaced, DeclareQueue declaration) {
+    return broker
+        .changeCatalog(new CatalogChange.DeleteReplacedQueue(replaced.ref().id()))
+        .thenCompose(done -> create(declaration));
+  }
+
+  private CompletableFuture<Declared> create(DeclareQueue declaration) {
+    return broker
+        .changeCatalog(declaration)
+        .thenCompose(
+            result -> {
+              CatalogResult.Queue declared = (CatalogResult.Queue) result;
+              long expires = broker.catalog().settings(declared.queue()).expires();
+              return declared.created() && expires == QueueSettings.UNLIMITED
+                  ? CompletableFuture.completedFuture(
+                      new Declared(declared.queue(), QueueStats.EMPTY, true))
+                  : declareAgain(declared, declaration);
+            });
+  }
+
+  /**
+   * The queue existed, or its leader has to know of it since it expires when it is unused. If it is
+   * about to be deleted, this client gets a new one.
+   */
+  private CompletableFuture<Declared> declareAgain(
+      CatalogResult.Queue declared, DeclareQueue declaration) {
+    QueueDefinition queue = declared.queue();
+    return broker
+        .redeclare(queue.ref())
+        .thenApply(stats -> new Declared(queue, stats, declared.created()))
+        .exceptionallyCompose(
+            error ->
+                RefusedException.is(error, RefusedException.Reason.NOT_FOUND)
+                    ? replace(queue, declaration)
+                    : CompletableFuture.failedFuture(error));
+  }
+}

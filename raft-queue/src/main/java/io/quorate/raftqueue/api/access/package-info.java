@@ -1,0 +1,8 @@
+/**
+ * What a user can do with the exchanges, queues and bindings of a virtual host. Every protocol and
+ * every admin API calls these classes, so each rule exists once.
+ */
+@NullMarked
+package io.quorate.raftqueue.api.access;
+
+import org.jspecify.annotations.NullMarked;
