@@ -9,6 +9,7 @@
   <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.quorate.amqp" level="ERROR"/>
+  <logger name="io.quorate.frontend" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="OUT"/>
   </root>

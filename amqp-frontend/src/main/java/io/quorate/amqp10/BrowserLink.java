@@ -1,10 +1,10 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.channel.QueueTransformation;
-import io.quorate.amqp.message.Addresses;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Terminus;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.message.Addresses;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.message.v1.PeekedMessage.State;
 import io.quorate.raftqueue.api.PeekOptions;

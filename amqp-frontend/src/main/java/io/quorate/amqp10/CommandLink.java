@@ -1,13 +1,13 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.AmqpSettings;
-import io.quorate.amqp.message.Amqp10Message;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Transfer;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.message.Amqp10Message;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 

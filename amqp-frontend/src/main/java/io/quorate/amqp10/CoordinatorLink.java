@@ -1,14 +1,7 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.DropReason;
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.FrontendContext;
-import io.quorate.amqp.Router;
-import io.quorate.amqp.channel.AckBatch;
-import io.quorate.amqp.channel.Transaction;
-import io.quorate.amqp.connection.InboundFlowControl;
-import io.quorate.amqp.message.Amqp10Message;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.DeliveryState;
@@ -17,6 +10,13 @@ import io.quorate.amqp10.protocol.EndpointError;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.amqp10.protocol.TransactionRequest;
+import io.quorate.frontend.core.AckBatch;
+import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.InboundFlowControl;
+import io.quorate.frontend.core.Router;
+import io.quorate.frontend.core.Transaction;
+import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.QueueRef;

@@ -1,14 +1,14 @@
 package io.quorate.amqp10;
 
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.QueueDeclarations;
-import io.quorate.amqp.QueueDeclarations.Declared;
-import io.quorate.amqp.connection.ConnectionUser;
-import io.quorate.amqp.message.Addresses;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
+import io.quorate.frontend.core.ConnectionUser;
+import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.core.QueueDeclarations.Declared;
+import io.quorate.frontend.message.Addresses;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;

@@ -1,11 +1,11 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.connection.InboundFlowControl;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.DeliveryState;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Transfer;
+import io.quorate.frontend.core.InboundFlowControl;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

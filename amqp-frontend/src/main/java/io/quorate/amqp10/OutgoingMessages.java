@@ -1,15 +1,15 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.channel.AckBatch;
-import io.quorate.amqp.channel.AckSender;
-import io.quorate.amqp.channel.QueueTransformation;
-import io.quorate.amqp.channel.UnackedDeliveries;
-import io.quorate.amqp.message.Amqp10Format;
 import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.amqp10.protocol.Frames;
 import io.quorate.amqp10.protocol.Transfer;
+import io.quorate.frontend.core.AckBatch;
+import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.UnackedDeliveries;
+import io.quorate.frontend.message.Amqp10Format;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.message.Amqp10Message;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
+import io.quorate.frontend.message.Amqp10Message;
 import java.util.ArrayDeque;
 import java.util.Objects;
 

@@ -1,7 +1,5 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.message.Amqp10Format;
-import io.quorate.amqp.message.Amqp10Message;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.EndpointException;
@@ -11,6 +9,8 @@ import io.quorate.amqp10.protocol.Properties;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.amqp10.protocol.Unsigned;
+import io.quorate.frontend.message.Amqp10Format;
+import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.message.v1.Delivery;
 import java.util.Date;
 import java.util.List;

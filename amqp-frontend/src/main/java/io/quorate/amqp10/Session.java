@@ -1,9 +1,5 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.channel.AckBatch.Kind;
-import io.quorate.amqp.channel.AckSender;
-import io.quorate.amqp.channel.Transaction;
-import io.quorate.amqp.connection.EventQueue;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Begin;
 import io.quorate.amqp10.protocol.Condition;
@@ -17,6 +13,10 @@ import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Performative;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.amqp10.protocol.Transfer;
+import io.quorate.frontend.core.AckBatch.Kind;
+import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.EventQueue;
+import io.quorate.frontend.core.Transaction;
 import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import java.nio.ByteBuffer;

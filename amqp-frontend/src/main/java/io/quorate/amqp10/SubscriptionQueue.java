@@ -1,13 +1,13 @@
 package io.quorate.amqp10;
 
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.QueueDeclarations;
-import io.quorate.amqp.connection.ConnectionUser;
-import io.quorate.amqp.message.Addresses;
-import io.quorate.amqp.message.Addresses.Destination;
 import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
+import io.quorate.frontend.core.ConnectionUser;
+import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.message.Addresses.Destination;
 import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;

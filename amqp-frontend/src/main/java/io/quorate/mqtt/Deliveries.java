@@ -1,10 +1,10 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.DropReason;
-import io.quorate.amqp.channel.AckBatch;
-import io.quorate.amqp.channel.AckSender;
-import io.quorate.amqp.message.Addresses;
-import io.quorate.amqp.message.MqttFormat;
+import io.quorate.frontend.core.AckBatch;
+import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.mqtt.Subscriptions.Match;

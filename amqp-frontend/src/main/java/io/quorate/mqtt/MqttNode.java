@@ -1,6 +1,6 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.FrontendContext;
+import io.quorate.frontend.core.FrontendContext;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

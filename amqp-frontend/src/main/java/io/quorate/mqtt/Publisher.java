@@ -1,15 +1,15 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.AmqpSettings;
-import io.quorate.amqp.DropReason;
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.FrontendContext;
-import io.quorate.amqp.Router;
-import io.quorate.amqp.connection.EventQueue;
-import io.quorate.amqp.connection.InboundFlowControl;
-import io.quorate.amqp.message.Addresses;
-import io.quorate.amqp.message.MqttFormat;
 import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.EventQueue;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.InboundFlowControl;
+import io.quorate.frontend.core.Router;
+import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.Acknowledgement;
 import io.quorate.mqtt.protocol.MqttException;

@@ -1,9 +1,9 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.DropReason;
-import io.quorate.amqp.FrontendMetrics;
-import io.quorate.amqp.message.Addresses;
-import io.quorate.amqp.message.MqttFormat;
+import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.mqtt.protocol.Publish;

@@ -1,7 +1,7 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.QueueDeclarations;
-import io.quorate.amqp.QueueDeclarations.Declared;
+import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.core.QueueDeclarations.Declared;
 import io.quorate.mqtt.protocol.Properties;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;

@@ -1,10 +1,10 @@
 package io.quorate.mqtt;
 
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.FrontendContext;
-import io.quorate.amqp.channel.AckBatch;
-import io.quorate.amqp.channel.CreditWindow;
-import io.quorate.amqp.connection.EventQueue;
+import io.quorate.frontend.core.AckBatch;
+import io.quorate.frontend.core.CreditWindow;
+import io.quorate.frontend.core.EventQueue;
+import io.quorate.frontend.core.FrontendContext;
 import io.quorate.message.v1.Delivery;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;

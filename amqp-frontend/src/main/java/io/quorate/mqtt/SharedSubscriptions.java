@@ -1,8 +1,8 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.QueueDeclarations;
-import io.quorate.amqp.message.Addresses;
 import io.quorate.amqp.protocol.OctetText;
+import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;

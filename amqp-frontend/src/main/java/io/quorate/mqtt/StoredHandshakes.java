@@ -2,10 +2,10 @@ package io.quorate.mqtt;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.QueueDeclarations;
-import io.quorate.amqp.connection.EventQueue;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.frontend.core.EventQueue;
+import io.quorate.frontend.core.QueueDeclarations;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;

@@ -1,6 +1,6 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.message.Addresses;
+import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Subscribe;

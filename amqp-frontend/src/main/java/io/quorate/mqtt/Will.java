@@ -1,12 +1,12 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.DropReason;
-import io.quorate.amqp.FrontendMetrics;
-import io.quorate.amqp.QueueDeclarations;
-import io.quorate.amqp.connection.EventQueue;
-import io.quorate.amqp.message.Addresses;
-import io.quorate.amqp.message.MqttFormat;
 import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.EventQueue;
+import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.Property;

@@ -1,4 +1,4 @@
-/** Tests of the frontend's structure. */
+/** Tests of the errors of AMQP 0-9-1. */
 @NullMarked
 package io.quorate.amqp;
 

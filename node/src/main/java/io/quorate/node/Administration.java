@@ -3,7 +3,7 @@ package io.quorate.node;
 import io.quorate.admin.OperatorKey;
 import io.quorate.admin.http.HttpApi;
 import io.quorate.admin.server.AdminServer;
-import io.quorate.amqp.channel.AdminMessages;
+import io.quorate.frontend.core.AdminMessages;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.raftqueue.api.ServerTls;

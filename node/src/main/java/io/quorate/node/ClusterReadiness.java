@@ -3,7 +3,7 @@ package io.quorate.node;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.DefinitionsText;
 import io.quorate.admin.server.AdminSettings;
-import io.quorate.amqp.AmqpSettings;
+import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.ExitCode;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.admin.server.AdminSettings;
-import io.quorate.amqp.AmqpSettings;
+import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.ConfigurationException;
 import io.quorate.node.config.NodeSettings;

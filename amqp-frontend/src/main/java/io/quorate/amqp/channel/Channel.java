@@ -10,6 +10,8 @@ import io.quorate.amqp.protocol.ReplyCode;
 import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.amqp.protocol.method.ChannelClose;
 import io.quorate.amqp.protocol.method.ChannelCloseOk;
+import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.Transaction;
 import io.quorate.raftqueue.api.AuditLog;
 import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
 import java.nio.ByteBuffer;

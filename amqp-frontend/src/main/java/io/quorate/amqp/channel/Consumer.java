@@ -1,5 +1,8 @@
 package io.quorate.amqp.channel;
 
+import io.quorate.frontend.core.AckBatch;
+import io.quorate.frontend.core.CreditWindow;
+import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.ConsumerHandle;

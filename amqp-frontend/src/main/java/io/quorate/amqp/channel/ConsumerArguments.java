@@ -1,8 +1,8 @@
 package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.PublishHeaders;
 import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.Map;
 import java.util.Set;

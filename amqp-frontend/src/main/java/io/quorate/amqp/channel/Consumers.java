@@ -1,15 +1,20 @@
 package io.quorate.amqp.channel;
 
-import io.quorate.amqp.AmqpSettings;
-import io.quorate.amqp.DropReason;
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.FrontendContext;
 import io.quorate.amqp.connection.Connection;
-import io.quorate.amqp.connection.EventQueue;
 import io.quorate.amqp.protocol.method.BasicCancel;
 import io.quorate.amqp.protocol.method.BasicCancelOk;
 import io.quorate.amqp.protocol.method.BasicConsume;
 import io.quorate.amqp.protocol.method.BasicConsumeOk;
+import io.quorate.frontend.core.AckBatch;
+import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.CreditWindow;
+import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.EventQueue;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.Transaction;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.ConsumerHandle;

@@ -5,6 +5,7 @@ import io.quorate.amqp.Errors;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicPublish;
+import io.quorate.frontend.message.PublishedMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;

@@ -1,9 +1,9 @@
 package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.NameGenerator;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.BasicConsume;
+import io.quorate.frontend.core.NameGenerator;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;

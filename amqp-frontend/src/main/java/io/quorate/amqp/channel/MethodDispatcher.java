@@ -1,12 +1,7 @@
 package io.quorate.amqp.channel;
 
-import io.quorate.amqp.DropReason;
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.FrontendContext;
-import io.quorate.amqp.FrontendMetrics;
-import io.quorate.amqp.channel.AckBatch.Kind;
 import io.quorate.amqp.connection.Connection;
-import io.quorate.amqp.message.BasicFormat;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.ProtocolConstants;
 import io.quorate.amqp.protocol.method.AccessRequestOk;
@@ -39,6 +34,14 @@ import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.TxCommitOk;
 import io.quorate.amqp.protocol.method.TxRollbackOk;
 import io.quorate.amqp.protocol.method.TxSelectOk;
+import io.quorate.frontend.core.AckBatch.Kind;
+import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.Transaction;
+import io.quorate.frontend.message.BasicFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;

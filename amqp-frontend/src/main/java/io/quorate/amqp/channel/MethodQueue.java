@@ -2,10 +2,11 @@ package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
-import io.quorate.amqp.connection.EventQueue;
-import io.quorate.amqp.connection.InboundFlowControl;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.EventQueue;
+import io.quorate.frontend.core.InboundFlowControl;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,6 @@
 package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.QueueDeclarations;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.QueueBind;
 import io.quorate.amqp.protocol.method.QueueBindOk;
@@ -13,6 +12,7 @@ import io.quorate.amqp.protocol.method.QueuePurge;
 import io.quorate.amqp.protocol.method.QueuePurgeOk;
 import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.QueueUnbindOk;
+import io.quorate.frontend.core.QueueDeclarations;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.DeleteCondition;

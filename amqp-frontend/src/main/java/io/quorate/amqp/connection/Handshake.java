@@ -1,8 +1,6 @@
 package io.quorate.amqp.connection;
 
-import io.quorate.amqp.AmqpSettings;
 import io.quorate.amqp.Errors;
-import io.quorate.amqp.ServerProperties;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.ProtocolConstants;
 import io.quorate.amqp.protocol.ProtocolException;
@@ -12,6 +10,10 @@ import io.quorate.amqp.protocol.method.ConnectionStart;
 import io.quorate.amqp.protocol.method.ConnectionStartOk;
 import io.quorate.amqp.protocol.method.ConnectionTune;
 import io.quorate.amqp.protocol.method.ConnectionTuneOk;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.ClientEndpoint;
+import io.quorate.frontend.core.ClientLogin;
+import io.quorate.frontend.core.ServerProperties;
 import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.settings.SettingValues;

@@ -1,5 +1,5 @@
 /**
- * A client's connection. {@link io.quorate.amqp.connection.ClientEndpoint} has what connections of
+ * A client's connection. {@link io.quorate.frontend.core.ClientEndpoint} has what connections of
  * all protocols do alike: login, flow control, waiting for the broker, and the end.
  *
  * <p>{@link io.quorate.amqp.connection.Connection} is that of AMQP 0-9-1. It reads frames and hands

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.method.BasicPublish;
+import io.quorate.frontend.message.PublishedMessage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 

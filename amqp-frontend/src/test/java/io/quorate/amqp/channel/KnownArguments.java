@@ -1,6 +1,8 @@
 package io.quorate.amqp.channel;
 
-import io.quorate.amqp.PublishHeaders;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.message.PublishHeaders;
+import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.raftqueue.api.PublishOptions;
 import java.util.Set;
 

@@ -2,10 +2,10 @@ package io.quorate.amqp.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.amqp.AmqpSettings;
 import io.quorate.amqp.protocol.method.QueueDelete;
 import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.QueueUnbindOk;
+import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,7 @@
 package io.quorate.amqp.channel;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.quorate.amqp.FrontendContext;
-import io.quorate.amqp.FrontendMetrics;
-import io.quorate.amqp.UsageCounts;
 import io.quorate.amqp.connection.Connection;
-import io.quorate.amqp.connection.Peer;
 import io.quorate.amqp.connection.Transport;
 import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.FrameDecoder;
@@ -17,7 +13,11 @@ import io.quorate.amqp.protocol.method.ChannelOpen;
 import io.quorate.amqp.protocol.method.ConnectionOpen;
 import io.quorate.amqp.protocol.method.ConnectionStartOk;
 import io.quorate.amqp.protocol.method.ConnectionTuneOk;
-import io.quorate.amqp.transform.Transformations;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.Peer;
+import io.quorate.frontend.core.UsageCounts;
+import io.quorate.frontend.transform.Transformations;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;

@@ -1,6 +1,6 @@
 package io.quorate.node.config;
 
-import io.quorate.amqp.AmqpSettings;
+import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.cluster.ClusterSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.quorate.admin.server.AdminSettings;
-import io.quorate.amqp.AmqpSettings;
+import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.shard.ShardSettings;
 import java.nio.file.Files;

@@ -1,0 +1,101 @@
+package io.quorate.frontend.core;
+
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.Outcome;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Sends the acks, rejects and requeues of a channel to the broker, in one batch per consumer and
+ * burst, and counts those in flight. Synchronous methods of the channel are answered when none is:
+ * then all earlier acks are replicated.
+ */
+public final class AckSender {
+
+  /** Notified on the connection's thread when the broker answered a batch. */
+  @FunctionalInterface
+  public interface Listener {
+
+    /**
+     * @param isKnown false if the broker closed before it answered
+     */
+    void onAckAnswered(boolean isKnown);
+  }
+
+  private final Broker broker;
+  private final FrontendMetrics metrics;
+  private final EventQueue events;
+  private final Listener listener;
+  private final List<AckBatch> batches = new ArrayList<>();
+  private int inFlight;
+
+  public AckSender(FrontendContext context, EventQueue events, Listener listener) {
+    this.broker = context.broker();
+    this.metrics = context.metrics();
+    this.events = events;
+    this.listener = listener;
+  }
+
+  /** Whether all acks and requeues so far are replicated. */
+  public boolean isDone() {
+    return inFlight == 0 && batches.isEmpty();
+  }
+
+  public void add(AckBatch.Kind kind, AckBatch batch, long position) {
+    if (batch.isEmpty()) {
+      batches.add(batch);
+    }
+    batch.add(kind, position);
+  }
+
+  /**
+   * Sends what was gathered.
+   *
+   * @param isAwaited whether the client waits for the answer of a later method
+   */
+  public void flush(boolean isAwaited) {
+    if (batches.isEmpty()) {
+      return;
+    }
+    for (AckBatch batch : batches) {
+      long[] acked = batch.take(AckBatch.Kind.ACK);
+      if (acked.length > 0) {
+        metrics.acked(acked.length);
+        inFlight++;
+        broker.ack(batch.queue(), batch.consumerId(), acked, isAwaited, new Answer());
+      }
+      long[] rejected = batch.take(AckBatch.Kind.REJECT);
+      if (rejected.length > 0) {
+        metrics.acked(rejected.length);
+        inFlight++;
+        broker.reject(batch.queue(), batch.consumerId(), rejected, new Answer());
+      }
+      long[] requeued = batch.take(AckBatch.Kind.REQUEUE);
+      if (requeued.length > 0) {
+        Arrays.sort(requeued);
+        metrics.requeued(requeued.length);
+        inFlight++;
+        broker.requeue(batch.queue(), batch.consumerId(), requeued, new Answer());
+      }
+    }
+    batches.clear();
+  }
+
+  private final class Answer extends EventQueue.Event implements Completion {
+    private volatile Outcome outcome = Outcome.UNKNOWN;
+
+    @Override
+    public void done(Outcome result) {
+      outcome = result;
+      events.post(this);
+    }
+
+    @Override
+    protected void handle() {
+      inFlight--;
+      listener.onAckAnswered(outcome != Outcome.UNKNOWN);
+    }
+  }
+}

@@ -1,0 +1,361 @@
+package io.quorate.frontend.core;
+
+import com.google.protobuf.ByteString;
+import io.quorate.amqp.Errors;
+import io.quorate.amqp.channel.MethodDispatcher;
+import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.amqp.protocol.method.BasicPublish;
+import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.PropertyNames;
+import io.quorate.frontend.message.PublishedMessage;
+import io.quorate.frontend.transform.Transformation;
+import io.quorate.frontend.transform.Transformations;
+import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Message;
+import io.quorate.message.v1.PeekedMessage;
+import io.quorate.raftqueue.api.Access;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.ExclusiveAccess;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.PeekResult;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes and gets messages without a connection, by the rules of a channel. Thread-safe. */
+public final class AdminMessages implements Messages {
+
+  /** Bytes of a header frame beside the properties. */
+  private static final int FRAME_OVERHEAD = 22;
+
+  private static final int TRANSFORMATION_RUNS = 10;
+
+  private final Broker broker;
+  private final Router router;
+  private final int maxBodyBytes;
+  private final int maxPropertyBytes;
+  private final Transformations transformations;
+
+  public AdminMessages(Broker broker, SettingValues settings) {
+    this.broker = broker;
+    this.router = new Router(broker, System::nanoTime);
+    this.maxBodyBytes = settings.size(AmqpSettings.MAX_MESSAGE);
+    this.maxPropertyBytes = settings.size(AmqpSettings.FRAME_MAX) - FRAME_OVERHEAD;
+    this.transformations = new Transformations(settings.size(AmqpSettings.TRANSFORM_MAX_BYTES));
+  }
+
+  // ---- publish
+
+  @Override
+  public CompletableFuture<List<QueueRef>> publish(
+      UserDefinition user,
+      String vhost,
+      String exchange,
+      String routingKey,
+      Map<String, Object> properties,
+      ByteString body,
+      boolean plan) {
+    return refusing(
+        () -> {
+          Access access = access(user, vhost);
+          access.publish(exchange);
+          PublishedMessage message = message(exchange, routingKey, properties, body);
+          access.publish(exchange, message::routingKeys);
+          message.checkProperties(user.name(), access.mayImpersonate());
+          if (message.wantsDirectReply()) {
+            throw Errors.noReplyConsumer();
+          }
+          if (!broker.isWritable()) {
+            throw blocked();
+          }
+          List<QueueRef> known = route(vhost, message);
+          return (known == null || known.isEmpty()
+                  ? broker.refreshCatalog().thenApply(refreshed -> route(vhost, message))
+                  : CompletableFuture.completedFuture(known))
+              .thenCompose(
+                  queues -> {
+                    if (queues == null) {
+                      throw Errors.noExchange(exchange, vhost);
+                    }
+                    if (!broker.isWritable(queues)) {
+                      throw blocked();
+                    }
+                    return plan || queues.isEmpty()
+                        ? CompletableFuture.completedFuture(queues)
+                        : send(vhost, message, queues);
+                  });
+        });
+  }
+
+  private RefusedException blocked() {
+    return new RefusedException(
+        Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());
+  }
+
+  /** The message as a client would send it. */
+  private PublishedMessage message(
+      String exchange, String routingKey, Map<String, Object> properties, ByteString body) {
+    if (body.size() > maxBodyBytes) {
+      throw Errors.messageTooLarge(body.size(), maxBodyBytes);
+    }
+    BasicPublish publish = new BasicPublish(exchange, routingKey, true, false);
+    byte[] encoded;
+    try {
+      publish.write(new ByteArrayWriter(64)); // checks the length of the names
+      encoded = ContentHeader.encode(PropertyNames.encode(properties));
+    } catch (IllegalArgumentException e) {
+      throw new RefusedException(Reason.COMMAND_INVALID, "invalid message: " + e.getMessage());
+    }
+    if (encoded.length > maxPropertyBytes) {
+      throw Errors.messageTooLarge(encoded.length, maxPropertyBytes);
+    }
+    return new PublishedMessage(publish, ContentHeader.of(body.size(), encoded), body);
+  }
+
+  /** Null if the exchange does not exist. */
+  private @Nullable List<QueueRef> route(String vhost, PublishedMessage message) {
+    return router.route(vhost, message.publish().exchange(), message.routingKeys(), message);
+  }
+
+  private CompletableFuture<List<QueueRef>> send(
+      String vhost, PublishedMessage published, List<QueueRef> queues) {
+    PublishOptions options =
+        published.options(router.isDelaying(vhost, published.publish().exchange(), published));
+    Message message = published.toStored(options, null);
+    return await(done -> broker.publish(message, options, queues, done))
+        .thenApply(
+            outcome -> {
+              if (outcome == Outcome.REJECTED) {
+                throw new RefusedException(Reason.PRECONDITION_FAILED, Outcome.WHY_REJECTED);
+              }
+              return outcome == Outcome.ACCEPTED ? queues : List.<QueueRef>of();
+            });
+  }
+
+  @Override
+  public CompletableFuture<Transformed> transform(
+      String steps,
+      String exchange,
+      String routingKey,
+      Map<String, Object> properties,
+      ByteString body) {
+    return refusing(
+        () -> {
+          String problem = Transformation.problem(steps);
+          if (problem != null) {
+            throw new RefusedException(Reason.COMMAND_INVALID, "invalid steps: " + problem);
+          }
+          PublishedMessage published = message(exchange, routingKey, properties, body);
+          Message message = published.toStored(published.options(false), null);
+          try {
+            Message transformed = message;
+            long shortest = Long.MAX_VALUE;
+            for (int i = 0; i < TRANSFORMATION_RUNS; i++) { // the first ones are slow
+              long start = System.nanoTime();
+              transformed = QueueTransformation.transform(transformations, steps, message);
+              shortest = Math.min(shortest, System.nanoTime() - start);
+            }
+            return CompletableFuture.completedFuture(new Transformed(transformed, shortest));
+          } catch (Transformation.FailedException | IllegalArgumentException e) {
+            throw new RefusedException(
+                Reason.PRECONDITION_FAILED,
+                "the transformation fails, so consumers would receive the message as it is: "
+                    + e.getMessage());
+          }
+        });
+  }
+
+  // ---- get and peek
+
+  @Override
+  public CompletableFuture<List<Delivery>> get(
+      UserDefinition user,
+      String vhost,
+      String queue,
+      int maxMessages,
+      long maxBytes,
+      Release release,
+      BooleanSupplier isAwaited) {
+    return refusing(
+        () ->
+            find(user, vhost, queue)
+                .thenCompose(
+                    found -> {
+                      MethodDispatcher.requireGet(broker.catalog(), found);
+                      Got got = new Got(found.ref(), isAwaited);
+                      return get(got, maxMessages, maxBytes)
+                          .handle((done, error) -> error)
+                          .thenCompose(
+                              error ->
+                                  release(got, error == null ? release : Release.REQUEUE)
+                                      .thenCompose(
+                                          released ->
+                                              error == null
+                                                  ? CompletableFuture.completedFuture(got.messages)
+                                                  : CompletableFuture.failedFuture(error)));
+                    }));
+  }
+
+  /** Messages that are not released yet. */
+  private static final class Got {
+    final QueueRef queue;
+    final List<Delivery> messages = new ArrayList<>();
+    final BooleanSupplier isAwaited;
+    long consumer;
+
+    Got(QueueRef queue, BooleanSupplier isAwaited) {
+      this.queue = queue;
+      this.isAwaited = isAwaited;
+    }
+  }
+
+  private CompletableFuture<Void> get(Got got, int maxMessages, long maxBytes) {
+    return broker
+        .get(got.queue, false)
+        .thenCompose(
+            result -> {
+              Delivery delivery = result.delivery();
+              if (delivery != null) {
+                got.messages.add(convert(delivery));
+                got.consumer = result.consumer();
+              }
+              if (!got.isAwaited.getAsBoolean()) {
+                throw new RefusedException(
+                    Reason.UNAVAILABLE,
+                    "the messages were not read in time and stay in the queue; ask for fewer");
+              }
+              if (delivery == null) {
+                return CompletableFuture.completedFuture(null);
+              }
+              long bytes = MessageSize.inFlight(delivery.getMessage());
+              return maxMessages == 1 || bytes >= maxBytes
+                  ? CompletableFuture.completedFuture(null)
+                  : get(got, maxMessages - 1, maxBytes - bytes);
+            });
+  }
+
+  private CompletableFuture<?> release(Got got, Release release) {
+    if (got.messages.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    long[] positions = got.messages.stream().mapToLong(Delivery::getPosition).toArray();
+    return await(
+        done -> {
+          switch (release) {
+            case ACK -> broker.ack(got.queue, got.consumer, positions, true, done);
+            case REJECT -> broker.reject(got.queue, got.consumer, positions, done);
+            case REQUEUE -> broker.requeue(got.queue, got.consumer, positions, done);
+          }
+        });
+  }
+
+  @Override
+  public CompletableFuture<PeekResult> peek(
+      UserDefinition user, String vhost, String queue, PeekOptions options) {
+    return refusing(
+        () ->
+            find(user, vhost, queue)
+                .thenCompose(found -> broker.peek(found.ref(), options))
+                .thenApply(
+                    page ->
+                        new PeekResult(
+                            page.messages().stream().map(AdminMessages::convert).toList(),
+                            page.next())));
+  }
+
+  private static PeekedMessage convert(PeekedMessage message) {
+    return message.toBuilder().setDelivery(convert(message.getDelivery())).build();
+  }
+
+  /** Administration sees messages as consumers of AMQP 0-9-1 do. */
+  private static Delivery convert(Delivery delivery) {
+    return delivery.toBuilder().setMessage(BasicFormat.convert(delivery.getMessage())).build();
+  }
+
+  /** A queue that the user may read. */
+  private CompletableFuture<QueueDefinition> find(UserDefinition user, String vhost, String name) {
+    access(user, vhost).readQueue(name);
+    return broker
+        .find(() -> broker.catalog().queue(vhost, name), () -> Errors.noQueue(name, vhost))
+        .thenApply(ExclusiveAccess::requireShared);
+  }
+
+  @Override
+  public Map<String, Object> properties(Message message) {
+    return PropertyNames.decode(BasicFormat.properties(message));
+  }
+
+  // ---- in general
+
+  private Access access(UserDefinition user, String vhost) {
+    if (broker.catalog().vhost(vhost) == null) {
+      throw Errors.noVhost(vhost);
+    }
+    Access access = Access.of(broker.catalog(), user, vhost);
+    if (access == null) {
+      throw Errors.vhostRefused(vhost, user.name());
+    }
+    return access;
+  }
+
+  private interface Operation {
+    void start(Completion done);
+  }
+
+  private static CompletableFuture<Outcome> await(Operation operation) {
+    CompletableFuture<Outcome> future = new CompletableFuture<>();
+    operation.start(
+        outcome -> {
+          if (outcome == Outcome.UNKNOWN) {
+            future.completeExceptionally(
+                new RefusedException(Reason.UNAVAILABLE, "the node is shutting down"));
+          } else {
+            future.complete(outcome);
+          }
+        });
+    return future;
+  }
+
+  /** Turns the errors of the protocol into refusals. */
+  private static <T> CompletableFuture<T> refusing(Supplier<CompletableFuture<T>> operation) {
+    CompletableFuture<T> result;
+    try {
+      result = operation.get();
+    } catch (ProtocolException | RefusedException e) {
+      result = CompletableFuture.failedFuture(e);
+    }
+    return result.exceptionallyCompose(
+        error ->
+            CompletableFuture.failedFuture(
+                RefusedException.cause(error) instanceof ProtocolException refused
+                    ? new RefusedException(reason(refused), String.valueOf(refused.getMessage()))
+                    : RefusedException.cause(error)));
+  }
+
+  private static Reason reason(ProtocolException error) {
+    return switch (error.replyCode()) {
+      case NOT_FOUND -> Reason.NOT_FOUND;
+      case ACCESS_REFUSED, NOT_ALLOWED -> Reason.ACCESS_REFUSED;
+      case RESOURCE_LOCKED -> Reason.RESOURCE_LOCKED;
+      case PRECONDITION_FAILED -> Reason.PRECONDITION_FAILED;
+      default -> Reason.COMMAND_INVALID;
+    };
+  }
+}

@@ -1,0 +1,414 @@
+package io.quorate.frontend.core;
+
+import io.quorate.amqp.Errors;
+import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
+import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A connection of a client, whatever its protocol: what it has, how it waits for the broker, and
+ * how it ends. {@link Protocol} has the differences.
+ *
+ * <pre>
+ * HANDSHAKE        ->  OPEN      the client has logged in and chosen a virtual host
+ * HANDSHAKE, OPEN  ->  LEAVING   the client closes: its channels and queues are released
+ * LEAVING          ->  CLOSED    they are released, or time is up: the client gets its answer
+ * HANDSHAKE, OPEN  ->  CLOSING   an error, or the node stops: the client is notified
+ * CLOSING          ->  CLOSED    the client has answered, or time is up
+ * any              ->  CLOSED    the socket is closed, or is about to be
+ * </pre>
+ *
+ * All calls are made on the connection's thread. Invariant: a connection that ends requeues the
+ * deliveries of its channels and deletes its exclusive queues, once.
+ */
+public final class ClientEndpoint {
+
+  public enum State {
+    HANDSHAKE,
+    OPEN,
+    LEAVING,
+    CLOSING,
+    CLOSED
+  }
+
+  /**
+   * What protocols do differently. {@code toString} names the client, with its address, for logs.
+   */
+  public interface Protocol {
+
+    /** The broker has answered: reads the input that had to wait. */
+    void resumeInput();
+
+    /** The socket can be written to again. */
+    void onWritable();
+
+    /** The rights of the user may have changed. */
+    void onAccessChanged();
+
+    /**
+     * Notifies a client that supports it.
+     *
+     * @param reason why a publisher waits for the broker; null when it waits no more
+     */
+    default void notifyBlocked(@Nullable String reason) {}
+
+    /** For administration; called while the connection is open. */
+    ClientConnection describe();
+
+    /** Closes the connection because of an error, which can be an internal one. */
+    void onFailure(RuntimeException failure);
+
+    void closeByOperator(String reason);
+
+    void onTokenExpired();
+
+    /** Ends the channels. The future completes when their deliveries are requeued. */
+    CompletableFuture<?> release();
+  }
+
+  private static final Logger log = LoggerFactory.getLogger(ClientEndpoint.class);
+
+  private final FrontendContext context;
+  private final ClientSocket socket;
+  private final Peer peer;
+  private final Protocol protocol;
+  private final EventQueue events;
+  private final InboundFlowControl flowControl;
+  private final ExclusiveQueues exclusiveQueues;
+  private final ConnectionUser owner;
+  private final ClientLogin login;
+  private final List<Runnable> flushRequests = new ArrayList<>();
+  private State state = State.HANDSHAKE;
+
+  /** Answers of the broker that later input waits for. */
+  private int awaited;
+
+  public ClientEndpoint(
+      FrontendContext context, ClientSocket socket, Peer peer, Protocol protocol) {
+    this.context = context;
+    this.socket = socket;
+    this.peer = peer;
+    this.protocol = protocol;
+    this.events = new EventQueue(socket, this::onEvents);
+    this.flowControl =
+        new InboundFlowControl(
+            context, socket, events, protocol::notifyBlocked, protocol::resumeInput);
+    this.exclusiveQueues =
+        new ExclusiveQueues(context.broker(), socket, context.names().next("connection-"));
+    this.owner = new ConnectionUser(context, peer, socket, this::onTokenExpired);
+    this.login = new ClientLogin(this, context, peer);
+    socket.schedule(
+        context.settings().millis(AmqpSettings.HANDSHAKE_TIMEOUT), this::onHandshakeTimeout);
+  }
+
+  public FrontendContext context() {
+    return context;
+  }
+
+  public Peer peer() {
+    return peer;
+  }
+
+  public EventQueue events() {
+    return events;
+  }
+
+  public InboundFlowControl flowControl() {
+    return flowControl;
+  }
+
+  public ExclusiveQueues exclusiveQueues() {
+    return exclusiveQueues;
+  }
+
+  public ConnectionUser owner() {
+    return owner;
+  }
+
+  public ClientLogin login() {
+    return login;
+  }
+
+  public State state() {
+    return state;
+  }
+
+  public boolean isOpen() {
+    return state == State.OPEN;
+  }
+
+  /** Whether input still counts. */
+  public boolean isReceiving() {
+    return state == State.HANDSHAKE || state == State.OPEN;
+  }
+
+  // ---- handshake
+
+  /** The client speaks another protocol, on the same socket: this connection does nothing more. */
+  public void abandon() {
+    state = State.CLOSED;
+  }
+
+  /** The handshake is complete. */
+  public void onOpened() {
+    state = State.OPEN;
+    log.info("connection {} opened: user '{}', vhost '{}'", protocol, owner.name(), owner.vhost());
+  }
+
+  private void onHandshakeTimeout() {
+    if (state == State.HANDSHAKE) {
+      log.warn("connection {}: not open in time, closing it", protocol);
+      drop();
+    }
+  }
+
+  // ---- waiting for the broker
+
+  /** Whether later input has to wait; {@link Protocol#resumeInput} follows. */
+  public boolean isWaiting() {
+    return (awaited > 0 || flowControl.isAwaitingTurn()) && isReceiving();
+  }
+
+  /** Goes on with the broker's answer, unless the connection has ended. Later input waits. */
+  public <T> void await(CompletableFuture<T> answer, Consumer<? super T> then) {
+    awaitOutcome(
+        answer,
+        (value, error) -> {
+          if (value == null) {
+            throw Errors.fromBroker(Objects.requireNonNull(error));
+          }
+          then.accept(value);
+        });
+  }
+
+  /** {@link #await} that passes an error to {@code then} too. */
+  <T> void awaitOutcome(
+      CompletableFuture<T> answer,
+      BiConsumer<? super @Nullable T, ? super @Nullable Throwable> then) {
+    awaited++;
+    flowControl.pause(InboundFlowControl.Reason.AWAITED_ANSWER);
+    events.post(
+        answer,
+        (value, error) -> {
+          awaited--;
+          if (isReceiving()) {
+            then.accept(value, error);
+          }
+          if (awaited == 0 && isReceiving()) {
+            flowControl.resume(InboundFlowControl.Reason.AWAITED_ANSWER);
+            protocol.resumeInput();
+          }
+        });
+  }
+
+  // ---- bursts
+
+  /** Runs a task once at the end of the current burst. */
+  public void requestFlush(Runnable flush) {
+    flushRequests.add(flush);
+  }
+
+  /** All input that was read is handled: sends what it caused. */
+  public void onReadComplete() {
+    endBurst();
+    flowControl.onReadComplete();
+  }
+
+  /** The socket can be written to again. */
+  public void onWritable() {
+    flowControl.onWritable();
+    run(protocol::onWritable);
+    endBurst();
+  }
+
+  private void onEvents() {
+    events.handleAll(protocol::onFailure);
+    endBurst();
+  }
+
+  private void endBurst() {
+    // a flush may request another one
+    for (int i = 0; i < flushRequests.size(); i++) {
+      run(flushRequests.get(i));
+    }
+    flushRequests.clear();
+    socket.flush();
+  }
+
+  private void run(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      protocol.onFailure(e);
+    }
+  }
+
+  // ---- for administrators
+
+  /** Null if the connection is not open. */
+  public @Nullable ClientConnection describe() {
+    return isOpen() ? protocol.describe() : null;
+  }
+
+  /** Adds what connections of all protocols have. */
+  public ClientConnection describe(
+      String protocolName,
+      int channelMax,
+      int frameMax,
+      int heartbeatSeconds,
+      Map<String, @Nullable Object> clientProperties,
+      List<ClientChannel> channels) {
+    ClientSocket.SocketFigures figures = socket.figures();
+    return new ClientConnection(
+        "%s:%d -> %s:%d"
+            .formatted(figures.peerHost(), figures.peerPort(), figures.host(), figures.port()),
+        owner.name(),
+        owner.vhost(),
+        flowControl.isBlocked() ? "blocked" : "running",
+        protocolName,
+        login.mechanism(),
+        peer.encrypted(),
+        figures.host(),
+        figures.port(),
+        figures.peerHost(),
+        figures.peerPort(),
+        figures.connectedAtMs(),
+        channelMax,
+        frameMax,
+        heartbeatSeconds,
+        clientProperties,
+        figures.receivedBytes(),
+        figures.sentBytes(),
+        channels);
+  }
+
+  public void closeByOperator(String reason) {
+    protocol.closeByOperator(reason);
+    endBurst();
+  }
+
+  /** Users or virtual hosts have changed. */
+  public void onAccessChanged() {
+    if (isOpen()) {
+      run(
+          () -> {
+            owner.access();
+            protocol.onAccessChanged();
+          });
+      endBurst();
+    }
+  }
+
+  private void onTokenExpired() {
+    protocol.onTokenExpired();
+    endBurst();
+  }
+
+  // ---- the end
+
+  /**
+   * The client closes: answered when deliveries are requeued and exclusive queues deleted.
+   *
+   * @param reason for the log
+   */
+  public void leave(String reason, Runnable answer) {
+    if (isReceiving()) {
+      events.post(release(State.LEAVING), (done, error) -> answerClose(reason, answer));
+      socket.schedule(closeTimeoutMs(), () -> answerClose(reason, answer));
+    }
+  }
+
+  private void answerClose(String reason, Runnable answer) {
+    if (state == State.LEAVING) {
+      log.info("connection {} closed by the client: {}", protocol, reason);
+      answer.run();
+      state = State.CLOSED;
+      // as in RabbitMQ: several threads of a client may close at once, and each awaits its answer
+      socket.closeAfterPeer(closeTimeoutMs());
+    }
+  }
+
+  /**
+   * Ends the connection because of an error, or since the node stops.
+   *
+   * @param reason for the log
+   * @param notice writes the reason, and returns whether the client is going to answer. {@link
+   *     #drop} follows then
+   */
+  public void close(String reason, BooleanSupplier notice) {
+    if (isReceiving()) {
+      log.warn("connection {} closed: {}", protocol, reason);
+      if (notice.getAsBoolean()) {
+        release(State.CLOSING);
+        socket.schedule(closeTimeoutMs(), this::drop);
+      } else {
+        drop();
+      }
+    }
+  }
+
+  /** Closes the socket after what was written is sent. */
+  public void drop() {
+    if (state != State.CLOSED) {
+      release(State.CLOSED);
+      socket.close();
+    }
+  }
+
+  /** The node stops. */
+  public void shutDown() {
+    if (state == State.CLOSED) {
+      socket.close();
+    } else {
+      protocol.onFailure(Errors.shuttingDown());
+    }
+    endBurst();
+  }
+
+  /**
+   * The socket is closed.
+   *
+   * @param reason for the log
+   */
+  public void onDisconnected(String reason) {
+    if (flowControl.isAwaitingTurn()) { // what was read counts: acks, or a last DISCONNECT
+      flowControl.stop();
+      run(protocol::resumeInput);
+    }
+    switch (state) {
+      case HANDSHAKE -> log.debug("connection {}: {} before it was open", protocol, reason);
+      case OPEN, LEAVING -> log.warn("connection {}: {}", protocol, reason);
+      case CLOSING, CLOSED -> {
+        // the end is logged already
+      }
+    }
+    release(State.CLOSED);
+  }
+
+  /** Releases what the connection has, unless it was done before. */
+  private CompletableFuture<?> release(State next) {
+    boolean isFirst = isReceiving();
+    state = next;
+    if (!isFirst) {
+      return CompletableFuture.completedFuture(null);
+    }
+    flowControl.stop();
+    CompletableFuture<?> released = protocol.release();
+    owner.release();
+    return CompletableFuture.allOf(released, exclusiveQueues.deleteAll());
+  }
+
+  private int closeTimeoutMs() {
+    return context.settings().millis(AmqpSettings.CLOSE_TIMEOUT);
+  }
+}

@@ -1,0 +1,160 @@
+package io.quorate.frontend.core;
+
+import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.raftqueue.api.AuditLog;
+import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.UserDefinition;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The login of a client, for every protocol: by SASL, then to a virtual host. Later input waits for
+ * the results.
+ */
+public final class ClientLogin {
+
+  public enum Result {
+    ACCEPTED,
+    REFUSED,
+    /** The mechanism was not offered, or its response is malformed. */
+    MALFORMED,
+    /** The broker could not check the login. */
+    UNAVAILABLE
+  }
+
+  private static final Logger log = LoggerFactory.getLogger(ClientLogin.class);
+
+  /** The mechanism of clients with a certificate (RFC 4422, appendix A). */
+  private static final String EXTERNAL = "EXTERNAL";
+
+  private final ClientEndpoint endpoint;
+  private final FrontendContext context;
+  private final Peer peer;
+  private String mechanism = "";
+
+  ClientLogin(ClientEndpoint endpoint, FrontendContext context, Peer peer) {
+    this.endpoint = endpoint;
+    this.context = context;
+    this.peer = peer;
+  }
+
+  /** The mechanisms that the client may choose from. */
+  public List<String> mechanisms() {
+    return peer.encrypted()
+        ? Stream.concat(SaslResponse.MECHANISMS.stream(), Stream.of(EXTERNAL)).toList()
+        : SaslResponse.MECHANISMS;
+  }
+
+  /** What the client has chosen. */
+  String mechanism() {
+    return mechanism;
+  }
+
+  // ---- user
+
+  /** Checks a login, and passes the result. */
+  public void start(String chosen, byte[] octets, Consumer<Result> then) {
+    mechanism = chosen;
+    if (peer.encrypted() && chosen.equals(EXTERNAL)) {
+      String name = peer.certifiedUser().get();
+      String user = name == null ? "" : name;
+      await(user, CompletableFuture.completedFuture(certified(user)), then);
+      return;
+    }
+    SaslResponse response = SaslResponse.parse(chosen, octets);
+    if (response == null) {
+      log.warn(
+          "connection {} closed: expected a login by one of {}, got {}",
+          peer.address(),
+          String.join(" ", mechanisms()),
+          chosen);
+      then.accept(Result.MALFORMED);
+      return;
+    }
+    await(response.user(), check(response), then);
+  }
+
+  private CompletableFuture<Login> check(SaslResponse response) {
+    String user = response.user();
+    boolean isElsewhere = isLocalUserElsewhere(user);
+    // a token names another user than the client
+    boolean isHopeless = isElsewhere && !Login.isToken(response.password());
+    return context
+        .broker()
+        .authenticate(user, isHopeless ? "" : response.password(), peer.network())
+        .thenApply(login -> login.isToken() || !isElsewhere ? login : refuseLocalUser(user));
+  }
+
+  /** TLS has checked the certificate. */
+  private Login certified(String user) {
+    return isLocalUserElsewhere(user)
+        ? refuseLocalUser(user)
+        : new Login(context.broker().catalog().user(user), Login.NEVER);
+  }
+
+  private boolean isLocalUserElsewhere(String user) {
+    return context.settings().get(AmqpSettings.LOOPBACK_USERS).contains(user) && !peer.loopback();
+  }
+
+  private Login refuseLocalUser(String user) {
+    log.warn("connection {}: user '{}' may log in from this machine only", peer.address(), user);
+    return Login.REFUSED;
+  }
+
+  private void await(String user, CompletableFuture<Login> checked, Consumer<Result> then) {
+    endpoint.awaitOutcome(checked, (login, error) -> then.accept(onChecked(user, login, error)));
+  }
+
+  /**
+   * @param user as the client says
+   */
+  private Result onChecked(String user, @Nullable Login login, @Nullable Throwable error) {
+    if (login == null) {
+      Throwable cause = RefusedException.cause(Objects.requireNonNull(error));
+      log.warn("connection {} closed: {}", peer.address(), cause.getMessage());
+      return Result.UNAVAILABLE;
+    }
+    UserDefinition known = login.user();
+    if (known == null) {
+      context.metrics().loginRefused();
+      log.warn("connection {}: login of user '{}' refused", peer.address(), user);
+      AuditLog.write("login", "refused", user, peer.address(), mechanism);
+      return Result.REFUSED;
+    }
+    context.metrics().loginAccepted();
+    endpoint.owner().onLogin(known.name(), login);
+    return Result.ACCEPTED;
+  }
+
+  // ---- virtual host
+
+  /**
+   * The client chooses its virtual host. Looks again after a refresh of the catalog if it may not
+   * use it.
+   *
+   * @param then receives why it is refused; null if it is not
+   */
+  public void enter(String vhost, Consumer<@Nullable ProtocolException> then) {
+    ConnectionUser owner = endpoint.owner();
+    if (owner.enter(vhost) == null) {
+      then.accept(null);
+      return;
+    }
+    endpoint.await(
+        context.broker().refreshCatalog().thenApply(done -> true),
+        done -> {
+          ProtocolException refusal = owner.enter(vhost);
+          if (refusal != null) {
+            AuditLog.write("open", "refused", owner.name(), peer.address(), vhost);
+          }
+          then.accept(refusal);
+        });
+  }
+}

@@ -1,0 +1,218 @@
+package io.quorate.frontend.core;
+
+import io.quorate.amqp.Errors;
+import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.raftqueue.api.Access;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The user of a connection, for every protocol: its rights as of now, and what the connection
+ * counts against the limits of users and virtual hosts. For the connection's thread.
+ */
+public final class ConnectionUser {
+
+  /** Counts the channels of all connections. */
+  private static final String CHANNELS = "channels";
+
+  private final FrontendContext context;
+  private final Peer peer;
+  private final ClientSocket socket;
+  private final Runnable onExpired;
+  private final List<String> usage = new ArrayList<>();
+  private String name = "";
+  private String vhost = "";
+  private boolean isOpen;
+  private @Nullable Access access;
+
+  /** The login with a token, whose rights count instead of those in the catalog. */
+  private @Nullable Login token;
+
+  /** Whether a new token is checked. */
+  private boolean isRenewing;
+
+  private long accessVersion = -1;
+
+  /**
+   * @param onExpired runs when the token has expired, unless the client has sent a new one
+   */
+  public ConnectionUser(
+      FrontendContext context, Peer peer, ClientSocket socket, Runnable onExpired) {
+    this.context = context;
+    this.peer = peer;
+    this.socket = socket;
+    this.onExpired = onExpired;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public String vhost() {
+    return vhost;
+  }
+
+  // ---- login
+
+  /** The client has logged in. */
+  public void onLogin(String user, Login login) {
+    name = user;
+    if (login.isToken()) {
+      token = login;
+      accessVersion = -1;
+      socket.schedule(
+          Math.max(0, login.expiresMs() - System.currentTimeMillis()),
+          () -> {
+            if (login.equals(token)) {
+              onExpired.run();
+            }
+          });
+    }
+  }
+
+  /**
+   * Checks a new token; {@link #onRenewed} takes the result. Only tokens expire: a new password is
+   * accepted without a check.
+   */
+  public CompletableFuture<Login> renew(String secret) {
+    if (token == null) {
+      return CompletableFuture.completedFuture(Login.REFUSED);
+    }
+    if (isRenewing || !Login.isToken(secret)) {
+      throw Errors.secretRefused(name);
+    }
+    isRenewing = true;
+    return context.broker().authenticate(name, secret, peer.network());
+  }
+
+  /**
+   * @param login null if it could not be checked
+   */
+  public void onRenewed(@Nullable Login login) {
+    isRenewing = false;
+    if (token == null) {
+      return;
+    }
+    UserDefinition renewed = login == null ? null : login.user();
+    if (login == null || renewed == null || !renewed.name().equals(name)) {
+      throw Errors.secretRefused(name);
+    }
+    onLogin(name, login);
+  }
+
+  // ---- rights
+
+  /**
+   * The rights of the user as of now.
+   *
+   * @throws ProtocolException that closes the connection if it may not use its virtual host
+   */
+  public Access access() {
+    Access current = access;
+    if (current == null || context.broker().catalog().accessVersion() != accessVersion) {
+      ProtocolException refusal = load();
+      if (refusal != null) {
+        throw refusal;
+      }
+      current = Objects.requireNonNull(access);
+    }
+    return current;
+  }
+
+  /** The client names its virtual host; returns why it may not use it. */
+  public @Nullable ProtocolException enter(String virtualHost) {
+    vhost = virtualHost;
+    return load();
+  }
+
+  /** Reads the rights of the user; returns why it has none. */
+  private @Nullable ProtocolException load() {
+    Catalog catalog = context.broker().catalog();
+    accessVersion = catalog.accessVersion(); // first: what follows is as new, or newer
+    Login current = token;
+    UserDefinition known = current == null ? catalog.user(name) : current.user();
+    access = Access.of(catalog, known, vhost);
+    if (access != null && catalog.vhost(vhost) != null) {
+      return null;
+    }
+    if (!isOpen) {
+      return catalog.vhost(vhost) == null
+          ? Errors.noVhost(vhost)
+          : Errors.vhostRefused(vhost, name);
+    }
+    return catalog.vhost(vhost) == null
+        ? Errors.deleted("vhost", vhost)
+        : known == null ? Errors.deleted("user", name) : Errors.vhostRefused(vhost, name);
+  }
+
+  // ---- limits
+
+  /** The connection is about to be open: counts it; returns which limit is reached. */
+  public @Nullable ProtocolException countConnection() {
+    Catalog catalog = context.broker().catalog();
+    VhostDefinition host = catalog.vhost(vhost);
+    UserDefinition user = catalog.user(name);
+    long ofVhost = limit(host == null ? null : host.limits(), VhostDefinition.MAX_CONNECTIONS);
+    long ofUser = limit(user == null ? null : user.limits(), UserDefinition.MAX_CONNECTIONS);
+    if (!count("connections to vhost " + vhost, ofVhost)) {
+      return Errors.tooManyConnectionsOfVhost(vhost, name, ofVhost);
+    }
+    if (!count("connections of user " + name, ofUser)) {
+      return Errors.tooManyConnectionsOfUser(name, ofUser);
+    }
+    isOpen = true;
+    return null;
+  }
+
+  private static long limit(@Nullable Map<String, Long> limits, String limit) {
+    return limits == null ? UsageCounts.NO_LIMIT : limits.getOrDefault(limit, UsageCounts.NO_LIMIT);
+  }
+
+  private boolean count(String what, long limit) {
+    boolean isCounted = context.usage().add(what, limit);
+    if (isCounted) {
+      usage.add(what);
+    }
+    return isCounted;
+  }
+
+  /** Counts a channel or a session. Fails if a limit is reached; {@link #removeChannel} follows. */
+  public void addChannel() {
+    UserDefinition definition = context.broker().catalog().user(name);
+    long limit =
+        limit(definition == null ? null : definition.limits(), UserDefinition.MAX_CHANNELS);
+    if (!context.usage().add(channelsOfUser(), limit)) {
+      throw Errors.tooManyChannelsOfUser(name, limit);
+    }
+    int ofNode = context.settings().get(AmqpSettings.MAX_CHANNELS);
+    if (!context.usage().add(CHANNELS, ofNode)) {
+      context.usage().remove(channelsOfUser());
+      throw Errors.tooManyChannels(ofNode);
+    }
+    context.metrics().channelOpened();
+  }
+
+  public void removeChannel() {
+    context.metrics().channelClosed();
+    context.usage().remove(channelsOfUser());
+    context.usage().remove(CHANNELS);
+  }
+
+  private String channelsOfUser() {
+    return "channels of user " + name;
+  }
+
+  /** The connection ends: it counts no more. Repeated calls do nothing. */
+  public void release() {
+    usage.forEach(context.usage()::remove);
+    usage.clear();
+  }
+}

@@ -1,0 +1,289 @@
+package io.quorate.frontend.core;
+
+import io.quorate.amqp.Errors;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stops reading from a connection while the broker, or the client itself, cannot keep up. Counts
+ * what the connection has received and not finished. A publisher that waits for the broker is
+ * notified if its client supports it.
+ */
+public final class InboundFlowControl {
+
+  /** Why the socket is not read. */
+  public enum Reason {
+    /** Later input depends on an answer of the broker: to a login, for example. */
+    AWAITED_ANSWER,
+    /** Too many published bytes are in flight to the broker. */
+    UNCONFIRMED_BYTES,
+    /** The broker accepts no more messages. */
+    BROKER_FULL,
+    /** A shard that the connection has published to is over its budget. */
+    AWAITED_TURN,
+    /** The other connections of this thread have waited long enough. */
+    YIELDED,
+    /** Too many methods wait for an earlier one of their channel. */
+    QUEUED_METHODS,
+    /** The client does not read the answers to its methods. */
+    UNSENT_BYTES
+  }
+
+  /** Publishers are not notified of shorter pauses. */
+  private static final long BLOCKED_NOTICE_DELAY_MS = 500;
+
+  /** What a connection may publish in one go: some milliseconds of work for its thread. */
+  private static final int STEPS_IN_ONE_GO = 16_384;
+
+  /** Of a message, beside one step for each of its queues. */
+  private static final int MESSAGE_STEPS = 3;
+
+  private final FrontendContext context;
+  private final ClientSocket socket;
+  private final EventQueue events;
+  private final Consumer<@Nullable String> notices;
+  private final Runnable resumeInput;
+  private final PublisherTurns turns;
+  private final long maxUnconfirmedBytes;
+  private final int maxQueuedMethods;
+  private final long maxQueuedBytes;
+  private final long maxUnfinishedBytes;
+  private final long maxTransactionBytes;
+  private final long maxUnsentBytes;
+  private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
+  private int steps;
+  private long unconfirmedBytes;
+  private long unfinishedBytes;
+  private long transactionBytes;
+  private int queuedMethods;
+  private long queuedBytes;
+  // how often the broker has been full
+  private int pauses;
+  private boolean notifiesClient;
+  private boolean clientNotified;
+  private boolean stopped;
+
+  /**
+   * @param notices receives why a publisher waits for the broker, and null when it waits no more
+   * @param resumeInput handles the input that has waited while {@link #isAwaitingTurn}
+   */
+  public InboundFlowControl(
+      FrontendContext context,
+      ClientSocket socket,
+      EventQueue events,
+      Consumer<@Nullable String> notices,
+      Runnable resumeInput) {
+    this.context = context;
+    this.socket = socket;
+    this.events = events;
+    this.notices = notices;
+    this.resumeInput = resumeInput;
+    this.turns = new PublisherTurns(context.broker(), socket, events, this::onTurn);
+    SettingValues settings = context.settings();
+    this.maxUnconfirmedBytes = settings.get(AmqpSettings.UNCONFIRMED_BYTES);
+    this.maxQueuedMethods = settings.get(AmqpSettings.QUEUED_METHODS);
+    this.maxQueuedBytes = settings.get(AmqpSettings.QUEUED_BYTES);
+    this.maxTransactionBytes = settings.get(AmqpSettings.TRANSACTION_BYTES);
+    this.maxUnsentBytes = settings.get(AmqpSettings.UNSENT_BYTES);
+    this.maxUnfinishedBytes = 4L * settings.size(AmqpSettings.MAX_MESSAGE) + maxUnconfirmedBytes;
+  }
+
+  /** The client wants to know when it waits for the broker. */
+  void enableBlockedNotices() {
+    notifiesClient = true;
+  }
+
+  /** Whether a publisher waits for the broker. */
+  public boolean isBlocked() {
+    return reasons.contains(Reason.BROKER_FULL);
+  }
+
+  /** Whether input has to wait although it was read: one read can hold seconds of work. */
+  boolean isAwaitingTurn() {
+    return reasons.contains(Reason.AWAITED_TURN) || reasons.contains(Reason.YIELDED);
+  }
+
+  // ---- reading
+
+  public void pause(Reason reason) {
+    if (stopped) {
+      return;
+    }
+    if (reasons.isEmpty()) {
+      socket.setReading(false);
+    }
+    reasons.add(reason);
+  }
+
+  public void resume(Reason reason) {
+    if (reasons.remove(reason) && reasons.isEmpty()) {
+      socket.setReading(true);
+    }
+  }
+
+  /** The connection ends: it is read to the end, and what it sends is discarded. */
+  public void stop() {
+    stopped = true;
+    turns.end();
+    if (!reasons.isEmpty()) {
+      reasons.clear();
+      socket.setReading(true);
+    }
+  }
+
+  public void onReadComplete() {
+    turns.onRead();
+    steps = 0;
+    if (socket.unsentBytes() > maxUnsentBytes) {
+      pause(Reason.UNSENT_BYTES);
+    }
+  }
+
+  public void onWritable() {
+    resume(Reason.UNSENT_BYTES);
+  }
+
+  // ---- methods
+
+  /** A method, other than {@code basic.publish}, waits for an earlier one of its channel. */
+  public void onMethodQueued(int frameBytes) {
+    queuedMethods++;
+    queuedBytes += frameBytes;
+    if (queuedMethods > maxQueuedMethods || queuedBytes > maxQueuedBytes) {
+      pause(Reason.QUEUED_METHODS);
+    }
+  }
+
+  public void onMethodDequeued(int frameBytes) {
+    queuedMethods--;
+    queuedBytes -= frameBytes;
+    if (queuedMethods <= maxQueuedMethods / 2 && queuedBytes <= maxQueuedBytes / 2) {
+      resume(Reason.QUEUED_METHODS);
+    }
+  }
+
+  // ---- messages
+
+  /**
+   * Counts parts of messages whose last frame has not arrived.
+   *
+   * @param bytes more than before, or fewer if negative
+   */
+  public void addUnfinishedBytes(int bytes) {
+    unfinishedBytes += bytes;
+    if (unfinishedBytes > maxUnfinishedBytes) {
+      throw Errors.tooManyUnfinishedBytes(maxUnfinishedBytes);
+    }
+  }
+
+  /**
+   * Counts what open transactions hold.
+   *
+   * @param bytes more than before, or fewer if negative
+   */
+  public void addTransactionBytes(long bytes) {
+    transactionBytes += bytes;
+    if (bytes > 0 && transactionBytes > maxTransactionBytes) {
+      throw Errors.transactionTooLarge(maxTransactionBytes);
+    }
+  }
+
+  /** A message has arrived; {@link #onPublishAnswered} follows. */
+  public void onPublish(long bytes) {
+    unconfirmedBytes += bytes;
+    if (unconfirmedBytes > maxUnconfirmedBytes) {
+      pause(Reason.UNCONFIRMED_BYTES);
+    }
+  }
+
+  public void onPublishAnswered(long bytes) {
+    unconfirmedBytes -= bytes;
+    if (unconfirmedBytes <= maxUnconfirmedBytes / 2) {
+      resume(Reason.UNCONFIRMED_BYTES);
+    }
+  }
+
+  /**
+   * Counts a message that the broker has got. Pauses if a shard is over its budget, or if the
+   * connection has had its thread for long.
+   */
+  public void charge(Message message, List<QueueRef> queues) {
+    if (stopped) {
+      return;
+    }
+    steps += MESSAGE_STEPS + queues.size();
+    if (steps >= STEPS_IN_ONE_GO && !reasons.contains(Reason.YIELDED)) {
+      pause(Reason.YIELDED);
+      socket.schedule(0, this::afterOthers); // unlike a task, a timer lets sockets be read first
+    }
+    PublisherBudget.Pause pause = turns.charge(message, queues);
+    if (pause != null) {
+      pause(Reason.AWAITED_TURN);
+      if (pause.isShardFull() && !isBlocked()) {
+        block(pause.turn()::thenRun);
+      }
+    }
+  }
+
+  /** As {@link #charge(Message, List)}, for the messages of a transaction. */
+  public void charge(Commit commit) {
+    commit.messages().forEach(publish -> charge(publish.message(), publish.queues()));
+  }
+
+  private void afterOthers() {
+    events.post(
+        () -> {
+          steps = 0;
+          turns.onRead();
+          resume(Reason.YIELDED);
+          resumeInput.run();
+        });
+  }
+
+  private void onTurn() {
+    resume(Reason.AWAITED_TURN);
+    resumeInput.run();
+  }
+
+  /** Pauses this publisher while the broker accepts no messages; called for each message. */
+  public void pauseIfBrokerIsFull() {
+    if (!stopped && !isBlocked() && !context.broker().isWritable()) {
+      block(context.broker()::onWritable);
+    }
+  }
+
+  /**
+   * @param atTheEnd runs a task, on any thread, when the publisher may go on
+   */
+  private void block(Consumer<Runnable> atTheEnd) {
+    context.metrics().blocked();
+    pause(Reason.BROKER_FULL);
+    int pause = ++pauses;
+    socket.schedule(BLOCKED_NOTICE_DELAY_MS, () -> notifyBlocked(pause));
+    atTheEnd.accept(() -> events.post(this::onBrokerWritable));
+  }
+
+  /** Only if the broker was full without interruption since that pause began. */
+  private void notifyBlocked(int pause) {
+    if (notifiesClient && pause == pauses && reasons.contains(Reason.BROKER_FULL)) {
+      clientNotified = true;
+      notices.accept(context.broker().blockedReason());
+      socket.flush();
+    }
+  }
+
+  private void onBrokerWritable() {
+    resume(Reason.BROKER_FULL);
+    if (clientNotified && !stopped) {
+      clientNotified = false;
+      notices.accept(null);
+    }
+  }
+}

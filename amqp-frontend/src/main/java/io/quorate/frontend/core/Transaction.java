@@ -1,0 +1,138 @@
+package io.quorate.frontend.core;
+
+import io.quorate.amqp.Errors;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueRef;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The transaction of a channel, or of a session of AMQP 1.0: holds its messages, acks and requeues
+ * until the client commits them.
+ *
+ * <p>Invariant: it holds the acks until the broker has committed them. So a channel that ends
+ * before requeues their deliveries, which has no effect if the commit had one.
+ */
+public final class Transaction {
+
+  /**
+   * A routed message. Its decoded header is not kept: that memory is not counted.
+   *
+   * @param sizeBytes what it counts against the connection's limit of unconfirmed bytes
+   */
+  public record HeldMessage(
+      Message message,
+      PublishOptions options,
+      boolean mandatory,
+      long sizeBytes,
+      List<QueueRef> queues) {}
+
+  /** An ack, nack or reject of one delivery. */
+  public record HeldAck(long tag, AckBatch batch, long position, AckBatch.Kind kind) {}
+
+  /** Memory of a held message beyond its content and names. */
+  private static final long MESSAGE_OVERHEAD_BYTES = 256;
+
+  /** Memory for each queue of a held message: the list may be its own. */
+  private static final long QUEUE_BYTES = 8;
+
+  private static final long ACK_BYTES = 64;
+
+  private final InboundFlowControl flowControl;
+  private List<HeldMessage> messages = new ArrayList<>();
+  private List<HeldAck> acks = new ArrayList<>();
+  private long messageBytes;
+  private boolean isSelected;
+
+  public Transaction(InboundFlowControl flowControl) {
+    this.flowControl = flowControl;
+  }
+
+  /** Whether the channel is in transaction mode, which it never leaves. */
+  boolean isSelected() {
+    return isSelected;
+  }
+
+  void select() {
+    isSelected = true;
+  }
+
+  void requireSelected() {
+    if (!isSelected) {
+      throw Errors.noTransaction();
+    }
+  }
+
+  public void hold(HeldMessage held) {
+    messages.add(held);
+    Message message = held.message();
+    long names = message.getExchange().length() + message.getRoutingKey().length();
+    long bytes =
+        MESSAGE_OVERHEAD_BYTES
+            + held.sizeBytes()
+            + Character.BYTES * names
+            + QUEUE_BYTES * held.queues().size();
+    messageBytes += bytes;
+    flowControl.addTransactionBytes(bytes);
+  }
+
+  public void hold(HeldAck ack) {
+    acks.add(ack);
+    flowControl.addTransactionBytes(ACK_BYTES);
+  }
+
+  public int messageCount() {
+    return messages.size();
+  }
+
+  public int ackCount() {
+    return acks.size();
+  }
+
+  /** The held messages; the transaction holds them no longer. */
+  public List<HeldMessage> takeMessages() {
+    List<HeldMessage> taken = messages;
+    messages = new ArrayList<>();
+    flowControl.addTransactionBytes(-messageBytes);
+    messageBytes = 0;
+    return taken;
+  }
+
+  /** The held acks and requeues, for each consumer and kind, for the broker. */
+  public List<Commit.Release> releases() {
+    record Key(AckBatch batch, AckBatch.Kind kind) {}
+    Map<Key, List<Long>> positions = new LinkedHashMap<>();
+    for (HeldAck ack : acks) {
+      positions
+          .computeIfAbsent(new Key(ack.batch(), ack.kind()), key -> new ArrayList<>())
+          .add(ack.position());
+    }
+    List<Commit.Release> releases = new ArrayList<>();
+    positions.forEach(
+        (key, held) ->
+            releases.add(
+                new Commit.Release(
+                    key.batch().queue(),
+                    key.batch().consumerId(),
+                    held,
+                    switch (key.kind()) {
+                      case ACK -> Messages.Release.ACK;
+                      case REJECT -> Messages.Release.REJECT;
+                      case REQUEUE -> Messages.Release.REQUEUE;
+                    })));
+    return releases;
+  }
+
+  /** The held acks and requeues; the transaction holds them no longer. */
+  public List<HeldAck> takeAcks() {
+    List<HeldAck> taken = acks;
+    acks = new ArrayList<>();
+    flowControl.addTransactionBytes(-taken.size() * ACK_BYTES);
+    return taken;
+  }
+}

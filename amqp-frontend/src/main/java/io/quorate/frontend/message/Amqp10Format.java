@@ -1,0 +1,245 @@
+package io.quorate.frontend.message;
+
+import com.google.protobuf.ByteString;
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.amqp10.protocol.ArrayValue;
+import io.quorate.amqp10.protocol.Header;
+import io.quorate.amqp10.protocol.Performative;
+import io.quorate.amqp10.protocol.Properties;
+import io.quorate.amqp10.protocol.Section;
+import io.quorate.amqp10.protocol.Symbol;
+import io.quorate.amqp10.protocol.Unsigned;
+import io.quorate.amqp10.protocol.ValueWriter;
+import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Message;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Messages for consumers of AMQP 1.0, with RabbitMQ's rules for those of other protocols. */
+public final class Amqp10Format {
+
+  private static final long MAX_TTL_MS = 0xffff_ffffL;
+
+  /** Of a header that becomes an annotation. The reader of AMQP 1.0 refuses much deeper values. */
+  private static final int MAX_ANNOTATION_DEPTH = 30;
+
+  private Amqp10Format() {}
+
+  /**
+   * Writes a message up to the octets of its body.
+   *
+   * @return the rest of the message
+   */
+  public static ByteString write(WireWriter out, Delivery delivery) {
+    Message message = delivery.getMessage();
+    return message.getFormat() == Message.Format.AMQP_1_0
+        ? write(out, delivery, Amqp10Message.of(message))
+        : write(out, delivery, BasicFormat.properties(message));
+  }
+
+  private static ByteString write(WireWriter out, Delivery delivery, Amqp10Message message) {
+    Header header = message.header();
+    writeHeader(out, delivery, header.durable(), header.priority(), header.ttl());
+    writeAnnotations(out, delivery.getMessage(), new LinkedHashMap<>(message.annotations()));
+    out.putBytes(message.bareSections().asReadOnlyByteBuffer());
+    return message.body();
+  }
+
+  private static ByteString write(WireWriter out, Delivery delivery, BasicProperties basic) {
+    ByteString body = delivery.getMessage().getBody();
+    boolean isEncoded = BasicFormat.ENCODED_TYPE.equals(basic.type()) && Amqp10Message.isBody(body);
+    writeSections(out, delivery, basic, isEncoded);
+    if (!isEncoded) {
+      Section.write(out, Section.DATA);
+      out.putByte(0xb0);
+      out.putInt(body.size());
+    }
+    return body;
+  }
+
+  /**
+   * @param isEncoded whether the body is one of AMQP 1.0, which the type tells
+   */
+  private static void writeSections(
+      WireWriter out, Delivery delivery, BasicProperties basic, boolean isEncoded) {
+    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
+    if (basic.headers() != null) {
+      headers.putAll(basic.headers());
+    }
+    Object replyToTopic = headers.remove(BasicFormat.REPLY_TO_TOPIC);
+    Integer deliveryMode = basic.deliveryMode();
+    writeHeader(
+        out,
+        delivery,
+        deliveryMode != null && deliveryMode == 2,
+        basic.priority() == null ? (int) Performative.NONE : basic.priority(),
+        basic.expiration() == null
+            ? Performative.NONE
+            : Math.min(Long.parseLong(basic.expiration()), MAX_TTL_MS));
+    Map<Object, @Nullable Object> annotations = annotations(headers);
+    if (basic.type() != null && !isEncoded) {
+      annotations.put(new Symbol(BasicFormat.TYPE), HeaderValues.toAmqp10(basic.type()));
+    }
+    writeAnnotations(out, delivery.getMessage(), annotations);
+    properties(basic, replyToTopic).write(out);
+    writeApplicationProperties(out, headers);
+  }
+
+  /** A message without its body, as consumers of AMQP 1.0 receive it. */
+  public static Amqp10Message sections(Delivery delivery) {
+    Message message = delivery.getMessage();
+    if (message.getFormat() == Message.Format.AMQP_1_0) {
+      return Amqp10Message.of(message);
+    }
+    ByteArrayWriter out = new ByteArrayWriter(256);
+    writeSections(out, delivery, BasicFormat.properties(message), false);
+    return Amqp10Message.read(ByteString.copyFrom(out.toByteBuffer()));
+  }
+
+  private static void writeHeader(
+      WireWriter out, Delivery delivery, boolean durable, int priority, long ttl) {
+    int count = delivery.getDeliveryCount();
+    new Header(durable, priority, ttl, !delivery.getRedelivered() && count == 0, count).write(out);
+  }
+
+  /** Adds where the message was published. */
+  private static void writeAnnotations(
+      WireWriter out, Message message, Map<Object, @Nullable Object> annotations) {
+    annotations.put(new Symbol("x-exchange"), HeaderValues.toAmqp10(message.getExchange()));
+    annotations.put(new Symbol("x-routing-key"), HeaderValues.toAmqp10(message.getRoutingKey()));
+    writeMap(out, Section.MESSAGE_ANNOTATIONS, annotations);
+  }
+
+  private static void writeMap(WireWriter out, int section, Map<?, ?> map) {
+    Section.write(out, section);
+    ValueWriter.value(out, map);
+  }
+
+  /**
+   * @param replyToTopic the routing key of answers to a message of MQTT; else null
+   */
+  private static Properties properties(BasicProperties basic, @Nullable Object replyToTopic) {
+    String replyTo = basic.replyTo();
+    String replyAddress =
+        replyToTopic instanceof String key
+            ? Addresses.ofTopic(key)
+            : replyTo == null ? null : Addresses.ofQueue(replyTo);
+    return new Properties(
+        HeaderValues.toId(basic.messageId()),
+        basic.userId() == null ? null : HeaderValues.octets(basic.userId()),
+        null,
+        null,
+        replyAddress,
+        HeaderValues.toId(basic.correlationId()),
+        basic.contentType(),
+        basic.contentEncoding(),
+        null,
+        basic.timestamp() == null ? null : new Date(basic.timestamp() * 1_000),
+        basic.appId());
+  }
+
+  /** Headers {@code x-…}, and CC: application properties may not have lists. */
+  private static Map<Object, @Nullable Object> annotations(Map<String, @Nullable Object> headers) {
+    Map<Object, @Nullable Object> annotations = new LinkedHashMap<>();
+    headers.forEach(
+        (name, value) -> {
+          if (HeaderValues.depth(value) > MAX_ANNOTATION_DEPTH) {
+            return;
+          }
+          if (name.equals("CC")) {
+            annotations.put(new Symbol(BasicFormat.COPIES), HeaderValues.toAmqp10(value));
+          } else if (name.equals("x-death")) {
+            annotations.put(new Symbol(BasicFormat.DEATHS), deaths(value));
+          } else if (isAnnotation(name)
+              && !HeaderValues.isLost(value)
+              // a header of the publisher must not replace the history
+              && !(name.equals(BasicFormat.DEATHS) && headers.containsKey("x-death"))) {
+            annotations.put(new Symbol(name), HeaderValues.toAmqp10(value));
+          }
+        });
+    return annotations;
+  }
+
+  private static boolean isAnnotation(String header) {
+    return header.startsWith("x-");
+  }
+
+  private static void writeApplicationProperties(
+      WireWriter out, Map<String, @Nullable Object> headers) {
+    Map<String, @Nullable Object> simple = new LinkedHashMap<>();
+    headers.forEach(
+        (name, value) -> {
+          if (!isAnnotation(name)
+              && !(value instanceof List)
+              && !(value instanceof Map)
+              && !HeaderValues.isLost(value)) {
+            simple.put(name, HeaderValues.toAmqp10(value));
+          }
+        });
+    if (!simple.isEmpty()) {
+      writeMap(out, Section.APPLICATION_PROPERTIES, simple);
+    }
+  }
+
+  // ---- dead letters
+
+  /**
+   * The sections of a dead letter: those of the message, without its time to live and with the
+   * headers of its deaths.
+   *
+   * @param headers all headers of the dead letter, as {@link BasicFormat} has them
+   */
+  public static ByteString deadLetter(Message message, Map<String, @Nullable Object> headers) {
+    Amqp10Message source = Amqp10Message.of(message);
+    Header header = source.header();
+    ByteArrayWriter out = new ByteArrayWriter(message.getProperties().size() + 256);
+    new Header(header.durable(), header.priority(), Performative.NONE, false, 0).write(out);
+    Map<Object, @Nullable Object> annotations = new LinkedHashMap<>(source.annotations());
+    annotations.remove(new Symbol(BasicFormat.COPIES));
+    annotations
+        .keySet()
+        .removeIf(key -> key instanceof Symbol name && BasicFormat.isDeathHeader(name.name()));
+    annotations.putAll(annotations(headers));
+    writeMap(out, Section.MESSAGE_ANNOTATIONS, annotations);
+    out.putBytes(source.bareSections().asReadOnlyByteBuffer());
+    return ByteString.copyFrom(out.toByteBuffer());
+  }
+
+  /** {@code x-death} with the names and types that consumers of AMQP 1.0 know. */
+  private static ArrayValue deaths(@Nullable Object value) {
+    List<Map<Symbol, Object>> deaths = new ArrayList<>();
+    if (value instanceof List<?> list) {
+      for (Object element : list) {
+        if (element instanceof Map<?, ?> table) {
+          deaths.add(death(table));
+        }
+      }
+    }
+    return new ArrayValue(deaths);
+  }
+
+  private static Map<Symbol, Object> death(Map<?, ?> table) {
+    Map<Symbol, Object> death = new LinkedHashMap<>();
+    if (table.get("original-expiration") instanceof String ttl && ttl.matches("\\d{1,10}")) {
+      death.put(new Symbol("ttl"), Unsigned.ofInt(Math.min(Long.parseLong(ttl), MAX_TTL_MS)));
+    }
+    death.put(new Symbol("queue"), String.valueOf(table.get("queue")));
+    death.put(new Symbol("reason"), new Symbol(String.valueOf(table.get("reason"))));
+    long count = table.get("count") instanceof Number number ? number.longValue() : 1;
+    death.put(new Symbol("count"), Unsigned.ofLong(count));
+    Date time = table.get("time") instanceof Date date ? date : new Date(0);
+    death.put(new Symbol("first-time"), time);
+    death.put(new Symbol("last-time"), time);
+    death.put(new Symbol("exchange"), String.valueOf(table.get("exchange")));
+    List<?> keys = table.get("routing-keys") instanceof List<?> list ? list : List.of();
+    death.put(
+        new Symbol("routing-keys"), new ArrayValue(keys.stream().map(String::valueOf).toList()));
+    return death;
+  }
+}

@@ -1,0 +1,329 @@
+package io.quorate.frontend.message;
+
+import com.google.protobuf.ByteString;
+import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.amqp10.protocol.Condition;
+import io.quorate.amqp10.protocol.EndpointException;
+import io.quorate.amqp10.protocol.Header;
+import io.quorate.amqp10.protocol.Performative;
+import io.quorate.amqp10.protocol.Properties;
+import io.quorate.amqp10.protocol.Section;
+import io.quorate.amqp10.protocol.Symbol;
+import io.quorate.amqp10.protocol.ValueReader;
+import io.quorate.amqp10.protocol.ValueWriter;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.RoutedMessage;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message in the format of AMQP 1.0. Its sections stay encoded, so that the bare message reaches
+ * consumers octet by octet, and are decoded on demand. Not thread-safe.
+ */
+public final class Amqp10Message implements RoutedMessage {
+
+  private static final int NONE = -1;
+
+  private final ByteString sections;
+  private final ByteString body;
+
+  // where the values of sections begin
+  private int header = NONE;
+  private int annotations = NONE;
+  private int properties = NONE;
+  private int applicationProperties = NONE;
+
+  // where the sections begin that no broker may change
+  private int bare;
+
+  private @Nullable Properties decodedProperties;
+  private @Nullable Map<String, Object> headers;
+  private @Nullable String publishedKey;
+
+  private Amqp10Message(ByteString sections, ByteString body) {
+    this.sections = sections;
+    this.body = body;
+    this.bare = sections.size();
+    ValueReader in = reader(0);
+    while (in.hasRemaining()) {
+      int start = in.position();
+      int section = Section.begin(in);
+      if (section >= Section.PROPERTIES) {
+        bare = Math.min(bare, start);
+      }
+      switch (section) {
+        case Section.HEADER -> header = in.position();
+        case Section.MESSAGE_ANNOTATIONS -> annotations = in.position();
+        case Section.PROPERTIES -> properties = in.position();
+        default -> applicationProperties = in.position();
+      }
+      Section.skip(in);
+    }
+  }
+
+  /** A message that the broker has stored. */
+  static Amqp10Message of(Message stored) {
+    return new Amqp10Message(stored.getProperties(), stored.getBody());
+  }
+
+  /**
+   * A message as its publisher sent it. Delivery annotations are for this node only: they are
+   * dropped.
+   *
+   * @throws EndpointException if a section is malformed
+   */
+  public static Amqp10Message read(ByteString payload) {
+    ValueReader in = reader(payload);
+    ByteString before = ByteString.EMPTY;
+    int kept = 0;
+    int previous = 0;
+    while (in.hasRemaining()) {
+      int start = in.position();
+      int section = Section.begin(in);
+      if (section <= previous || section < Section.HEADER) {
+        throw misplaced(section);
+      }
+      previous = section;
+      Section.skip(in);
+      if (section == Section.DELIVERY_ANNOTATIONS) {
+        before = payload.substring(0, start);
+        kept = in.position();
+      } else if (section >= Section.DATA) {
+        checkBody(section, in);
+        return read(before.concat(payload.substring(kept, start)), payload.substring(start));
+      }
+    }
+    return read(before.concat(payload.substring(kept)), ByteString.EMPTY);
+  }
+
+  private static Amqp10Message read(ByteString sections, ByteString body) {
+    Amqp10Message message = new Amqp10Message(sections, body);
+    message.header(); // what consumers are going to need has to be well-formed
+    message.properties();
+    message.headers();
+    return message;
+  }
+
+  /** Whether octets are the sections of a body, and nothing else. */
+  static boolean isBody(ByteString octets) {
+    try {
+      ValueReader in = reader(octets);
+      int section = Section.begin(in);
+      if (section < Section.DATA) {
+        return false;
+      }
+      Section.skip(in);
+      checkBody(section, in);
+      return true;
+    } catch (EndpointException e) {
+      return false;
+    }
+  }
+
+  /** Data and sequences may have several sections, all of them of one kind. */
+  private static void checkBody(int kind, ValueReader in) {
+    int previous = kind;
+    while (in.hasRemaining()) {
+      int section = Section.begin(in);
+      boolean repeats = section == kind && previous == kind && kind < Section.VALUE;
+      if (!repeats && (section != Section.FOOTER || previous == Section.FOOTER)) {
+        throw misplaced(section);
+      }
+      previous = section;
+      Section.skip(in);
+    }
+    if (kind == Section.FOOTER) {
+      throw misplaced(kind);
+    }
+  }
+
+  private static EndpointException misplaced(int section) {
+    return EndpointException.link(
+        Condition.DECODE_ERROR, "section 0x%02x of a message is out of place", section);
+  }
+
+  private ValueReader reader(int start) {
+    return reader(sections.substring(start));
+  }
+
+  /** A reader whose positions begin at 0. */
+  private static ValueReader reader(ByteString octets) {
+    return new ValueReader(octets.asReadOnlyByteBuffer().slice());
+  }
+
+  // ---- sections
+
+  /** All sections before the body. */
+  public ByteString sections() {
+    return sections;
+  }
+
+  /**
+   * What the header and the annotations demand of the queues.
+   *
+   * @param isDelaying whether its exchange delays messages
+   * @throws ProtocolException if an annotation is invalid
+   */
+  public PublishOptions options(boolean isDelaying) {
+    Header values = header();
+    return PublishHeaders.options(
+        demands(),
+        values.ttl() == Performative.NONE ? QueueSettings.UNLIMITED : values.ttl(),
+        values.priority(),
+        isDelaying);
+  }
+
+  private Map<String, Object> demands() {
+    return annotations == NONE ? Map.of() : HeaderValues.present(BasicFormat.annotations(this));
+  }
+
+  /**
+   * The message as queues have it, without the annotations for the broker.
+   *
+   * @param options what the annotations of this message demand
+   */
+  public Message toStored(String exchange, String routingKey, PublishOptions options) {
+    return Message.newBuilder()
+        .setExchange(exchange)
+        .setRoutingKey(routingKey)
+        .setProperties(visibleSections(options))
+        .setBody(body)
+        .setFormat(Message.Format.AMQP_1_0)
+        .setHasPublishedDeaths(headers().containsKey(PublishHeaders.DEATHS))
+        .build();
+  }
+
+  private ByteString visibleSections(PublishOptions options) {
+    long delayMs = options.delayMs();
+    if (delayMs == 0 && options.number() == null) {
+      return sections;
+    }
+    Map<Object, @Nullable Object> visible = new LinkedHashMap<>(annotations());
+    if (options.number() != null) {
+      PublishHeaders.HIDDEN.forEach(name -> visible.remove(new Symbol(name)));
+    }
+    if (delayMs > 0) {
+      visible.put(new Symbol(PublishHeaders.DELAY), -delayMs);
+    }
+    ByteArrayWriter out = new ByteArrayWriter(sections.size());
+    if (header != NONE) {
+      header().write(out);
+    }
+    Section.write(out, Section.MESSAGE_ANNOTATIONS);
+    ValueWriter.value(out, visible);
+    out.putBytes(bareSections().asReadOnlyByteBuffer());
+    return ByteString.copyFrom(out.toByteBuffer());
+  }
+
+  /** The sections of the body, and the footer. */
+  public ByteString body() {
+    return body;
+  }
+
+  /** The sections before the body that no broker may change. */
+  ByteString bareSections() {
+    return sections.substring(bare);
+  }
+
+  public Header header() {
+    return header == NONE ? Header.NONE : Header.read(reader(header));
+  }
+
+  boolean hasHeader() {
+    return header != NONE;
+  }
+
+  public Properties properties() {
+    Properties decoded = decodedProperties;
+    if (decoded == null) {
+      decoded = properties == NONE ? Properties.NONE : Properties.read(reader(properties));
+      decodedProperties = decoded;
+    }
+    return decoded;
+  }
+
+  Map<?, ?> annotations() {
+    return map(annotations);
+  }
+
+  /** The value of an annotation; null without it. */
+  public @Nullable Object annotation(String name) {
+    return annotations().get(new Symbol(name));
+  }
+
+  public Map<?, ?> applicationProperties() {
+    return map(applicationProperties);
+  }
+
+  private Map<?, ?> map(int start) {
+    if (start == NONE) {
+      return Map.of();
+    }
+    if (reader(start).value() instanceof Map<?, ?> map) {
+      return map;
+    }
+    throw EndpointException.link(Condition.DECODE_ERROR, "a section of a message is no map");
+  }
+
+  /**
+   * The octets of a body that is data or a text, as far as they are there: of a peeked message the
+   * body may be cut. Null if consumers of AMQP 0-9-1 get it encoded.
+   */
+  @Nullable ByteString octets() {
+    ByteString octets = ByteString.EMPTY;
+    try {
+      ValueReader in = reader(body);
+      while (in.hasRemaining()) {
+        int section = Section.begin(in);
+        if (section == Section.FOOTER) {
+          break;
+        }
+        ByteString part = section == Section.SEQUENCE ? null : in.octets();
+        if (part == null) {
+          return null;
+        }
+        octets = octets.concat(part);
+      }
+    } catch (EndpointException e) {
+      return octets;
+    }
+    return octets;
+  }
+
+  // ---- routing
+
+  /** As consumers of AMQP 0-9-1 see them. */
+  @Override
+  public Map<String, Object> headers() {
+    Map<String, Object> known = headers;
+    if (known == null) {
+      known = HeaderValues.present(BasicFormat.headers(this));
+      headers = known;
+    }
+    return known;
+  }
+
+  /** Before it is routed by several keys. */
+  public void setPublishedKey(String routingKey) {
+    publishedKey = routingKey;
+  }
+
+  @Override
+  public @Nullable String publishedKey() {
+    return publishedKey;
+  }
+
+  @Override
+  public @Nullable Object property(String name) {
+    return switch (name) {
+      case "message_id" -> BasicFormat.id(properties().messageId());
+      case "correlation_id" -> BasicFormat.id(properties().correlationId());
+      case "timestamp" -> BasicFormat.seconds(properties().creationTime());
+      default -> null;
+    };
+  }
+}

@@ -1,0 +1,172 @@
+package io.quorate.frontend.message;
+
+import com.google.protobuf.ByteString;
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.DeadLetterFormat;
+import io.quorate.raftqueue.api.RoutedMessage;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The headers {@code x-death}, {@code x-first-death-…} and {@code x-last-death-…} of dead letters.
+ * Source: RabbitMQ 4, {@code rabbit_dead_letter} and {@code mc_amqpl}. Thread-safe.
+ *
+ * <p>A message that a client publishes is a new message. Its first death replaces whatever the
+ * client has put into these headers, so that only the broker's own history can make a cycle.
+ */
+public final class DeathHeaders implements DeadLetterFormat {
+
+  private static final String DEATHS = PublishHeaders.DEATHS;
+
+  @Override
+  public Letter format(Message dead, Death death) {
+    if (MqttFormat.isWill(dead)) {
+      return published(MqttFormat.publishWill(dead, death.timeMs()));
+    }
+    // MQTT has no place for the headers
+    Message message = dead.getFormat() == Message.Format.MQTT ? BasicFormat.convert(dead) : dead;
+    BasicProperties properties = BasicFormat.properties(message);
+    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
+    if (properties.headers() != null) {
+      headers.putAll(properties.headers());
+    }
+    if (message.getHasPublishedDeaths() || !(headers.get(DEATHS) instanceof List)) {
+      headers.keySet().removeIf(BasicFormat::isDeathHeader);
+    }
+    List<String> keys = routingKeys(message, headers);
+    List<Map<String, Object>> deaths = deaths(headers, message, death, keys, properties);
+    headers.put(DEATHS, deaths);
+    headers.putIfAbsent("x-first-death-exchange", message.getExchange());
+    headers.putIfAbsent("x-first-death-queue", death.queue());
+    headers.putIfAbsent("x-first-death-reason", death.reason());
+    headers.put("x-last-death-exchange", message.getExchange());
+    headers.put("x-last-death-queue", death.queue());
+    headers.put("x-last-death-reason", death.reason());
+    if (death.routingKey() != null) {
+      headers.remove(PublishedMessage.CC);
+    }
+    // it must not expire again in the next queue
+    ByteString encoded =
+        message.getFormat() == Message.Format.AMQP_1_0
+            ? Amqp10Format.deadLetter(message, headers)
+            : PropertyEncoder.encodeWithoutExpiration(properties, headers);
+    String newKey = death.routingKey();
+    Message letter =
+        message.toBuilder()
+            .setExchange(death.exchange())
+            .setRoutingKey(newKey == null ? message.getRoutingKey() : newKey)
+            .setProperties(encoded)
+            .clearHasPublishedDeaths()
+            .build();
+    Map<String, Object> routed = HeaderValues.present(headers);
+    return new Letter(
+        letter,
+        newKey == null ? keys : List.of(newKey),
+        properties.priority() == null ? -1 : properties.priority(),
+        new RoutedMessage() {
+          @Override
+          public Map<String, Object> headers() {
+            return routed;
+          }
+
+          @Override
+          public String publishedKey() {
+            return letter.getRoutingKey();
+          }
+
+          @Override
+          public @Nullable Object property(String name) {
+            return PublishedMessage.property(properties, name);
+          }
+
+          /** The same after a failover: the letter enters one queue of an exchange. */
+          @Override
+          public long chance() {
+            return 31L * death.queue().hashCode() + death.number();
+          }
+        },
+        queue -> isCycle(queue, deaths, death));
+  }
+
+  /** The will of a client of MQTT is a dead letter only for its queue. */
+  private static Letter published(Message will) {
+    return new Letter(
+        will, List.of(will.getRoutingKey()), -1, () -> MqttFormat.headers(will), queue -> false);
+  }
+
+  /** The message's own key and those of CC. */
+  private static List<String> routingKeys(Message message, Map<String, @Nullable Object> headers) {
+    List<String> keys = new ArrayList<>();
+    keys.add(message.getRoutingKey());
+    if (headers.get(PublishedMessage.CC) instanceof List<?> copies) {
+      for (Object copy : copies) {
+        if (copy instanceof String key && !keys.contains(key)) {
+          keys.add(key);
+        }
+      }
+    }
+    return keys;
+  }
+
+  /** The deaths so far, the latest first; there is one entry for each queue and reason. */
+  private static List<Map<String, Object>> deaths(
+      Map<String, @Nullable Object> headers,
+      Message message,
+      Death death,
+      List<String> keys,
+      BasicProperties properties) {
+    List<Map<String, Object>> deaths = new ArrayList<>();
+    Map<String, Object> latest = new LinkedHashMap<>();
+    if (headers.get(DEATHS) instanceof List<?> before) {
+      for (Object entry : before) {
+        if (entry instanceof Map<?, ?> table) {
+          Map<String, Object> known = new LinkedHashMap<>();
+          table.forEach((name, value) -> known.put(String.valueOf(name), value));
+          if (death.queue().equals(known.get("queue"))
+              && death.reason().equals(known.get("reason"))) {
+            latest = known;
+          } else {
+            deaths.add(known);
+          }
+        }
+      }
+    }
+    if (latest.isEmpty()) {
+      latest.put("count", 1L);
+      latest.put("reason", death.reason());
+      latest.put("queue", death.queue());
+      latest.put("time", new Date(death.timeMs() / 1_000 * 1_000));
+      latest.put("exchange", message.getExchange());
+      latest.put("routing-keys", keys);
+      if (properties.expiration() != null) {
+        latest.put("original-expiration", properties.expiration());
+      }
+    } else {
+      long count = latest.get("count") instanceof Number number ? number.longValue() : 0;
+      latest.put("count", count + 1);
+    }
+    deaths.add(0, latest);
+    return deaths;
+  }
+
+  /** Whether a queue was there before, and no consumer has rejected the message since. */
+  private static boolean isCycle(String queue, List<Map<String, Object>> deaths, Death death) {
+    if (death.reason().equals("rejected")) {
+      return false;
+    }
+    for (Map<String, Object> before : deaths) {
+      if ("rejected".equals(before.get("reason"))) {
+        return false;
+      }
+      if (queue.equals(before.get("queue"))) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

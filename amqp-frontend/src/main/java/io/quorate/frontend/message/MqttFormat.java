@@ -1,0 +1,309 @@
+package io.quorate.frontend.message;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.amqp.protocol.OctetText;
+import io.quorate.frontend.message.Addresses.Destination;
+import io.quorate.message.v1.Message;
+import io.quorate.mqtt.protocol.FieldReader;
+import io.quorate.mqtt.protocol.Properties;
+import io.quorate.mqtt.protocol.Property;
+import io.quorate.mqtt.protocol.Publish;
+import io.quorate.mqtt.protocol.Topics;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages of MQTT as they are stored, and any message for clients of MQTT, with RabbitMQ's rules
+ * for those of other protocols.
+ */
+public final class MqttFormat {
+
+  /** Of an AMQP 1.0 body that stays encoded. */
+  static final String ENCODED_CONTENT_TYPE = "message/vnd.rabbitmq.amqp";
+
+  /** Of a message that does not tell who has published it. */
+  public static final long NO_PUBLISHER = 0;
+
+  private static final int PUBLISHED_FLAGS = 0x07;
+  private static final int FOR_NEW_SUBSCRIPTION = 0x08;
+  private static final int HAS_ARRIVAL = 0x10;
+  private static final int HAS_PUBLISHER = 0x20;
+  private static final int WILL = 0x40;
+
+  /** The flags of a message that its publisher wants to be stored. */
+  private static final int DURABLE = 1 << 1;
+
+  private static final int MAX_OCTETS = 0xffff;
+
+  private MqttFormat() {}
+
+  // ---- as stored
+
+  /**
+   * A published message as queues have it.
+   *
+   * @param publisher a hash of the client if it does not want its own messages; else {@link
+   *     #NO_PUBLISHER}
+   */
+  public static Message store(Publish published, long publisher, long nowMs) {
+    Properties properties = published.properties().only(Properties.OF_MESSAGES::contains);
+    boolean expires = properties.number(Property.MESSAGE_EXPIRY_INTERVAL, -1) >= 0;
+    ByteArrayWriter out = new ByteArrayWriter(properties.isEmpty() ? 13 : 256);
+    out.putByte(
+        (published.flags() & PUBLISHED_FLAGS)
+            | (expires ? HAS_ARRIVAL : 0)
+            | (publisher == NO_PUBLISHER ? 0 : HAS_PUBLISHER));
+    if (expires) {
+      out.putInt((int) (nowMs / 1_000));
+    }
+    if (publisher != NO_PUBLISHER) {
+      out.putLong(publisher);
+    }
+    properties.writeAll(out);
+    return Message.newBuilder()
+        .setExchange(Addresses.TOPIC_EXCHANGE)
+        .setRoutingKey(Topics.swap(published.topic()))
+        .setProperties(ByteString.copyFrom(out.toByteBuffer()))
+        .setBody(published.payload())
+        .setFormat(Message.Format.MQTT)
+        .build();
+  }
+
+  /** A will, as its queue has it until it is published. */
+  public static Message storeWill(Publish will) {
+    return withFlag(store(will, NO_PUBLISHER, 0), WILL);
+  }
+
+  public static boolean isWill(Message message) {
+    return hasFlag(message, WILL);
+  }
+
+  /** A will as a message that is published now: its time to live begins. */
+  public static Message publishWill(Message will, long nowMs) {
+    Stored stored = Stored.of(will);
+    String topic = Topics.swap(will.getRoutingKey());
+    return store(
+        new Publish(stored.flags(), topic, 0, stored.properties(), will.getBody()),
+        NO_PUBLISHER,
+        nowMs);
+  }
+
+  private static Message withFlag(Message stored, int flag) {
+    byte[] octets = stored.getProperties().toByteArray();
+    octets[0] |= (byte) flag;
+    return stored.toBuilder().setProperties(UnsafeByteOperations.unsafeWrap(octets)).build();
+  }
+
+  private static boolean hasFlag(Message message, int flag) {
+    return message.getFormat() == Message.Format.MQTT
+        && (message.getProperties().byteAt(0) & flag) != 0;
+  }
+
+  /** A retained message, for a client that has just subscribed to its topic. */
+  public static Message forNewSubscription(Message retained, Publish read, long nowMs) {
+    Message stored =
+        retained.getFormat() == Message.Format.MQTT ? retained : store(read, NO_PUBLISHER, nowMs);
+    return withFlag(stored, FOR_NEW_SUBSCRIPTION);
+  }
+
+  public static boolean isForNewSubscription(Message message) {
+    return hasFlag(message, FOR_NEW_SUBSCRIPTION);
+  }
+
+  /** What the octets before the properties say. */
+  private record Stored(int flags, long arrivalSeconds, long publisher, Properties properties) {
+
+    static Stored of(Message message) {
+      ByteBuffer in = message.getProperties().asReadOnlyByteBuffer();
+      int flags = in.get();
+      long arrival = (flags & HAS_ARRIVAL) == 0 ? 0 : in.getInt() & 0xffff_ffffL;
+      long publisher = (flags & HAS_PUBLISHER) == 0 ? NO_PUBLISHER : in.getLong();
+      Properties properties =
+          in.hasRemaining()
+              ? Properties.readAll(new FieldReader(in), Properties.OF_MESSAGES)
+              : Properties.NONE;
+      return new Stored(flags & PUBLISHED_FLAGS, arrival, publisher, properties);
+    }
+  }
+
+  /** Whether a message came from this client, which does not want its own ones. */
+  public static boolean isFrom(Message message, long publisher) {
+    return hasFlag(message, HAS_PUBLISHER) && Stored.of(message).publisher() == publisher;
+  }
+
+  // ---- for clients of MQTT
+
+  /**
+   * Any message as one of MQTT.
+   *
+   * @return null if its routing key cannot be a topic
+   */
+  public static @Nullable Publish read(Message message, long nowMs) {
+    String topic = Topics.swap(message.getRoutingKey());
+    if (!Topics.isName(topic) || !FieldReader.isText(topic)) {
+      return null;
+    }
+    if (message.getFormat() != Message.Format.MQTT) {
+      return ofBasic(topic, BasicFormat.convert(message));
+    }
+    Stored stored = Stored.of(message);
+    return new Publish(
+        stored.flags(), topic, 0, withRestOfExpiry(stored, nowMs), message.getBody());
+  }
+
+  /** Subscribers learn how long a message is still valid (specification 3.3.2.3.3). */
+  private static Properties withRestOfExpiry(Stored stored, long nowMs) {
+    long interval = stored.properties().number(Property.MESSAGE_EXPIRY_INTERVAL, -1);
+    if (interval < 0) {
+      return stored.properties();
+    }
+    long waited = Math.max(0, nowMs / 1_000 - stored.arrivalSeconds());
+    return stored
+        .properties()
+        .only(property -> property != Property.MESSAGE_EXPIRY_INTERVAL)
+        .with(Property.MESSAGE_EXPIRY_INTERVAL, Math.max(0, interval - waited));
+  }
+
+  private static Publish ofBasic(String topic, Message message) {
+    BasicProperties basic = BasicFormat.properties(message);
+    Map<String, @Nullable Object> headers = basic.headers() == null ? Map.of() : basic.headers();
+    Properties properties = Properties.NONE;
+    String contentType =
+        BasicFormat.ENCODED_TYPE.equals(basic.type()) ? ENCODED_CONTENT_TYPE : basic.contentType();
+    if (contentType != null && isText(contentType)) {
+      properties = properties.with(Property.CONTENT_TYPE, contentType);
+    }
+    if (basic.expiration() != null) {
+      long seconds = (Long.parseLong(basic.expiration()) + 999) / 1_000;
+      properties =
+          properties.with(Property.MESSAGE_EXPIRY_INTERVAL, Math.min(seconds, 0xffff_ffffL));
+    }
+    ByteString correlation = octets(basic.correlationId(), headers);
+    if (correlation != null && correlation.size() <= MAX_OCTETS) {
+      properties = properties.with(Property.CORRELATION_DATA, correlation);
+    }
+    String answers = responseTopic(basic.replyTo(), headers);
+    if (answers != null && isText(answers) && Topics.isName(answers)) {
+      properties = properties.with(Property.RESPONSE_TOPIC, answers);
+    }
+    Integer deliveryMode = basic.deliveryMode();
+    return new Publish(
+        deliveryMode != null && deliveryMode == 2 ? DURABLE : 0,
+        topic,
+        0,
+        properties.with(pairs(headers)),
+        message.getBody());
+  }
+
+  private static @Nullable ByteString octets(
+      @Nullable String correlationId, Map<String, @Nullable Object> headers) {
+    Object id =
+        correlationId == null ? headers.get(BasicFormat.LONG_CORRELATION_ID) : correlationId;
+    return id instanceof String text
+        ? HeaderValues.octets(text)
+        : id instanceof byte[] octets ? ByteString.copyFrom(octets) : null;
+  }
+
+  /** Clients of MQTT can answer to topics only. */
+  private static @Nullable String responseTopic(
+      @Nullable String replyTo, Map<String, @Nullable Object> headers) {
+    if (headers.get(BasicFormat.REPLY_TO_TOPIC) instanceof String key) {
+      return Topics.swap(key);
+    }
+    Destination destination = replyTo == null ? null : Addresses.destination(replyTo);
+    return destination != null && destination.exchange().equals(Addresses.TOPIC_EXCHANGE)
+        ? Topics.swap(destination.routingKey())
+        : null;
+  }
+
+  private static List<Properties.Pair> pairs(Map<String, @Nullable Object> headers) {
+    List<Properties.Pair> pairs = new ArrayList<>();
+    headers.forEach(
+        (name, value) -> {
+          String text = value == null || isLost(name) ? null : text(value);
+          if (text != null && isText(name) && isText(text)) {
+            pairs.add(new Properties.Pair(name, text));
+          }
+        });
+    return pairs;
+  }
+
+  /** Whether only AMQP has a use for a header, or it is a property here. */
+  private static boolean isLost(String header) {
+    return header.equals("CC")
+        || header.equals(BasicFormat.REPLY_TO_TOPIC)
+        || header.equals(BasicFormat.LONG_CORRELATION_ID)
+        || header.startsWith("x-death")
+        || header.startsWith("x-first-death-")
+        || header.startsWith("x-last-death-");
+  }
+
+  /** Null for values that are no texts: tables, lists, octets. */
+  private static @Nullable String text(Object value) {
+    return value instanceof String || value instanceof Number || value instanceof Boolean
+        ? value.toString()
+        : value instanceof Date time ? String.valueOf(time.getTime() / 1_000) : null;
+  }
+
+  private static boolean isText(String text) {
+    return FieldReader.isText(text)
+        && (text.length() <= MAX_OCTETS / 3 || OctetText.encode(text).length <= MAX_OCTETS);
+  }
+
+  // ---- for consumers of AMQP
+
+  /** A stored message of MQTT as one of AMQP 0-9-1. */
+  static Message toBasic(Message message) {
+    Stored stored = Stored.of(message);
+    Properties properties = stored.properties();
+    Map<String, @Nullable Object> headers = new LinkedHashMap<>(headers(properties));
+    ByteString correlation = properties.binary(Property.CORRELATION_DATA);
+    String correlationId =
+        correlation == null ? null : BasicFormat.shortText(HeaderValues.text(correlation));
+    if (correlation != null && correlationId == null) {
+      headers.put(BasicFormat.LONG_CORRELATION_ID, correlation.toByteArray());
+    }
+    String answers = properties.text(Property.RESPONSE_TOPIC);
+    if (answers != null) {
+      headers.put(BasicFormat.REPLY_TO_TOPIC, Topics.swap(answers));
+    }
+    long expiry = properties.number(Property.MESSAGE_EXPIRY_INTERVAL, -1);
+    BasicProperties basic =
+        BasicProperties.builder()
+            .contentType(BasicFormat.shortText(properties.text(Property.CONTENT_TYPE)))
+            .headers(headers.isEmpty() ? null : headers)
+            .deliveryMode(Publish.qos(stored.flags()) == 0 ? 1 : 2)
+            .correlationId(correlationId)
+            .expiration(expiry < 0 ? null : Long.toString(expiry * 1_000))
+            .build();
+    return message.toBuilder()
+        .clearFormat()
+        .setProperties(UnsafeByteOperations.unsafeWrap(ContentHeader.encode(basic)))
+        .build();
+  }
+
+  /** The headers of a stored message of MQTT. */
+  public static Map<String, Object> headers(Message message) {
+    return headers(Stored.of(message).properties());
+  }
+
+  /** The user properties as headers; of those with one name the last. */
+  public static Map<String, Object> headers(Properties properties) {
+    Map<String, Object> headers = new LinkedHashMap<>();
+    for (Properties.Pair pair : properties.pairs()) {
+      if (BasicFormat.shortText(pair.name()) != null) {
+        headers.put(pair.name(), pair.value());
+      }
+    }
+    return headers;
+  }
+}

@@ -1,0 +1,18 @@
+/**
+ * Messages of all protocols. A message is stored as it was published, with its format, and
+ * converted when a consumer of another protocol receives it.
+ *
+ * <ul>
+ *   <li>{@code Amqp10Message}: a message in the format of AMQP 1.0, and what routing asks of it
+ *   <li>{@code BasicFormat}: any message for consumers of AMQP 0-9-1
+ *   <li>{@code Amqp10Format}: any message for consumers of AMQP 1.0
+ *   <li>{@code MqttFormat}: messages of MQTT, and any message for clients of MQTT
+ *   <li>{@code HeaderValues}, {@code Addresses}: values and addresses both ways
+ * </ul>
+ *
+ * <p>Depends on the codecs of all protocols. docs/compatibility.md has the table.
+ */
+@NullMarked
+package io.quorate.frontend.message;
+
+import org.jspecify.annotations.NullMarked;

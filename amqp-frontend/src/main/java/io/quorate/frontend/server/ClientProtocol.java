@@ -1,0 +1,20 @@
+package io.quorate.frontend.server;
+
+import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.core.ClientEndpoint;
+import java.nio.ByteBuffer;
+
+/** A protocol on a client's socket: a decoder and a connection. For the socket's event loop. */
+interface ClientProtocol {
+
+  ClientEndpoint endpoint();
+
+  void onInput(ByteBuffer octets);
+
+  void setFrameMax(int octets);
+
+  /** Drops all further input. */
+  void stopReading();
+
+  void writeHeartbeat(WireWriter out);
+}

@@ -1,0 +1,299 @@
+package io.quorate.frontend.server;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.ClientEndpoint;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.UsageCounts;
+import io.quorate.frontend.transform.Transformations;
+import io.quorate.mqtt.MqttNode;
+import io.quorate.mqtt.MqttSettings;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ClientConnections;
+import io.quorate.raftqueue.api.ServerTls;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The server for the clients of a node: AMQP 0-9-1, AMQP 1.0 and MQTT. Thread-safe. */
+public final class FrontendServer implements ClientConnections, AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(FrontendServer.class);
+  private static final WriteBufferWaterMark WATER_MARK =
+      new WriteBufferWaterMark(128 * 1024, 512 * 1024);
+  private static final int BACKLOG = 1024;
+
+  private final String host;
+  private final SettingValues settings;
+  private final EventLoopGroup acceptor;
+  private final EventLoopGroup loops;
+  private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final FrontendContext context;
+  private final MqttNode mqtt;
+  private final PendingLogins pendingLogins;
+  private volatile boolean stopping;
+
+  /** See {@link #turnAway}. */
+  private volatile @Nullable String unavailable;
+
+  private final List<Channel> listeners = new ArrayList<>();
+
+  private FrontendServer(
+      String host,
+      SettingValues settings,
+      @Nullable ServerTls tls,
+      Broker broker,
+      MeterRegistry registry)
+      throws IOException {
+    this.host = host;
+    this.settings = settings;
+    this.pendingLogins = new PendingLogins(settings.get(AmqpSettings.MAX_HANDSHAKES));
+    this.acceptor = loopGroup(1, "amqp-accept", 0);
+    this.loops =
+        loopGroup(
+            settings.get(AmqpSettings.THREADS),
+            "amqp",
+            TimeUnit.MICROSECONDS.toNanos(settings.get(AmqpSettings.BATCH_DELAY_MAX_US)));
+    this.context =
+        new FrontendContext(
+            settings,
+            broker,
+            new FrontendMetrics(registry),
+            System::nanoTime,
+            new RandomNames(),
+            new UsageCounts(),
+            new Transformations(settings.size(AmqpSettings.TRANSFORM_MAX_BYTES)));
+    this.mqtt = new MqttNode(context);
+    try {
+      listeners.add(bind(settings.get(AmqpSettings.PORT), null));
+      listenForMqtt(settings.get(MqttSettings.PORT), null);
+      if (tls != null) {
+        listeners.add(bind(settings.get(AmqpSettings.TLS_PORT), tls));
+        listenForMqtt(settings.get(MqttSettings.TLS_PORT), tls);
+      }
+    } catch (IOException e) {
+      listeners.forEach(Channel::close);
+      shutDownThreads();
+      throw e;
+    }
+    broker.catalog().onAccessChanged(() -> forEachConnection(ClientEndpoint::onAccessChanged));
+    log.info("AMQP clients are served on {}:{}", host, port());
+  }
+
+  /**
+   * Starts listening.
+   *
+   * @param tls null without encrypted connections
+   * @throws IOException if the address cannot be listened on
+   */
+  public static FrontendServer start(
+      String host,
+      SettingValues settings,
+      @Nullable ServerTls tls,
+      Broker broker,
+      MeterRegistry registry)
+      throws IOException {
+    return new FrontendServer(host, settings, tls, broker, registry);
+  }
+
+  private static EventLoopGroup loopGroup(int threads, String name, long longestPauseNanos) {
+    int count = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
+    return new MultiThreadIoEventLoopGroup(
+        count,
+        new DefaultThreadFactory(name, true),
+        PausingIoHandler.factory(NioIoHandler.newFactory(), longestPauseNanos));
+  }
+
+  /** For clients with or without a certificate. */
+  private static SslContext context(ServerTls tls) throws IOException {
+    return SslContextBuilder.forServer(tls.keyManager())
+        .sslProvider(SslProvider.JDK)
+        .protocols(ServerTls.VERSIONS)
+        .trustManager(tls.clientTrust())
+        .clientAuth(tls.clientTrust() == null ? ClientAuth.NONE : ClientAuth.OPTIONAL)
+        .build();
+  }
+
+  /** All ports serve all protocols. */
+  private void listenForMqtt(int port, @Nullable ServerTls keys) throws IOException {
+    if (port > 0) {
+      listeners.add(bind(port, keys));
+    }
+  }
+
+  private Channel bind(int port, @Nullable ServerTls keys) throws IOException {
+    SslContext tls = keys == null ? null : context(keys);
+    ServerBootstrap bootstrap =
+        new ServerBootstrap()
+            .group(acceptor, loops)
+            .channel(NioServerSocketChannel.class)
+            .option(ChannelOption.SO_BACKLOG, BACKLOG)
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.SO_KEEPALIVE, true)
+            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
+            .childHandler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    if (accept(channel)) {
+                      if (tls != null) {
+                        channel
+                            .pipeline()
+                            .addLast(new ReadWhenWritable(), tls.newHandler(channel.alloc()));
+                      }
+                      channel
+                          .pipeline()
+                          .addLast(
+                              new WebSockets(settings),
+                              new SocketHandler(context, mqtt, pendingLogins, keys));
+                    }
+                  }
+                });
+    var bound = bootstrap.bind(host, port).awaitUninterruptibly();
+    Throwable failure = bound.cause();
+    if (failure != null) {
+      throw new IOException(
+          "cannot listen on %s:%d for AMQP clients: %s".formatted(host, port, failure.getMessage()),
+          failure);
+    }
+    return bound.channel();
+  }
+
+  /** Whether there is room for another connection; if not, it is closed. */
+  private boolean accept(Channel channel) {
+    String refusal = findRefusal();
+    if (refusal != null) {
+      log.warn("connection {} refused: {}", channel.remoteAddress(), refusal);
+      channel.close();
+      return false;
+    }
+    connections.add(channel);
+    return true;
+  }
+
+  private @Nullable String findRefusal() {
+    if (stopping) {
+      return "node is shutting down";
+    }
+    int limit = settings.get(AmqpSettings.MAX_CONNECTIONS);
+    return connections.size() >= limit ? "limit of " + limit + " reached" : unavailable;
+  }
+
+  /**
+   * Closes all connections and refuses new ones, so that clients move to other nodes. Does not
+   * block.
+   *
+   * @param reason for the clients; null to serve them again
+   */
+  public void turnAway(@Nullable String reason) {
+    unavailable = reason;
+    if (reason != null) {
+      forEachConnection(endpoint -> endpoint.closeByOperator(reason));
+    }
+  }
+
+  @Override
+  public CompletableFuture<List<ClientConnection>> list() {
+    List<CompletableFuture<@Nullable ClientConnection>> all = new ArrayList<>();
+    forEachConnection(
+        (handler, loop) -> all.add(CompletableFuture.supplyAsync(handler::describe, loop)));
+    return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> all.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList());
+  }
+
+  @Override
+  public CompletableFuture<Boolean> close(String name, String reason) {
+    List<CompletableFuture<Boolean>> all = new ArrayList<>();
+    forEachConnection(
+        (handler, loop) ->
+            all.add(
+                CompletableFuture.supplyAsync(
+                    () -> {
+                      ClientConnection described = handler.describe();
+                      boolean isMeant = described != null && described.name().equals(name);
+                      if (isMeant) {
+                        handler.run(endpoint -> endpoint.closeByOperator(reason));
+                      }
+                      return isMeant;
+                    },
+                    loop)));
+    return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> all.stream().anyMatch(CompletableFuture::join));
+  }
+
+  /** The port of unencrypted connections. */
+  public int port() {
+    return ((InetSocketAddress) listeners.get(0).localAddress()).getPort();
+  }
+
+  /**
+   * Stops accepting, sends connection.close (CONNECTION_FORCED), and closes the sockets when the
+   * clients have answered or time is up. Unacknowledged deliveries are requeued. Blocks until done.
+   */
+  @Override
+  public void close() {
+    stopping = true;
+    listeners.forEach(listener -> listener.close().awaitUninterruptibly());
+    forEachConnection(ClientEndpoint::shutDown);
+    if (!connections
+        .newCloseFuture()
+        .awaitUninterruptibly(settings.millis(AmqpSettings.CLOSE_TIMEOUT))) {
+      connections.close().awaitUninterruptibly(settings.millis(AmqpSettings.CLOSE_TIMEOUT));
+    }
+    shutDownThreads();
+    log.info("AMQP on {}:{} is closed", host, settings.get(AmqpSettings.PORT));
+  }
+
+  /** On the threads of the connections. */
+  private void forEachConnection(Consumer<ClientEndpoint> action) {
+    forEachConnection((handler, loop) -> loop.execute(() -> handler.run(action)));
+  }
+
+  /**
+   * @param action receives the thread of the connection, too
+   */
+  private void forEachConnection(BiConsumer<SocketHandler, EventLoop> action) {
+    for (Channel channel : connections) {
+      SocketHandler handler = channel.pipeline().get(SocketHandler.class);
+      if (handler != null) {
+        action.accept(handler, channel.eventLoop());
+      }
+    }
+  }
+
+  private void shutDownThreads() {
+    acceptor.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3_000);
+  }
+}

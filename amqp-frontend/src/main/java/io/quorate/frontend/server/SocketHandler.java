@@ -1,0 +1,231 @@
+package io.quorate.frontend.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.ClientEndpoint;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.Peer;
+import io.quorate.mqtt.MqttNode;
+import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.ClientNetwork;
+import io.quorate.raftqueue.api.ServerTls;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One client's socket: feeds the decoder, and notifies the connection of events of the socket. The
+ * first octets tell the protocol.
+ */
+final class SocketHandler extends ChannelInboundHandlerAdapter {
+
+  private static final Logger log = LoggerFactory.getLogger(SocketHandler.class);
+
+  private final FrontendContext context;
+  private final MqttNode mqtt;
+  private final PendingLogins pendingLogins;
+  private final @Nullable ServerTls keys;
+  private @Nullable NettyTransport transport;
+  private @Nullable Heartbeats heartbeats;
+  private @Nullable ClientProtocol protocol;
+  private @Nullable Peer client;
+
+  /** The first octets of the client. */
+  private final ByteBuffer header = ByteBuffer.allocate(Long.BYTES);
+
+  private Runnable onLoggedIn = () -> {};
+
+  /**
+   * @param keys null without encrypted connections
+   */
+  SocketHandler(
+      FrontendContext context,
+      MqttNode mqtt,
+      PendingLogins pendingLogins,
+      @Nullable ServerTls keys) {
+    this.context = context;
+    this.mqtt = mqtt;
+    this.keys = keys;
+    this.pendingLogins = pendingLogins;
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext ctx) {
+    Heartbeats beats =
+        new Heartbeats(
+            ctx.channel().eventLoop(),
+            this::sendHeartbeat,
+            () -> close(ctx, "missed heartbeats from the client, closing the connection"));
+    NettyTransport socket =
+        new NettyTransport(
+            ctx.channel(),
+            beats,
+            AmqpSettings.MIN_FRAME_MAX_BYTES,
+            context.settings().millis(AmqpSettings.SEND_TIMEOUT),
+            () -> close(ctx, "the client does not read, closing the connection"),
+            () -> onLoggedIn.run());
+    heartbeats = beats;
+    transport = socket;
+    Peer peer = peer(ctx);
+    pendingLogins.add(ctx.channel(), peer.network());
+    onLoggedIn = () -> pendingLogins.remove(ctx.channel(), peer.network());
+    client = peer;
+    use(new Amqp091Protocol(context, socket, peer));
+    context.metrics().connectionOpened();
+  }
+
+  private void use(ClientProtocol spoken) {
+    protocol = spoken;
+    if (transport != null) {
+      transport.setProtocol(spoken);
+    }
+  }
+
+  private Peer peer(ChannelHandlerContext ctx) {
+    SocketAddress address = ctx.channel().remoteAddress();
+    SslHandler tls = ctx.pipeline().get(SslHandler.class);
+    Supplier<@Nullable String> user =
+        () -> tls == null || keys == null ? null : keys.user(tls.engine().getSession());
+    if (address instanceof InetSocketAddress inet && inet.getAddress() != null) {
+      return new Peer(
+          ClientNetwork.of(inet.getAddress()),
+          inet.getAddress().getHostAddress() + ":" + inet.getPort(),
+          inet.getAddress().isLoopbackAddress(),
+          tls != null,
+          user);
+    }
+    return new Peer("", String.valueOf(address), false, tls != null, user);
+  }
+
+  /** Passes on the client's connection unless its socket is closed; on the event loop. */
+  void run(Consumer<ClientEndpoint> action) {
+    ClientProtocol spoken = protocol;
+    if (spoken != null) {
+      action.accept(spoken.endpoint());
+    }
+  }
+
+  /** For administration, on the event loop; null if the connection is not open. */
+  @Nullable ClientConnection describe() {
+    ClientProtocol spoken = protocol;
+    return spoken == null ? null : spoken.endpoint().describe();
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    Heartbeats beats = heartbeats;
+    NettyTransport socket = transport;
+    try {
+      if (message instanceof ByteBuf input && beats != null && socket != null) {
+        beats.onRead();
+        socket.onReceived(input.readableBytes());
+        ByteBuffer octets = input.nioBuffer();
+        if (header.hasRemaining()) {
+          readHeader(octets.duplicate(), socket);
+        }
+        ClientProtocol spoken = protocol;
+        if (spoken != null) {
+          spoken.onInput(octets);
+        }
+      }
+    } finally {
+      ReferenceCountUtil.release(message);
+    }
+  }
+
+  /** Looks for MQTT and AMQP 1.0; everything else is up to AMQP 0-9-1. */
+  private void readHeader(ByteBuffer octets, NettyTransport socket) {
+    int before = header.position();
+    while (header.hasRemaining() && octets.hasRemaining()) {
+      header.put(octets.get());
+    }
+    Peer peer = client;
+    if (before == 0
+        && header.position() > 0
+        && MqttProtocol.isFirst(header.get(0))
+        && protocol instanceof Amqp091Protocol unused
+        && peer != null) {
+      unused.abandon();
+      use(new MqttProtocol(mqtt, socket, peer));
+      return;
+    }
+    if (!header.hasRemaining()
+        && Amqp10Protocol.isHeader(header.getLong(0))
+        && protocol instanceof Amqp091Protocol unused
+        && peer != null) {
+      unused.abandon();
+      ClientProtocol spoken = new Amqp10Protocol(context, socket, peer);
+      use(spoken);
+      spoken.onInput(header.duplicate().flip().limit(before));
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    run(ClientEndpoint::onReadComplete);
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    if (ctx.channel().isWritable()) {
+      run(ClientEndpoint::onWritable);
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    disconnected("client unexpectedly closed the TCP connection");
+    onLoggedIn.run();
+    context.metrics().connectionClosed();
+    // tasks that outlive the socket, such as the deletion of queues, must not keep their memory
+    protocol = null;
+    transport = null;
+    heartbeats = null;
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable error) {
+    Throwable cause = error.getCause();
+    if (error instanceof IOException) {
+      disconnected("connection lost: " + error.getMessage());
+    } else if (cause instanceof SSLException) {
+      log.warn("connection {}: TLS failed: {}", ctx.channel().remoteAddress(), cause.getMessage());
+      disconnected("TLS failed");
+    } else {
+      log.error("connection {}: internal error", ctx.channel().remoteAddress(), error);
+      disconnected("internal error");
+    }
+    ctx.close();
+  }
+
+  private void sendHeartbeat() {
+    NettyTransport socket = transport;
+    if (socket != null) {
+      socket.sendHeartbeat();
+    }
+  }
+
+  private void close(ChannelHandlerContext ctx, String why) {
+    disconnected(why);
+    ctx.close();
+  }
+
+  private void disconnected(String why) {
+    run(endpoint -> endpoint.onDisconnected(why));
+    NettyTransport socket = transport;
+    if (socket != null) {
+      socket.discard();
+    }
+  }
+}

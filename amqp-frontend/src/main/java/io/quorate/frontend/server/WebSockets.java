@@ -1,0 +1,173 @@
+package io.quorate.frontend.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
+import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolConfig;
+import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler;
+import io.netty.util.NetUtil;
+import io.netty.util.ReferenceCountUtil;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets clients speak inside a WebSocket (RFC 6455), as pages in browsers do. The first octet tells
+ * them from others: it is that of an HTTP request.
+ *
+ * <p>Any page may open a WebSocket to the machine of its reader, and browsers do not ask. So a page
+ * is refused unless its origin is allowed.
+ */
+final class WebSockets extends ChannelInboundHandlerAdapter {
+
+  private static final Logger log = LoggerFactory.getLogger(WebSockets.class);
+
+  private static final int MAX_REQUEST_BYTES = 16 * 1024;
+
+  private final SettingValues settings;
+
+  WebSockets(SettingValues settings) {
+    this.settings = settings;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    if (message instanceof ByteBuf octets && octets.isReadable()) {
+      ChannelPipeline pipeline = ctx.pipeline();
+      if (octets.getByte(octets.readerIndex()) == 'G') {
+        // each behind this one, so the last comes first
+        pipeline
+            .addAfter(ctx.name(), null, new Octets())
+            .addAfter(ctx.name(), null, new WebSocketServerProtocolHandler(protocol()))
+            .addAfter(ctx.name(), null, new OriginCheck())
+            .addAfter(ctx.name(), null, new HttpObjectAggregator(MAX_REQUEST_BYTES))
+            .addAfter(ctx.name(), null, new HttpServerCodec());
+      }
+      pipeline.remove(this);
+    }
+    ctx.fireChannelRead(message);
+  }
+
+  /** Any path, and any subprotocol: what is inside says what it is. */
+  private WebSocketServerProtocolConfig protocol() {
+    return WebSocketServerProtocolConfig.newBuilder()
+        .websocketPath("/")
+        .checkStartsWith(true)
+        .subprotocols("*")
+        .handshakeTimeoutMillis(settings.millis(AmqpSettings.HANDSHAKE_TIMEOUT))
+        .decoderConfig(
+            WebSocketDecoderConfig.newBuilder()
+                .maxFramePayloadLength(settings.size(AmqpSettings.WEBSOCKET_FRAME_MAX))
+                .build())
+        .build();
+  }
+
+  /** Refuses what is no WebSocket, and pages of unknown origin. */
+  private final class OriginCheck extends SimpleChannelInboundHandler<FullHttpRequest> {
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
+      String problem = problem(request, ctx.channel().remoteAddress());
+      if (problem == null) {
+        ctx.pipeline().remove(this);
+        ctx.fireChannelRead(request.retain());
+        return;
+      }
+      log.warn("connection {} closed: {}", ctx.channel().remoteAddress(), problem);
+      ctx.writeAndFlush(
+              new DefaultFullHttpResponse(
+                  HttpVersion.HTTP_1_1,
+                  HttpResponseStatus.FORBIDDEN,
+                  ByteBufUtil.writeUtf8(ctx.alloc(), problem + "\n")))
+          .addListener(ChannelFutureListener.CLOSE);
+    }
+
+    private @Nullable String problem(FullHttpRequest request, SocketAddress client) {
+      if (!request.headers().contains(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)) {
+        return "this port is for AMQP clients: expected a WebSocket, got a request for "
+            + request.uri();
+      }
+      String origin = request.headers().get(HttpHeaderNames.ORIGIN);
+      return origin == null
+              || settings.get(AmqpSettings.WEBSOCKET_ORIGINS).contains(origin)
+              || isProgram(origin, request.headers().get(HttpHeaderNames.HOST), client)
+          ? null
+          : "pages of " + origin + " may not connect (amqp.websocket-origins)";
+    }
+  }
+
+  /**
+   * Programs that use Netty name this port as their origin. No page comes from here. But a page
+   * from elsewhere can have a host name that leads to the machine of its reader since then, where
+   * the user {@code guest} may log in.
+   */
+  private static boolean isProgram(String origin, @Nullable String host, SocketAddress client) {
+    if (host == null || !origin.replaceFirst("^https?://", "").equalsIgnoreCase(host)) {
+      return false;
+    }
+    String name = host.replaceFirst(":\\d+$", "");
+    boolean isFixed =
+        name.equals("localhost") || name.startsWith("[") || NetUtil.isValidIpV4Address(name);
+    return isFixed
+        || client instanceof InetSocketAddress inet && !inet.getAddress().isLoopbackAddress();
+  }
+
+  /** Turns frames into octets, and back. */
+  private static final class Octets extends ChannelDuplexHandler {
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      if (message instanceof BinaryWebSocketFrame
+          || message instanceof ContinuationWebSocketFrame) {
+        ctx.fireChannelRead(((WebSocketFrame) message).content());
+      } else {
+        log.warn("connection {} closed: expected binary frames", ctx.channel().remoteAddress());
+        ReferenceCountUtil.release(message);
+        ctx.close();
+      }
+    }
+
+    /** A frame is too large or malformed: the decoder has told the client. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable error) {
+      if (error instanceof CorruptedWebSocketFrameException) {
+        log.warn("connection {} closed: {}", ctx.channel().remoteAddress(), error.getMessage());
+        ctx.close();
+      } else {
+        ctx.fireExceptionCaught(error);
+      }
+    }
+
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+      ctx.write(
+          message instanceof ByteBuf octets && octets.isReadable()
+              ? new BinaryWebSocketFrame(octets)
+              : message,
+          promise);
+    }
+  }
+}
