@@ -1,19 +1,11 @@
 /**
- * The frontend of a node: AMQP 0-9-1, in {@code io.quorate.amqp10} AMQP 1.0, and in {@code
- * io.quorate.mqtt} MQTT. This package has what all connections share: settings, metrics, error
- * texts, routing, the declaration of queues.
+ * AMQP 0-9-1, without I/O and threads of its own. {@code Errors} has its errors.
  *
  * <ul>
  *   <li>{@code protocol}: the codec, from octets to frames and methods and back
- *   <li>{@code connection}: a client's connection: handshake, flow control, its end
- *   <li>{@code channel}: a channel: publishing, consuming, acks, transactions, declarations
- *   <li>{@code message}: messages of all protocols
- *   <li>{@code transform}: changes messages for their consumers
- *   <li>{@code netty}: the server: sockets, buffers, heartbeats
+ *   <li>{@code connection}: the handshake, and the frames of a connection
+ *   <li>{@code channel}: the methods of a channel, as calls of {@code io.quorate.frontend.core}
  * </ul>
- *
- * <p>{@code connection} and {@code channel} do no I/O and have no threads: the methods of a
- * connection and of its channels run on the connection's thread.
  */
 @NullMarked
 package io.quorate.amqp;

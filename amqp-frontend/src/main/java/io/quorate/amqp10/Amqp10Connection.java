@@ -1,6 +1,5 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.amqp10.protocol.Begin;
 import io.quorate.amqp10.protocol.Close;
@@ -18,9 +17,9 @@ import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientLogin;
 import io.quorate.frontend.core.ClientSocket;
+import io.quorate.frontend.core.ConnectionQueues;
 import io.quorate.frontend.core.ConnectionUser;
 import io.quorate.frontend.core.EventQueue;
-import io.quorate.frontend.core.ExclusiveQueues;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
@@ -29,6 +28,7 @@ import io.quorate.frontend.message.HeaderValues;
 import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -104,8 +104,8 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
     return endpoint.flowControl();
   }
 
-  ExclusiveQueues exclusiveQueues() {
-    return endpoint.exclusiveQueues();
+  ConnectionQueues queues() {
+    return endpoint.queues();
   }
 
   ConnectionUser owner() {
@@ -309,8 +309,8 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
     endpoint.login().enter(vhost, this::open);
   }
 
-  private void open(@Nullable ProtocolException refusal) {
-    ProtocolException error = refusal == null ? owner().countConnection() : refusal;
+  private void open(@Nullable RefusedException refusal) {
+    RefusedException error = refusal == null ? owner().countConnection() : refusal;
     if (error != null) {
       throw error;
     }

@@ -5,6 +5,7 @@ import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.message.Addresses;
+import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.message.v1.PeekedMessage.State;
 import io.quorate.raftqueue.api.PeekOptions;
@@ -54,8 +55,8 @@ final class BrowserLink extends Link {
     Terminus source = Objects.requireNonNull(attach.source());
     selector = Selector.of(source);
     String name = Objects.requireNonNull(Addresses.queue(String.valueOf(source.address())));
-    findQueue(
-        name,
+    find(
+        operations().readableQueue(name),
         found -> {
           queue = found;
           transformation = new QueueTransformation(session.connection().context(), found);
@@ -111,9 +112,10 @@ final class BrowserLink extends Link {
       if (isShown(message)) {
         credit--;
         deliveryCount++;
+        Message shown =
+            Objects.requireNonNull(transformation).apply(message.getDelivery().getMessage());
         OutgoingMessages.Encoded encoded =
-            new OutgoingMessages.Encoded(
-                message.getDelivery(), Objects.requireNonNull(transformation));
+            new OutgoingMessages.Encoded(message.getDelivery(), shown);
         session.outgoing().send(this, encoded.head, encoded.body, null, 0);
       }
     }

@@ -1,6 +1,5 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.Errors;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointError;
@@ -10,21 +9,18 @@ import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.frontend.core.AckBatch;
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.frontend.core.CreditWindow;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
-import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.Refusals;
+import io.quorate.frontend.core.Subscription;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Addresses.Destination;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.ArrayDeque;
@@ -49,9 +45,7 @@ final class ConsumerLink extends Link {
           "amqp:accepted:list", "amqp:rejected:list", "amqp:released:list", "amqp:modified:list");
 
   private final FrontendContext context;
-  private final Broker broker;
   private final EventQueue events;
-  private final CreditWindow window;
   private final int maxUnsettled;
   private final boolean isSettled;
   private final long maxMessageBytes;
@@ -66,12 +60,9 @@ final class ConsumerLink extends Link {
   private final ArrayDeque<Delivery> unsent = new ArrayDeque<>();
 
   private @Nullable DynamicQueue dynamicQueue;
-  private @Nullable SubscriptionQueue subscription;
+  private @Nullable SubscriptionQueue namedQueue;
   private @Nullable Selector selector;
-  private @Nullable QueueDefinition queue;
-  private @Nullable QueueTransformation transformation;
-  private @Nullable ConsumerHandle handle;
-  private @Nullable AckBatch acks;
+  private @Nullable Subscription subscription;
 
   /** The client's last flow from before the queue had accepted the consumer. */
   private @Nullable Flow earlyFlow;
@@ -94,15 +85,12 @@ final class ConsumerLink extends Link {
   /** The next message is too large for the client. */
   private boolean isFailing;
 
-  private boolean isQueueDeleted;
   private @Nullable CompletableFuture<?> released;
 
   ConsumerLink(Session session, Attach attach) {
     super(session, attach);
     this.context = session.connection().context();
-    this.broker = context.broker();
     this.events = session.events();
-    this.window = CreditWindow.of(context.settings());
     this.maxUnsettled = context.settings().get(AmqpSettings.UNLIMITED_PREFETCH);
     this.isSettled = attach.senderSettleMode() == Attach.SENDER_SETTLED;
     boolean isLimited = attach.maxMessageSize() > 0 && attach.maxMessageSize() < Integer.MAX_VALUE;
@@ -118,10 +106,10 @@ final class ConsumerLink extends Link {
     Terminus source = attach.source();
     if (source == null) {
       SubscriptionQueue resumed = new SubscriptionQueue(this);
-      subscription = resumed;
+      namedQueue = resumed;
       session.connection().owner().access().deleteQueue(resumed.name()); // clients do it to end it
-      findQueue(
-          resumed.name(),
+      find(
+          operations().readableQueue(resumed.name()),
           found -> {
             Terminus known = resumed.terminus(found);
             selector = Selector.of(known);
@@ -148,14 +136,14 @@ final class ConsumerLink extends Link {
       throw PublisherLink.invalidAddress(String.valueOf(source.address()));
     }
     if (destination.isQueue()) {
-      findQueue(destination.routingKey(), found -> consume(found, source));
+      find(operations().readableQueue(destination.routingKey()), found -> consume(found, source));
     } else {
       subscribe(destination, source);
     }
   }
 
-  private String vhost() {
-    return session.connection().owner().vhost();
+  private Subscription subscription() {
+    return Objects.requireNonNull(subscription, "not attached yet");
   }
 
   static void requireSupported(Attach attach) {
@@ -169,7 +157,7 @@ final class ConsumerLink extends Link {
   private void subscribe(Destination exchange, Terminus source) {
     if (SubscriptionQueue.isWanted(source)) {
       SubscriptionQueue named = new SubscriptionQueue(this);
-      subscription = named;
+      namedQueue = named;
       named.declare(exchange, selector, found -> consume(found, source));
       return;
     }
@@ -177,23 +165,18 @@ final class ConsumerLink extends Link {
     dynamicQueue = dynamic;
     dynamic.declare(
         name -> {
-          session
-              .connection()
-              .owner()
-              .access()
-              .bindQueue(name, exchange.exchange(), exchange.routingKey());
-          await(
-              broker.changeCatalog(
-                  new CatalogChange.BindQueue(
-                      vhost(), exchange.exchange(), name, exchange.routingKey(), Map.of())),
-              done -> consume(dynamic.queue(), source));
+          String vhost = dynamic.queue().vhost();
+          BindingDefinition binding =
+              new BindingDefinition(
+                  vhost, exchange.exchange(), true, name, exchange.routingKey(), Map.of());
+          await(operations().bind(binding), done -> consume(dynamic.queue(), source));
         });
   }
 
   private void consume(QueueDefinition found, Terminus source) {
     session.connection().owner().access().readQueue(found.name());
-    queue = found;
-    transformation = new QueueTransformation(context, found);
+    Subscription started = new Subscription(context, events, found);
+    subscription = started;
     Object priority = attach.properties().get(new Symbol(PRIORITY));
     ConsumerOptions options =
         new ConsumerOptions(
@@ -201,31 +184,22 @@ final class ConsumerLink extends Link {
             false,
             priority instanceof Number number ? number.longValue() : 0,
             0,
-            window.maxBytes());
-    CompletableFuture<ConsumerHandle> accepted =
-        broker.consume(
-            found.ref(),
-            options,
-            events.listener(
-                deliveries -> run(() -> onDeliveries(deliveries)),
-                () -> run(this::onQueueDeleted)));
+            started.window().maxBytes());
     events.post(
-        accepted,
-        (value, error) -> {
-          if (value == null) {
-            run(
-                () -> {
-                  throw Errors.notConsumed(found, Objects.requireNonNull(error));
-                });
+        started.start(
+            options,
+            deliveries -> run(() -> onDeliveries(deliveries)),
+            () -> run(this::onQueueDeleted)),
+        (handle, error) -> {
+          if (handle == null) {
+            onFailure(started.refusal(error));
             return;
           }
-          handle = value;
-          acks = new AckBatch(value.queue(), value.id());
-          context.metrics().consumerStarted();
+          started.onAccepted(handle);
           if (isOpen()) {
             onAccepted(source);
           } else {
-            cancel(value);
+            cancel();
           }
         });
   }
@@ -250,7 +224,7 @@ final class ConsumerLink extends Link {
         isSettled ? Attach.SENDER_SETTLED : Attach.SENDER_UNSETTLED,
         attach.maxMessageSize());
     Flow early = earlyFlow;
-    if (isQueueDeleted) {
+    if (subscription().isQueueDeleted()) {
       onQueueDeleted();
     } else if (early != null) {
       onFlow(early);
@@ -268,7 +242,7 @@ final class ConsumerLink extends Link {
     credit = credit(flow, deliveryCount);
     sendUnsent();
     isDrainWanted = flow.drain();
-    if (isDrainWanted || isDraining || window.inFlight() > credit) {
+    if (isDrainWanted || isDraining || subscription().window().inFlight() > credit) {
       isFlowAwaited |= flow.drain() || flow.echo();
       drain();
     } else if (flow.echo()) {
@@ -289,18 +263,16 @@ final class ConsumerLink extends Link {
 
   @Override
   void flush() {
-    ConsumerHandle consumer = handle;
     if (isDrainWanted) {
       drain();
-    } else if (consumer != null && isAttached() && !isDraining) {
-      window.grant(consumer, room());
+    } else if (isAttached() && !isDraining) {
+      subscription().grant(room());
     }
   }
 
   /** Has the queue give back credit, after what is ready if the client wants that. */
   private void drain() {
-    ConsumerHandle consumer = handle;
-    if (consumer == null || isDraining || !isAttached()) {
+    if (isDraining || !isAttached()) {
       return;
     }
     if (isDrainWanted && session.outgoing().isBehind()) {
@@ -310,18 +282,17 @@ final class ConsumerLink extends Link {
     deliveredWhileDraining = 0;
     boolean isWanted = isDrainWanted;
     if (isWanted) {
-      int granted = window.grantAll(room());
-      consumer.grant(granted, window.takeWritten());
+      subscription().grantAll(room());
     }
     events.post(
-        consumer.drain(),
+        subscription().handle().drain(),
         (done, error) ->
             run(
                 () -> {
                   isDraining = false;
                   if (isAttached()) {
                     if (error != null) {
-                      throw Errors.fromBroker(error);
+                      throw Refusals.of(error);
                     }
                     onDrained(isWanted);
                   }
@@ -332,15 +303,15 @@ final class ConsumerLink extends Link {
    * @param wasWanted whether the queue could use all of the credit
    */
   private void onDrained(boolean wasWanted) {
-    window.drained();
+    subscription().window().drained();
     // there may be more than the window had room for
     boolean mayHaveMore = !wasWanted || deliveredWhileDraining > 0;
     if (isDrainWanted && credit > 0 && mayHaveMore) {
       drain();
       return;
     }
-    if (credit == 0) {
-      requeueUnsent();
+    if (credit == 0 && !isAutoAck) { // what the queue has removed waits for credit
+      subscription().giveBack(unsent, session.acks());
     }
     boolean isDrained = isDrainWanted;
     if (isDrained) {
@@ -355,45 +326,26 @@ final class ConsumerLink extends Link {
     session.requestFlush();
   }
 
-  /** Messages that the queue has removed cannot be requeued: they wait for credit. */
-  private void requeueUnsent() {
-    AckBatch batch = acks;
-    if (!isAutoAck && batch != null) {
-      unsent.forEach(
-          delivery -> session.acks().add(AckBatch.Kind.REQUEUE, batch, delivery.getPosition()));
-      unsent.clear();
-    }
-  }
-
   // ---- deliveries
 
   private void onDeliveries(List<Delivery> deliveries) {
-    window.delivered(deliveries.size());
     deliveredWhileDraining += deliveries.size();
     for (Delivery delivery : deliveries) {
       if (selector == null || selector.selects(delivery)) {
         unsent.add(delivery);
-      } else {
-        skip(delivery);
+      } else { // no consumer of the subscription wants it
+        subscription().drop(delivery, DropReason.SELECTOR, session.acks());
       }
     }
     sendUnsent();
     session.requestFlush();
   }
 
-  /** The subscription does not want this message, so none of its consumers does. */
-  private void skip(Delivery delivery) {
-    window.written(MessageSize.payload(delivery.getMessage()));
-    context.metrics().dropped(DropReason.SELECTOR);
-    if (!isAutoAck) {
-      session.acks().add(AckBatch.Kind.ACK, Objects.requireNonNull(acks), delivery.getPosition());
-    }
-  }
-
   private void sendUnsent() {
     while (isAttached() && !isFailing && credit > 0 && !unsent.isEmpty()) {
+      Delivery next = unsent.element();
       OutgoingMessages.Encoded message =
-          new OutgoingMessages.Encoded(unsent.element(), Objects.requireNonNull(transformation));
+          new OutgoingMessages.Encoded(next, subscription().transform(next));
       if (message.size() > maxMessageBytes) {
         failTooLarge(message.size());
       } else {
@@ -405,21 +357,19 @@ final class ConsumerLink extends Link {
   private void send(Delivery delivery, OutgoingMessages.Encoded message) {
     credit--;
     deliveryCount++;
-    context.metrics().delivered(isSettled, delivery.getRedelivered());
-    window.written(MessageSize.payload(delivery.getMessage()));
+    subscription().onSent(delivery, isSettled);
     if (isSettled && !isAutoAck) {
       ackBeforeSending(delivery);
     }
-    session
-        .outgoing()
-        .send(this, message.head, message.body, isSettled ? null : acks, delivery.getPosition());
+    AckBatch acks = isSettled ? null : subscription().acks();
+    session.outgoing().send(this, message.head, message.body, acks, delivery.getPosition());
   }
 
   /** A settled message arrives at most once, so it waits until its ack is replicated. */
   private void ackBeforeSending(Delivery delivery) {
-    ConsumerHandle consumer = Objects.requireNonNull(handle);
+    ConsumerHandle consumer = subscription().handle();
     CompletableFuture<Outcome> acked = new CompletableFuture<>();
-    broker.ack(
+    context.broker().ack(
         consumer.queue(),
         consumer.id(),
         new long[] {delivery.getPosition()},
@@ -455,9 +405,8 @@ final class ConsumerLink extends Link {
   }
 
   private void onQueueDeleted() {
-    isQueueDeleted = true;
     if (isAttached()) {
-      String name = queue == null ? "" : queue.name();
+      String name = subscription().queue().name();
       fail(
           EndpointError.of(
               Condition.RESOURCE_DELETED,
@@ -467,28 +416,28 @@ final class ConsumerLink extends Link {
 
   @Override
   void onAccessChanged() {
-    QueueDefinition consumed = queue;
-    if (isAttached() && consumed != null) {
-      session.connection().owner().access().readQueue(consumed.name());
+    if (isAttached()) {
+      session.connection().owner().access().readQueue(subscription().queue().name());
     }
+  }
+
+  private boolean isAccepted() {
+    return subscription != null && subscription.isAccepted();
   }
 
   @Override
   @Nullable ClientConsumer describe() {
-    QueueDefinition consumed = queue;
-    ConsumerHandle consumer = handle;
-    AckBatch batch = acks;
-    return consumed == null || consumer == null || batch == null
-        ? null
-        : new ClientConsumer(
-            consumer.id(),
+    return isAccepted()
+        ? new ClientConsumer(
+            subscription().handle().id(),
             name(),
-            consumed.name(),
+            subscription().queue().name(),
             isSettled,
             false,
             (int) Math.min(credit, 65_535),
-            session.outgoing().unacked().count(batch),
-            Map.of());
+            session.outgoing().unacked().count(subscription().acks()),
+            Map.of())
+        : null;
   }
 
   // ---- the end
@@ -505,58 +454,39 @@ final class ConsumerLink extends Link {
     if (inProgress != null) {
       return inProgress;
     }
-    ConsumerHandle consumer = handle;
     DynamicQueue dynamic = dynamicQueue;
     CompletableFuture<?> done =
-        consumer != null ? cancel(consumer) : dynamic != null ? dynamic.delete() : super.release();
+        isAccepted() ? cancel() : dynamic != null ? dynamic.delete() : super.release();
     released = done;
     return done;
   }
 
   /** Ends the consumer, then requeues what it has. */
-  private CompletableFuture<?> cancel(ConsumerHandle consumer) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    events.post(
-        consumer.cancel(),
-        (nothing, error) -> {
-          context.metrics().consumerEnded();
-          session.outgoing().requeue(this, Objects.requireNonNull(acks));
-          requeueUnsent();
-          context.metrics().dropped(DropReason.CONSUMER_GONE, unsent.size());
-          unsent.clear();
+  private CompletableFuture<Long> cancel() {
+    Subscription ending = subscription();
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    ending.cancel(
+        () -> {
+          session.outgoing().requeue(this, ending.acks());
+          ending.giveBack(unsent, session.acks());
           session.acks().flush(true);
-          deleteQueue()
-              .whenComplete(
-                  (deleted, failure) -> {
-                    if (failure == null) {
-                      done.complete(null);
-                    } else {
-                      done.completeExceptionally(failure);
-                    }
-                  });
-        });
-    return done;
+        },
+        () -> ended.complete(true));
+    return ended.thenCompose(done -> deleteQueue(ending));
   }
 
   /**
-   * An auto-delete queue is deleted with its last consumer, one of this link with the link, and a
-   * subscription when the client closes the link for good. Only that may fail.
+   * A dynamic queue is deleted with its link, and a durable subscription when the client closes the
+   * link for good. Only that may fail.
    */
-  private CompletableFuture<?> deleteQueue() {
+  private CompletableFuture<Long> deleteQueue(Subscription ended) {
     DynamicQueue dynamic = dynamicQueue;
-    SubscriptionQueue durable = subscription;
-    QueueDefinition consumed = queue;
+    SubscriptionQueue named = namedQueue;
     if (dynamic != null) {
-      return dynamic.delete().handle((deleted, error) -> deleted);
+      return dynamic.delete().exceptionally(error -> 0L);
     }
-    if (consumed == null || isQueueDeleted) {
-      return super.release();
-    }
-    if (consumed.autoDelete()) {
-      return broker
-          .delete(consumed.ref(), DeleteCondition.LAST_CONSUMER_GONE)
-          .handle((deleted, error) -> deleted);
-    }
-    return durable != null && isClosed() ? durable.delete(consumed) : super.release();
+    return named != null && isClosed() && !ended.queue().autoDelete() && !ended.isQueueDeleted()
+        ? named.delete(ended.queue())
+        : CompletableFuture.completedFuture(0L);
   }
 }

@@ -1,7 +1,6 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.Errors;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.DeliveryState;
@@ -13,16 +12,12 @@ import io.quorate.amqp10.protocol.TransactionRequest;
 import io.quorate.frontend.core.AckBatch;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
-import io.quorate.frontend.core.InboundFlowControl;
-import io.quorate.frontend.core.Router;
+import io.quorate.frontend.core.Publishing;
+import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.frontend.message.Amqp10Message;
-import io.quorate.raftqueue.api.Access;
-import io.quorate.raftqueue.api.Commit;
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,13 +39,13 @@ final class CoordinatorLink extends CommandLink {
 
   private final FrontendContext context;
   private final Map<ByteString, OpenTransaction> transactions = new LinkedHashMap<>();
-  private final Router router;
+  private final Publishing publishing;
   private int lastId;
 
   CoordinatorLink(Session session, Attach attach) {
     super(session, attach);
     this.context = session.connection().context();
-    this.router = new Router(context);
+    this.publishing = new Publishing(session.connection().endpoint(), true);
   }
 
   @Override
@@ -137,26 +132,21 @@ final class CoordinatorLink extends CommandLink {
       refuse(open, deliveryId, "a message of the transaction was refused");
       return;
     }
-    List<Transaction.HeldMessage> messages = open.held().takeMessages();
-    Commit commit;
+    CompletableFuture<Void> committed;
     try {
-      commit = new Commit(routed(messages), open.held().releases());
+      committed =
+          publishing.commit(
+              open.held(), true, held -> context.metrics().dropped(DropReason.UNROUTABLE));
     } catch (RefusedException e) {
+      if (e.reason() != RefusedException.Reason.ACCESS_REFUSED) {
+        throw e;
+      }
       refuse(open, deliveryId, String.valueOf(e.getMessage()));
       return;
     }
-    long inFlight = messages.stream().mapToLong(Transaction.HeldMessage::sizeBytes).sum();
-    InboundFlowControl flowControl = session.connection().flowControl();
-    flowControl.onPublish(inFlight);
     session
         .events()
-        .post(
-            context.broker().commit(commit),
-            (done, error) -> {
-              flowControl.onPublishAnswered(inFlight);
-              run(() -> onCommitted(open, deliveryId, error));
-            });
-    flowControl.charge(commit);
+        .post(committed, (done, error) -> run(() -> onCommitted(open, deliveryId, error)));
   }
 
   private void refuse(OpenTransaction open, long deliveryId, String why) {
@@ -164,27 +154,6 @@ final class CoordinatorLink extends CommandLink {
     answer(
         deliveryId,
         new DeliveryState.Rejected(EndpointError.of(Condition.TRANSACTION_ROLLBACK, why)));
-  }
-
-  /**
-   * The messages for the queues that still exist.
-   *
-   * @throws RefusedException if the user may not publish them any more
-   */
-  private List<Commit.Publish> routed(List<Transaction.HeldMessage> held) {
-    Access access = session.connection().owner().access();
-    List<Commit.Publish> messages = new ArrayList<>();
-    for (Transaction.HeldMessage one : held) {
-      access.publish(one.message().getExchange(), () -> List.of(one.message().getRoutingKey()));
-      List<QueueRef> queues = router.existing(one.queues());
-      context.metrics().published(one.message().getBody().size(), queues.size(), true);
-      if (queues.isEmpty()) {
-        context.metrics().dropped(DropReason.UNROUTABLE);
-      } else {
-        messages.add(new Commit.Publish(one.message(), one.options(), queues));
-      }
-    }
-    return messages;
   }
 
   private void onCommitted(OpenTransaction open, long deliveryId, @Nullable Throwable error) {
@@ -197,7 +166,7 @@ final class CoordinatorLink extends CommandLink {
       refuse(open, deliveryId, String.valueOf(RefusedException.cause(error).getMessage()));
     } else {
       // it may have had an effect: the client must not take it for rolled back
-      session.connection().onFailure(Errors.fromBroker(error));
+      session.connection().onFailure(Refusals.of(error));
     }
   }
 

@@ -1,17 +1,15 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.Errors;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
-import io.quorate.frontend.core.ConnectionUser;
-import io.quorate.frontend.core.QueueDeclarations;
-import io.quorate.frontend.core.QueueDeclarations.Declared;
+import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.message.Addresses;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,7 +29,6 @@ final class DynamicQueue {
 
   private final Link link;
   private final Terminus wanted;
-  private final Broker broker;
   private @Nullable QueueDefinition queue;
 
   /**
@@ -40,20 +37,14 @@ final class DynamicQueue {
   DynamicQueue(Link link, Terminus wanted) {
     this.link = link;
     this.wanted = wanted;
-    this.broker = link.session.connection().context().broker();
   }
 
   /** Declares the queue, and passes its name. */
   void declare(Consumer<String> then) {
     Amqp10Connection connection = link.session.connection();
-    ConnectionUser owner = connection.owner();
     String name = connection.context().names().next("amq.dyn-");
-    owner.access().declareQueue(name, Map.of());
     CompletableFuture<Declared> declaration =
-        new QueueDeclarations(connection.context())
-            .declare(
-                owner.vhost(), name, false, false, connection.exclusiveQueues().owner(), Map.of());
-    connection.exclusiveQueues().onDeclare(declaration);
+        connection.queues().declareServerNamed(new NewQueue(name, false, true, false, Map.of()));
     link.session
         .events()
         .post(
@@ -62,7 +53,7 @@ final class DynamicQueue {
                 link.run(
                     () -> {
                       if (declared == null) {
-                        link.onFailure(Errors.fromBroker(Objects.requireNonNull(error)));
+                        link.onFailure(Refusals.of(error));
                         return;
                       }
                       queue = declared.queue();
@@ -102,6 +93,6 @@ final class DynamicQueue {
     QueueDefinition declared = queue;
     return declared == null
         ? CompletableFuture.completedFuture(0L)
-        : broker.delete(declared.ref(), DeleteCondition.NONE);
+        : link.session.connection().context().protocolQueues().delete(declared, DeleteCondition.NONE);
   }
 }

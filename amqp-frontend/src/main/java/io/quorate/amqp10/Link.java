@@ -1,7 +1,5 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.Detach;
@@ -10,14 +8,12 @@ import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.amqp10.protocol.Transfer;
-import io.quorate.raftqueue.api.Broker;
+import io.quorate.frontend.core.Refusals;
 import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -144,35 +140,24 @@ abstract class Link {
                         return;
                       }
                       if (value == null) {
-                        Throwable cause = RefusedException.cause(Objects.requireNonNull(error));
-                        throw cause instanceof ProtocolException known
-                            ? known
-                            : Errors.fromBroker(cause);
+                        throw Refusals.of(error);
                       }
                       then.accept(value);
                     }));
   }
 
-  /** Finds a queue that the client may read and no other connection owns. */
-  void findQueue(String name, Consumer<QueueDefinition> then) {
-    Amqp10Connection connection = session.connection();
-    String vhost = connection.owner().vhost();
-    Broker broker = connection.context().broker();
-    connection.owner().access().readQueue(name);
-    QueueDefinition known = broker.catalog().queue(vhost, name);
-    if (known != null) {
-      then.accept(connection.exclusiveQueues().requireAccess(known));
-      return;
+  /** As {@link #await}, but goes on at once if this node knows the answer. */
+  <T> void find(CompletableFuture<T> lookup, Consumer<T> then) {
+    if (lookup.isDone()) {
+      then.accept(lookup.join());
+    } else {
+      await(lookup, then);
     }
-    await(
-        broker.refreshCatalog().thenApply(done -> Boolean.TRUE),
-        done -> {
-          QueueDefinition found = broker.catalog().queue(vhost, name);
-          if (found == null) {
-            throw Errors.noQueue(name, vhost);
-          }
-          then.accept(connection.exclusiveQueues().requireAccess(found));
-        });
+  }
+
+  /** What the user may do now. */
+  VhostOperations operations() {
+    return session.connection().queues().operations();
   }
 
   /** Answers the client's attach. */

@@ -1,9 +1,7 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.Errors;
 import io.quorate.amqp.protocol.ByteArrayWriter;
-import io.quorate.amqp.protocol.FieldWriter;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
@@ -16,14 +14,11 @@ import io.quorate.amqp10.protocol.Unsigned;
 import io.quorate.amqp10.protocol.ValueReader;
 import io.quorate.amqp10.protocol.ValueWriter;
 import io.quorate.frontend.core.ConnectionUser;
-import io.quorate.frontend.core.QueueDeclarations;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.HeaderValues;
-import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
@@ -31,13 +26,14 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
-import java.util.ArrayList;
+import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -94,9 +90,10 @@ final class Management {
     CompletableFuture<Response> response;
     try {
       response = handle(request(message));
-    } catch (RefusedException e) {
-      return CompletableFuture.failedFuture(e);
     } catch (RuntimeException e) {
+      if (RefusedException.is(e, RefusedException.Reason.ACCESS_REFUSED)) {
+        return CompletableFuture.failedFuture(e);
+      }
       response = CompletableFuture.failedFuture(e);
     }
     return response
@@ -241,33 +238,15 @@ final class Management {
     }
   }
 
-  private static void requireUnreserved(String kind, String name) {
-    if (name.startsWith("amq.")) {
-      throw EndpointException.link(
-          Condition.UNAUTHORIZED_ACCESS, "%s '%s' starts with reserved prefix 'amq.'", kind, name);
-    }
-  }
-
-  private Access access() {
-    return owner.access();
+  private VhostOperations operations() {
+    return connection.queues().operations();
   }
 
   // ---- queues
 
-  private CompletableFuture<QueueDefinition> findQueue(String name) {
-    return broker.find(
-        () -> broker.catalog().queue(owner.vhost(), name),
-        () -> Errors.noQueue(name, owner.vhost()));
-  }
-
-  /** A queue that no other connection owns. */
-  private CompletableFuture<QueueDefinition> findAccessibleQueue(String name) {
-    return findQueue(name).thenApply(connection.exclusiveQueues()::requireAccess);
-  }
-
   private CompletableFuture<Response> getQueue(String name) {
-    access().inspectQueue(name);
-    return findQueue(name)
+    return operations()
+        .inspectQueue(name)
         .thenCompose(
             queue ->
                 broker
@@ -282,20 +261,8 @@ final class Management {
     Map<String, Object> arguments = takeArguments(fields);
     requireNoMore(fields);
     requireValidName("queue", name);
-    requireUnreserved("queue", name);
-    access().declareQueue(name, arguments);
-    CompletableFuture<QueueDeclarations.Declared> declaration =
-        new QueueDeclarations(connection.context())
-            .declare(
-                owner.vhost(),
-                name,
-                durable,
-                autoDelete,
-                exclusive ? connection.exclusiveQueues().owner() : null,
-                arguments);
-    if (exclusive) {
-      connection.exclusiveQueues().onDeclare(declaration);
-    }
+    NewQueue queue = new NewQueue(name, durable, exclusive, autoDelete, arguments);
+    CompletableFuture<Declared> declaration = connection.queues().declare(queue);
     return declaration.thenApply(
         declared ->
             new Response(
@@ -338,30 +305,16 @@ final class Management {
 
   /** As in RabbitMQ, a queue that does not exist is no error. */
   private CompletableFuture<Response> deleteQueue(String name) {
-    access().deleteQueue(name);
-    return findAccessibleQueue(name)
-        .thenCompose(queue -> broker.delete(queue.ref(), DeleteCondition.NONE))
-        .exceptionallyCompose(
-            error ->
-                isNotFound(error)
-                    ? CompletableFuture.completedFuture(0L)
-                    : CompletableFuture.failedFuture(error))
-        .thenApply(Management::messageCount);
-  }
-
-  private static boolean isNotFound(Throwable error) {
-    EndpointError known = Failures.of(error);
-    return known != null && known.condition().equals(Condition.NOT_FOUND.text());
+    return operations()
+        .deleteQueue(name, DeleteCondition.NONE)
+        .thenApply(ready -> messageCount(ready.orElse(0L)));
   }
 
   private CompletableFuture<Response> purge(String name, String messages) {
     if (!messages.equals("messages")) {
       throw invalid("unknown path /queues/NAME/%s", messages);
     }
-    access().readQueue(name);
-    return findAccessibleQueue(name)
-        .thenCompose(queue -> broker.purge(queue.ref()))
-        .thenApply(Management::messageCount);
+    return operations().purgeQueue(name).thenApply(Management::messageCount);
   }
 
   private static Response messageCount(long count) {
@@ -378,22 +331,14 @@ final class Management {
     Map<String, Object> arguments = takeArguments(fields);
     requireNoMore(fields);
     requireValidName("exchange", name);
-    access().declareExchange(name, arguments);
-    return change(
-        new CatalogChange.DeclareExchange(
-            new ExchangeDefinition(
-                owner.vhost(), name, type, durable, autoDelete, internal, arguments)));
+    ExchangeDefinition exchange =
+        new ExchangeDefinition(owner.vhost(), name, type, durable, autoDelete, internal, arguments);
+    return operations().declareExchange(exchange).thenApply(isNew -> NO_CONTENT);
   }
 
   private CompletableFuture<Response> deleteExchange(String name) {
     requireValidName("exchange", name);
-    requireUnreserved("exchange", name);
-    access().deleteExchange(name);
-    return change(new CatalogChange.DeleteExchange(owner.vhost(), name, false));
-  }
-
-  private CompletableFuture<Response> change(CatalogChange change) {
-    return broker.changeCatalog(change).thenApply(done -> NO_CONTENT);
+    return operations().deleteExchange(name, false).thenApply(existed -> NO_CONTENT);
   }
 
   // ---- bindings
@@ -405,25 +350,11 @@ final class Management {
     String key = take(fields, "binding_key", String.class, "");
     Map<String, Object> arguments = takeArguments(fields);
     requireNoMore(fields);
-    requireRights(source, !queue.isEmpty(), queue.isEmpty() ? exchange : queue, key);
-    return queue.isEmpty()
-        ? change(new CatalogChange.BindExchange(owner.vhost(), source, exchange, key, arguments))
-        : findAccessibleQueue(queue)
-            .thenCompose(
-                found ->
-                    change(
-                        new CatalogChange.BindQueue(owner.vhost(), source, queue, key, arguments)));
-  }
-
-  private void requireRights(String source, boolean toQueue, String destination, String key) {
-    if (source.isEmpty() || destination.isEmpty()) {
-      throw Errors.defaultExchange();
-    }
-    if (toQueue) {
-      access().bindQueue(destination, source, key);
-    } else {
-      access().bindExchange(destination, source, key);
-    }
+    boolean toQueue = !queue.isEmpty();
+    BindingDefinition binding =
+        new BindingDefinition(
+            owner.vhost(), source, toQueue, toQueue ? queue : exchange, key, arguments);
+    return operations().bind(binding).thenApply(done -> NO_CONTENT);
   }
 
   private CompletableFuture<Response> getBindings(Map<String, String> query) {
@@ -431,19 +362,31 @@ final class Management {
     String destination = query.getOrDefault(toQueue ? "dstq" : "dste", "");
     String source = query.getOrDefault("src", "");
     String key = query.getOrDefault("key", "");
-    requireRights(source, toQueue, destination, key);
-    return broker
-        .refreshCatalog()
-        .thenApply(
-            done ->
-                new Response(
-                    "200",
-                    find(source, toQueue, destination, key).stream()
-                        .map(Management::describe)
-                        .toList()));
+    return find(source, toQueue, destination, key)
+        .thenApply(found -> new Response("200", found.stream().map(Management::describe).toList()));
   }
 
-  private List<BindingDefinition> find(
+  /** The bindings in the latest catalog. Completes on the connection's thread. */
+  private CompletableFuture<List<BindingDefinition>> find(
+      String source, boolean toQueue, String destination, String key) {
+    BindingDefinition ends =
+        new BindingDefinition(owner.vhost(), source, toQueue, destination, key, Map.of());
+    CompletableFuture<List<BindingDefinition>> found = new CompletableFuture<>();
+    connection
+        .events()
+        .post(
+            operations().inspectBinding(ends).thenCompose(allowed -> broker.refreshCatalog()),
+            (done, error) -> {
+              if (error == null) {
+                found.complete(known(source, toQueue, destination, key));
+              } else {
+                found.completeExceptionally(error);
+              }
+            });
+    return found;
+  }
+
+  private List<BindingDefinition> known(
       String source, boolean toQueue, String destination, String key) {
     return broker.catalog().bindings(owner.vhost()).stream()
         .filter(
@@ -470,18 +413,8 @@ final class Management {
                 binding.toQueue() ? "q" : "e",
                 Addresses.encode(binding.destination()),
                 Addresses.encode(binding.routingKey()),
-                hash(binding.arguments())));
+                HeaderValues.hash(binding.arguments())));
     return described;
-  }
-
-  /** Tells bindings apart that differ in their arguments only. */
-  private static String hash(Map<String, Object> arguments) {
-    if (arguments.isEmpty()) {
-      return "";
-    }
-    ByteArrayWriter out = new ByteArrayWriter();
-    FieldWriter.table(out, new TreeMap<>(arguments));
-    return Integer.toHexString(Arrays.hashCode(out.toByteArray()));
   }
 
   /** As in RabbitMQ, a binding that does not exist is no error. */
@@ -494,24 +427,14 @@ final class Management {
     boolean toQueue = parts.group(2).equals("q");
     String destination = decode(parts.group(3));
     String key = decode(parts.group(4));
-    requireRights(source, toQueue, destination, key);
-    return broker
-        .refreshCatalog()
+    return find(source, toQueue, destination, key)
         .thenCompose(
-            done -> {
-              QueueDefinition queue =
-                  toQueue ? broker.catalog().queue(owner.vhost(), destination) : null;
-              if (queue != null) {
-                connection.exclusiveQueues().requireAccess(queue);
-              }
-              List<CompletableFuture<?>> changes = new ArrayList<>();
-              for (BindingDefinition binding : find(source, toQueue, destination, key)) {
-                if (hash(binding.arguments()).equals(parts.group(5))) {
-                  changes.add(broker.changeCatalog(binding.toUnbind()));
-                }
-              }
-              return CompletableFuture.allOf(changes.toArray(CompletableFuture[]::new));
-            })
+            found ->
+                CompletableFuture.allOf(
+                    found.stream()
+                        .filter(one -> HeaderValues.hash(one.arguments()).equals(parts.group(5)))
+                        .map(one -> operations().unbind(one))
+                        .toArray(CompletableFuture[]::new)))
         .thenApply(done -> NO_CONTENT);
   }
 

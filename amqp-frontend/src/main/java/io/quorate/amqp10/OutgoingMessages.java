@@ -7,7 +7,6 @@ import io.quorate.amqp10.protocol.Frames;
 import io.quorate.amqp10.protocol.Transfer;
 import io.quorate.frontend.core.AckBatch;
 import io.quorate.frontend.core.AckSender;
-import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.UnackedDeliveries;
 import io.quorate.frontend.message.Amqp10Format;
 import io.quorate.message.v1.Delivery;
@@ -126,9 +125,10 @@ final class OutgoingMessages {
 
     final ByteString body;
 
-    /** A delivery as all consumers of its queue see it. */
-    Encoded(Delivery delivery, QueueTransformation transformation) {
-      Message message = transformation.apply(delivery.getMessage());
+    /**
+     * @param message of the delivery, after the transformation of its queue
+     */
+    Encoded(Delivery delivery, Message message) {
       ByteArrayWriter out = new ByteArrayWriter(256);
       body =
           Amqp10Format.write(

@@ -1,7 +1,6 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.Errors;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
@@ -17,18 +16,18 @@ import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.InboundFlowControl;
-import io.quorate.frontend.core.Router;
+import io.quorate.frontend.core.Publishing;
+import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Addresses.Destination;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -56,7 +55,7 @@ final class PublisherLink extends Link {
   private final FrontendContext context;
   private final InboundFlowControl flowControl;
   private final EventQueue events;
-  private final Router router;
+  private final Publishing publishing;
   private final IncomingMessage incoming;
   private final int maxCredit;
   private final int maxMessageBytes;
@@ -77,9 +76,6 @@ final class PublisherLink extends Link {
   /** Whether it has had messages of transactions. */
   private boolean isTransactional;
 
-  /** Whether the metrics count it. */
-  private boolean isCounted;
-
   /** Completes when all messages are published; null while the link is open. */
   private @Nullable CompletableFuture<Void> released;
 
@@ -97,7 +93,7 @@ final class PublisherLink extends Link {
     this.broker = context.broker();
     this.flowControl = session.connection().flowControl();
     this.events = session.events();
-    this.router = new Router(context);
+    this.publishing = new Publishing(session.connection().endpoint(), true);
     this.maxCredit = context.settings().get(AmqpSettings.LINK_CREDIT);
     this.maxMessageBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
     this.maxSectionBytes = context.settings().size(AmqpSettings.FRAME_MAX);
@@ -129,8 +125,7 @@ final class PublisherLink extends Link {
         throw invalidAddress(node.address());
       }
       target = destination;
-      access().publish(destination.exchange());
-      requireExisting(destination, () -> open(node));
+      find(requireExisting(destination), found -> open(node));
     }
   }
 
@@ -145,59 +140,22 @@ final class PublisherLink extends Link {
     attached(
         attach.source(), node, attach.senderSettleMode(), (long) maxMessageBytes + maxSectionBytes);
     if (isAttached()) {
-      isCounted = true;
-      context.metrics().publisherStarted();
+      publishing.open();
       grant();
     }
   }
 
-  private Access access() {
-    return session.connection().owner().access();
-  }
-
-  private String vhost() {
-    return session.connection().owner().vhost();
-  }
-
-  /** Looks again after a refresh of the catalog. */
-  private void requireExisting(Destination destination, Runnable then) {
-    if (find(destination) == null) {
-      then.run();
-      return;
-    }
-    refreshCatalog(
-        () -> {
-          RuntimeException missing = find(destination);
-          if (missing != null) {
-            throw missing;
-          }
-          then.run();
-        });
-  }
-
-  /** Why a destination is not found; null if it is. */
-  private @Nullable RuntimeException find(Destination destination) {
-    String exchange = destination.exchange();
-    if (destination.isQueue()) {
-      return broker.catalog().queue(vhost(), destination.routingKey()) == null
-          ? Errors.noQueue(destination.routingKey(), vhost())
-          : null;
-    }
-    return router.hasExchange(vhost(), exchange) ? null : Errors.noExchange(exchange, vhost());
-  }
-
-  private void refreshCatalog(Runnable then) {
-    events.post(
-        broker.refreshCatalog(),
-        (done, error) ->
-            run(
-                () -> {
-                  if (error != null) {
-                    throw Errors.fromBroker(error);
-                  }
-                  router.onRefreshed();
-                  then.run();
-                }));
+  private CompletableFuture<Boolean> requireExisting(Destination destination) {
+    String vhost = session.connection().owner().vhost();
+    String queue = destination.routingKey();
+    CompletableFuture<Boolean> exchange = publishing.findExchange(destination.exchange());
+    return destination.isQueue()
+        ? broker
+            .find(
+                () -> broker.catalog().queue(vhost, queue),
+                () -> RefusedException.noQueue(queue, vhost))
+            .thenApply(found -> true)
+        : exchange;
   }
 
   // ---- credit
@@ -312,13 +270,18 @@ final class PublisherLink extends Link {
       published.transaction().onArrived();
     }
     waiting.add(published);
-    publishWaiting();
+    publishWaiting(false);
   }
 
-  private void publishWaiting() {
+  /**
+   * @param isRefreshed whether the catalog was refreshed for the first message
+   */
+  private void publishWaiting(boolean isRefreshed) {
+    boolean isCertain = isRefreshed;
     Published next;
     while (!isWaiting && (next = waiting.peek()) != null) {
-      publish(next);
+      publish(next, isCertain);
+      isCertain = false;
       if (!isWaiting) {
         waiting.poll();
       }
@@ -327,7 +290,7 @@ final class PublisherLink extends Link {
   }
 
   /** Publishes a message, or waits until the catalog is certain to know its route. */
-  private void publish(Published published) {
+  private void publish(Published published, boolean isRefreshed) {
     Destination destination = target;
     if (destination == null) {
       String to = published.message().properties().to();
@@ -343,32 +306,33 @@ final class PublisherLink extends Link {
         return;
       }
     }
-    List<String> keys = routingKeys(destination, published.message());
-    published.message().setPublishedKey(keys.get(0));
-    requireRights(destination.exchange(), keys, published.message());
-    List<QueueRef> queues =
-        router.route(vhost(), destination.exchange(), keys, published.message());
-    if ((queues == null || queues.isEmpty()) && !router.isEmptyRouteCertain()) {
+    Amqp10Message message = published.message();
+    message.sendTo(destination.exchange(), routingKeys(destination, message));
+    List<QueueRef> queues;
+    try {
+      queues = publishing.route(message, isRefreshed);
+    } catch (RefusedException e) {
+      if (target != null || e.reason() != RefusedException.Reason.NOT_FOUND) {
+        throw e;
+      }
+      // the link goes on: its messages have targets of their own
+      reject(published, Objects.requireNonNull(Failures.of(e)));
+      return;
+    }
+    if (queues == null) {
       isWaiting = true;
-      refreshCatalog(
-          () -> {
-            isWaiting = false;
-            publishWaiting();
-          });
-    } else if (queues == null) {
-      onNoExchange(published, destination.exchange());
+      events.post(publishing.refresh(), (done, error) -> run(() -> onRefreshed(error)));
     } else {
-      send(published, destination, keys, queues);
+      send(published, queues);
     }
   }
 
-  /** The link goes on if its messages have targets of their own. */
-  private void onNoExchange(Published published, String exchange) {
-    EndpointError error = Failures.of(Errors.noExchange(exchange, vhost()));
-    if (target != null) {
-      throw new EndpointException(EndpointException.Endpoint.LINK, Objects.requireNonNull(error));
+  private void onRefreshed(@Nullable Throwable error) {
+    if (error != null) {
+      throw Refusals.of(error);
     }
-    reject(published, Objects.requireNonNull(error));
+    isWaiting = false;
+    publishWaiting(true);
   }
 
   private static List<String> routingKeys(Destination destination, Amqp10Message message) {
@@ -396,38 +360,15 @@ final class PublisherLink extends Link {
     return keys;
   }
 
-  private void requireRights(String exchange, List<String> keys, Amqp10Message message) {
-    Access access = access();
-    access.publish(exchange, () -> keys);
-    ByteString userId = message.properties().userId();
-    String user = session.connection().owner().name();
-    if (userId != null && !userId.toStringUtf8().equals(user) && !access.mayImpersonate()) {
-      throw EndpointException.link(
-          Condition.UNAUTHORIZED_ACCESS,
-          "user_id property set to '%s' but authenticated user was '%s'",
-          userId.toStringUtf8(),
-          user);
-    }
-  }
-
-  private void send(
-      Published published, Destination destination, List<String> keys, List<QueueRef> queues) {
-    Amqp10Message message = published.message();
-    String exchange = destination.exchange();
-    PublishOptions options = message.options(router.isDelaying(vhost(), exchange, message));
-    Message stored = message.toStored(exchange, keys.get(0), options);
+  private void send(Published published, List<QueueRef> queues) {
+    PublishOptions options = publishing.options(published.message());
+    Message stored = published.message().toStored(options);
     OpenTransaction transaction = published.transaction();
     if (transaction != null) {
       hold(published, transaction, stored, options, queues);
-      return;
-    }
-    context.metrics().published(stored.getBody().size(), queues.size(), !published.isSettled());
-    InFlight inFlight = new InFlight(published, queues);
-    if (queues.isEmpty()) {
-      inFlight.answer(Outcome.UNROUTED);
     } else {
-      broker.publish(stored, options, queues, inFlight);
-      flowControl.charge(stored, queues);
+      InFlight answer = new InFlight(published, queues);
+      publishing.send(stored, options, queues, !published.isSettled(), answer);
     }
   }
 
@@ -453,36 +394,22 @@ final class PublisherLink extends Link {
     }
   }
 
-  /** A message in flight to the broker, and the event of the broker's answer. */
-  private final class InFlight extends EventQueue.Event implements Completion {
+  private final class InFlight extends Publishing.InFlight {
     private final Published published;
     private final List<QueueRef> queues;
-    private final long startNanos = context.nanoClock().getAsLong();
-    private volatile Outcome outcome = Outcome.UNKNOWN;
 
     InFlight(Published published, List<QueueRef> queues) {
+      super(PublisherLink.this.publishing);
       this.published = published;
       this.queues = queues;
     }
 
     @Override
-    public void done(Outcome result) {
-      outcome = result;
-      events.post(this);
-    }
-
-    @Override
-    protected void handle() {
-      context.metrics().publishAnswered(context.nanoClock().getAsLong() - startNanos);
-      answer(outcome);
-    }
-
-    void answer(Outcome result) {
+    protected void onAnswered(Outcome result) {
       switch (result) {
         case ACCEPTED -> settle(published, new DeliveryState.Accepted());
         case UNROUTED -> settleUnrouted(published);
-        case REJECTED -> reject(published, refusal(queues), DropReason.QUEUE_REFUSED);
-        case UNKNOWN -> session.connection().shutDown();
+        default -> reject(published, refusal(queues), DropReason.QUEUE_REFUSED);
       }
     }
   }
@@ -564,10 +491,7 @@ final class PublisherLink extends Link {
     if (inProgress != null) {
       return inProgress;
     }
-    if (isCounted) {
-      isCounted = false;
-      context.metrics().publisherEnded();
-    }
+    publishing.close();
     incoming.reset();
     CompletableFuture<Void> done = new CompletableFuture<>();
     released = done;

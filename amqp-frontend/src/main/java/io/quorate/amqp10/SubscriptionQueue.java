@@ -1,11 +1,10 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.Errors;
 import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.frontend.core.ConnectionUser;
-import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Addresses.Destination;
 import io.quorate.raftqueue.api.Access;
@@ -13,6 +12,8 @@ import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +38,7 @@ final class SubscriptionQueue {
   private final Link link;
   private final ConnectionUser owner;
   private final Broker broker;
+  private final ProtocolQueues queues;
   private final boolean isDurable;
   private final String name;
 
@@ -45,6 +47,7 @@ final class SubscriptionQueue {
     this.link = link;
     this.owner = connection.owner();
     this.broker = connection.context().broker();
+    this.queues = connection.context().protocolQueues();
     Terminus source = link.attach.source();
     this.isDurable = source == null || source.durable() != 0;
     List<String> capabilities =
@@ -107,18 +110,14 @@ final class SubscriptionQueue {
             name,
             exchange.routingKey(),
             selector == null ? Map.of() : Map.of(SELECTOR, selector.text()));
-    QueueDeclarations declarations = new QueueDeclarations(link.session.connection().context());
+    VhostOperations operations = link.operations();
+    NewQueue queue = new NewQueue(name, isDurable, false, !isDurable, Map.of());
     link.await(
         broker
             .refreshCatalog()
-            .thenCompose(done -> deleteOther(binding))
-            .thenCompose(
-                done ->
-                    declarations.declare(
-                        owner.vhost(), name, isDurable, !isDurable, null, Map.of()))
-            .thenCompose(
-                declared ->
-                    broker.changeCatalog(binding.toBind()).thenApply(done -> declared.queue())),
+            .thenCompose(done -> deleteOther(binding, operations))
+            .thenCompose(done -> link.session.connection().queues().declareForProtocol(queue))
+            .thenCompose(declared -> queues.bind(binding).thenApply(done -> declared.queue())),
         then);
   }
 
@@ -126,18 +125,15 @@ final class SubscriptionQueue {
    * JMS lets a subscription replace one of the same name to another topic, or with another
    * selector, unless it is in use.
    */
-  private CompletableFuture<Long> deleteOther(BindingDefinition wanted) {
+  private CompletableFuture<Long> deleteOther(BindingDefinition wanted, VhostOperations operations) {
     QueueDefinition known = broker.catalog().queue(owner.vhost(), name);
     return known == null || broker.catalog().bindings(known).stream().allMatch(wanted::equals)
         ? CompletableFuture.completedFuture(0L)
-        : delete(link.session.connection().exclusiveQueues().requireAccess(known));
+        : delete(operations.requireUnlocked(known));
   }
 
   /** The client ends the subscription. */
   CompletableFuture<Long> delete(QueueDefinition queue) {
-    return broker
-        .delete(queue.ref(), DeleteCondition.of(true, false))
-        .exceptionallyCompose(
-            error -> CompletableFuture.failedFuture(Errors.notDeleted(queue, error)));
+    return queues.delete(queue, DeleteCondition.of(true, false));
   }
 }

@@ -14,7 +14,7 @@
  *
  * <p>{@code OutgoingMessages} sends messages as the windows of the session allow, {@code Failures}
  * has the errors. The life of a connection, logins, rights, flow control, credit, acks and routing
- * are the parts of {@code io.quorate.amqp} that AMQP 0-9-1 uses, too.
+ * are in {@code io.quorate.frontend.core}.
  */
 @NullMarked
 package io.quorate.amqp10;

@@ -106,8 +106,8 @@ final class Deliveries {
     Publish message = MqttFormat.read(stored, System.currentTimeMillis());
     Match match = message == null ? null : match(consumer, message, stored);
     if (message == null || match == null) {
-      consumer.onWritten(delivery);
-      drop(consumer, delivery, message == null ? DropReason.INVALID_TOPIC : whyUnmatched(message));
+      DropReason reason = message == null ? DropReason.INVALID_TOPIC : whyUnmatched(message);
+      consumer.drop(delivery, reason, acks);
       return true;
     }
     int qos = Math.min(message.qos(), match.qos());
@@ -123,12 +123,14 @@ final class Deliveries {
     if (qos > 0 && (unacked.containsKey(packetId) || handshakes.isReceived(packetId))) {
       return false;
     }
-    consumer.onWritten(delivery);
-    if (!write(message, match, qos, packetId, delivery)) {
-      drop(consumer, delivery, DropReason.TOO_LARGE);
+    Message transformed = consumer.transform(delivery);
+    @SuppressWarnings("ReferenceEquality") // the same object without a transformation
+    Publish sent = transformed == stored ? message : MqttFormat.transformed(message, transformed);
+    if (!write(sent, match, qos, packetId, delivery)) {
+      consumer.drop(delivery, DropReason.TOO_LARGE, acks);
       return true;
     }
-    connection.context().metrics().delivered(qos == 0, delivery.getRedelivered());
+    consumer.onSent(delivery, qos == 0);
     if (qos > 0) {
       unacked.put(packetId, new Unacked(consumer, delivery.getPosition(), qos, false));
     } else {
@@ -141,19 +143,6 @@ final class Deliveries {
     return subscriptions.anyNoLocal() && subscriptions.match(message.topic(), false) != null
         ? DropReason.NO_LOCAL
         : DropReason.NO_SUBSCRIPTION;
-  }
-
-  /**
-   * Removes a message that the client does not get. A message that the client wants but cannot
-   * receive is rejected, so that a dead-letter exchange of its queue can keep it.
-   */
-  private void drop(SessionConsumer consumer, Delivery delivery, DropReason reason) {
-    connection.context().metrics().dropped(reason);
-    boolean isWanted = reason == DropReason.TOO_LARGE || reason == DropReason.INVALID_TOPIC;
-    acks.add(
-        isWanted ? AckBatch.Kind.REJECT : AckBatch.Kind.ACK,
-        consumer.acks(),
-        delivery.getPosition());
   }
 
   /** Any id that is free, beyond those that follow from positions. */

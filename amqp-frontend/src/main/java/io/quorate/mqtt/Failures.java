@@ -1,12 +1,11 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.raftqueue.api.RefusedException;
 import org.jspecify.annotations.Nullable;
 
-/** Errors of the broker, and of the parts that all protocols share, as reasons of MQTT. */
+/** The reason codes of MQTT for the refusals that all protocols share. */
 final class Failures {
 
   private Failures() {}
@@ -17,29 +16,18 @@ final class Failures {
     if (cause instanceof MqttException known) {
       return known.reason();
     }
-    return cause instanceof RefusedException refused
-        ? reason(refused.reason())
-        : cause instanceof ProtocolException protocol ? reason(protocol) : null;
+    return cause instanceof RefusedException refused ? reason(refused.reason()) : null;
   }
 
   private static ReasonCode reason(RefusedException.Reason reason) {
     return switch (reason) {
-      case ACCESS_REFUSED -> ReasonCode.NOT_AUTHORIZED;
+      case ACCESS_REFUSED, NOT_ALLOWED -> ReasonCode.NOT_AUTHORIZED;
+      case CONNECTION_FORCED -> ReasonCode.SERVER_SHUTTING_DOWN;
       case PRECONDITION_FAILED -> ReasonCode.QUOTA_EXCEEDED; // the catalog is full
+      case RESOURCE_EXHAUSTED -> ReasonCode.QUOTA_EXCEEDED;
       case UNAVAILABLE -> ReasonCode.SERVER_BUSY;
       case RESOURCE_LOCKED -> ReasonCode.SESSION_TAKEN_OVER;
       case NOT_FOUND, COMMAND_INVALID, PROTECTED -> ReasonCode.UNSPECIFIED_ERROR;
-    };
-  }
-
-  private static ReasonCode reason(ProtocolException error) {
-    return switch (error.replyCode()) {
-      case ACCESS_REFUSED, NOT_ALLOWED -> ReasonCode.NOT_AUTHORIZED;
-      case CONNECTION_FORCED -> ReasonCode.SERVER_SHUTTING_DOWN;
-      case PRECONDITION_FAILED, RESOURCE_ERROR -> ReasonCode.QUOTA_EXCEEDED;
-      case RESOURCE_LOCKED -> ReasonCode.SESSION_TAKEN_OVER;
-      case INTERNAL_ERROR -> ReasonCode.SERVER_BUSY; // the queue or the catalog has no leader
-      default -> ReasonCode.UNSPECIFIED_ERROR;
     };
   }
 }

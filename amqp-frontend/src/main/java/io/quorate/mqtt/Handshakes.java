@@ -8,11 +8,8 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.zip.CRC32;
@@ -85,26 +82,16 @@ final class Handshakes {
   }
 
   /**
-   * @param completion is notified of the result
+   * Remembers the id of a message that has queues.
+   *
+   * @return whether the message is committed with its id; then {@code completion} is notified
    */
-  void publish(
-      int packetId,
-      Message message,
-      PublishOptions options,
-      List<QueueRef> queues,
-      Completion completion) {
-    published.put(packetId, checksum(message));
-    if (stored == null) {
-      broker.publish(message, options, queues, completion);
-    } else {
-      change(
-          new Change(
-              Kind.PUBLISH,
-              packetId,
-              new Commit.Publish(message, options, queues),
-              null,
-              completion::done));
+  boolean publish(int packetId, Commit.Publish message, Completion completion) {
+    published.put(packetId, checksum(message.message()));
+    if (stored != null) {
+      change(new Change(Kind.PUBLISH, packetId, message, null, completion::done));
     }
+    return stored != null;
   }
 
   /** No queue wants the message of the client. */

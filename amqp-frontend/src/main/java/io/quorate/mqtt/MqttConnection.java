@@ -1,15 +1,14 @@
 package io.quorate.mqtt;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientLogin;
 import io.quorate.frontend.core.ClientSocket;
+import io.quorate.frontend.core.ConnectionQueues;
 import io.quorate.frontend.core.ConnectionUser;
 import io.quorate.frontend.core.EventQueue;
-import io.quorate.frontend.core.ExclusiveQueues;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
@@ -107,8 +106,8 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     return endpoint.flowControl();
   }
 
-  ExclusiveQueues exclusiveQueues() {
-    return endpoint.exclusiveQueues();
+  ConnectionQueues queues() {
+    return endpoint.queues();
   }
 
   ConnectionUser owner() {
@@ -337,11 +336,11 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
         });
   }
 
-  private void open(Connect connect, @Nullable ProtocolException refusal) {
+  private void open(Connect connect, @Nullable RefusedException refusal) {
     if (refusal != null) {
       throw refusal;
     }
-    ProtocolException overLimit = owner().countConnection();
+    RefusedException overLimit = owner().countConnection();
     if (overLimit != null) {
       throw new MqttException(
           ReasonCode.QUOTA_EXCEEDED, "%s", String.valueOf(overLimit.getMessage()));

@@ -20,7 +20,7 @@ public final class MqttNode {
 
   public MqttNode(FrontendContext context) {
     this.context = context;
-    this.retained = new RetainedMessages(context.broker(), context.metrics());
+    this.retained = new RetainedMessages(context);
   }
 
   FrontendContext context() {

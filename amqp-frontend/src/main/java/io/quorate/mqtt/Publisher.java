@@ -1,28 +1,24 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.DropReason;
-import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.InboundFlowControl;
-import io.quorate.frontend.core.Router;
+import io.quorate.frontend.core.Publishing;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.MqttFormat;
+import io.quorate.frontend.message.Publication;
 import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.Acknowledgement;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.PacketType;
-import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.ReasonCode;
-import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -41,7 +37,7 @@ final class Publisher {
   private final MqttConnection connection;
   private final FrontendContext context;
   private final InboundFlowControl flowControl;
-  private final Router router;
+  private final Publishing publishing;
   private final Handshakes handshakes;
 
   /** With QoS 1 and 2, until they are answered. */
@@ -52,8 +48,6 @@ final class Publisher {
   /** They are one frame for consumers of AMQP 0-9-1. */
   private final int maxPropertyBytes;
 
-  private boolean hasPublished;
-
   /** With QoS 1 up to PUBACK, with QoS 2 up to PUBREL. */
   private int incomplete;
 
@@ -61,42 +55,85 @@ final class Publisher {
     this.connection = connection;
     this.context = connection.context();
     this.flowControl = connection.flowControl();
-    this.router = new Router(context);
+    this.publishing = new Publishing(connection.endpoint(), false);
     this.handshakes = handshakes;
     this.maxPayloadBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
     this.maxPropertyBytes = context.settings().size(AmqpSettings.FRAME_MAX) / 2;
   }
 
-  /** A message in flight to the broker, and the event of the broker's answer. */
-  private final class InFlight extends EventQueue.Event implements Completion {
+  /** A message of the client, until it is answered. */
+  private final class InFlight extends Publishing.InFlight implements Publication {
     private final Publish message;
+    private final Message stored;
+    private final Map<String, Object> headers;
     private final long bytes;
-    private final long startNanos = context.nanoClock().getAsLong();
-    private volatile Outcome outcome = Outcome.UNKNOWN;
     private @Nullable ReasonCode answer;
 
-    InFlight(Publish message, long bytes) {
+    InFlight(Publish message, Message stored) {
+      super(Publisher.this.publishing);
       this.message = message;
-      this.bytes = bytes;
+      this.stored = stored;
+      this.headers =
+          message.properties().isEmpty() ? Map.of() : MqttFormat.headers(message.properties());
+      this.bytes = MessageSize.inFlight(stored);
     }
 
     @Override
-    public void done(Outcome result) {
-      outcome = result;
-      connection.events().post(this);
+    public String exchange() {
+      return Addresses.TOPIC_EXCHANGE;
     }
 
     @Override
-    protected void handle() {
+    public String routingExchange() {
+      return message.isRetained() ? RetainedMessages.NAME : exchange();
+    }
+
+    @Override
+    public List<String> routingKeys() {
+      return List.of(stored.getRoutingKey());
+    }
+
+    @Override
+    public Map<String, Object> headers() {
+      return headers;
+    }
+
+    @Override
+    public PublishOptions options(boolean isDelaying) {
+      return MqttFormat.options(message, headers);
+    }
+
+    @Override
+    public Message toStored(PublishOptions options) {
+      return options.delayMs() == 0 && options.number() == null
+          ? stored
+          : store(MqttFormat.visible(message, options));
+    }
+
+    @Override
+    protected boolean takeOver(Message sent, PublishOptions options, List<QueueRef> queues) {
+      return message.qos() == 2
+          && handshakes.publish(message.packetId(), new Commit.Publish(sent, options, queues), this);
+    }
+
+    @Override
+    protected void onUnroutable() {
+      if (message.qos() == 2) {
+        handshakes.drop(message.packetId(), stored);
+      }
+      super.onUnroutable();
+    }
+
+    @Override
+    protected void onAnswered(Outcome result) {
       flowControl.onPublishAnswered(bytes);
-      context.metrics().publishAnswered(context.nanoClock().getAsLong() - startNanos);
-      switch (outcome) {
+      switch (result) {
         case ACCEPTED -> answer(this, ReasonCode.SUCCESS);
         case UNROUTED -> {
           context.metrics().dropped(DropReason.UNROUTABLE);
           answer(this, ReasonCode.NO_MATCHING_SUBSCRIBERS);
         }
-        case REJECTED -> {
+        default -> {
           context.metrics().refused(1);
           if (message.qos() > 0) {
             refuse(this, ReasonCode.QUOTA_EXCEEDED, Outcome.WHY_REJECTED);
@@ -104,7 +141,6 @@ final class Publisher {
             context.metrics().dropped(DropReason.QUEUE_REFUSED);
           }
         }
-        case UNKNOWN -> connection.shutDown();
       }
     }
   }
@@ -114,19 +150,16 @@ final class Publisher {
   void publish(Publish message) {
     try {
       checkAndRoute(message);
-    } catch (MqttException | ProtocolException e) {
+    } catch (MqttException | RefusedException e) {
       context.metrics().dropped(DropReason.PUBLISH_FAILED);
       throw e;
     }
   }
 
   private void checkAndRoute(Publish message) {
-    if (!hasPublished) {
-      hasPublished = true;
-      context.metrics().publisherStarted();
-    }
+    publishing.open();
     int packetId = message.packetId();
-    Message stored = MqttFormat.store(message, publisher(), System.currentTimeMillis());
+    Message stored = store(message);
     if (message.qos() == 2 && handshakes.isPublished(packetId, stored)) {
       if (answers.stream().noneMatch(one -> one.message.packetId() == packetId)) {
         connection.acknowledge(PacketType.PUBREC, packetId, ReasonCode.SUCCESS);
@@ -135,32 +168,14 @@ final class Publisher {
     }
     requireSize("payload", message.payload().size(), maxPayloadBytes);
     requireSize("properties", stored.getProperties().size(), maxPropertyBytes);
-    InFlight inFlight = new InFlight(message, MessageSize.inFlight(stored));
+    InFlight inFlight = new InFlight(message, stored);
     if (message.qos() > 0) {
       requireRoom();
       incomplete++;
       answers.add(inFlight);
     }
-    try {
-      connection
-          .owner()
-          .access()
-          .publish(Addresses.TOPIC_EXCHANGE, () -> List.of(stored.getRoutingKey()));
-    } catch (RefusedException e) {
-      refuse(inFlight, ReasonCode.NOT_AUTHORIZED, String.valueOf(e.getMessage()));
-      return;
-    }
     flowControl.onPublish(inFlight.bytes);
-    RetainedMessages retained = connection.node().retained();
-    String vhost = connection.owner().vhost();
-    if (!message.isRetained()) {
-      route(inFlight, stored, Addresses.TOPIC_EXCHANGE);
-    } else if (retained.isPrepared(vhost)) {
-      route(inFlight, stored, RetainedMessages.NAME);
-    } else {
-      connection.await(
-          retained.prepare(vhost, true), exchange -> route(inFlight, stored, exchange));
-    }
+    route(inFlight, false);
   }
 
   private void requireRoom() {
@@ -184,55 +199,39 @@ final class Publisher {
   }
 
   /** Only a client that does not want its own messages has to mark them. */
-  private long publisher() {
-    return connection.subscriptions().anyNoLocal()
-        ? connection.publisherHash()
-        : MqttFormat.NO_PUBLISHER;
+  private Message store(Publish message) {
+    boolean isMarked = connection.subscriptions().anyNoLocal();
+    long publisher = isMarked ? connection.publisherHash() : MqttFormat.NO_PUBLISHER;
+    return MqttFormat.store(message, publisher, System.currentTimeMillis());
   }
 
-  /** Looks again after a refresh of the catalog if it seems that no queue wants the message. */
-  private void route(InFlight inFlight, Message stored, String exchange) {
-    Map<String, Object> headers = MqttFormat.headers(inFlight.message.properties());
-    String vhost = connection.owner().vhost();
-    List<QueueRef> queues =
-        router.routeInternally(vhost, exchange, List.of(stored.getRoutingKey()), () -> headers);
-    if ((queues == null || queues.isEmpty()) && !router.isEmptyRouteCertain()) {
-      connection.await(
-          context.broker().refreshCatalog().thenApply(nothing -> true),
-          done -> {
-            router.onRefreshed();
-            route(inFlight, stored, exchange);
-          });
-    } else if (queues == null) {
-      throw Errors.noExchange(exchange, vhost);
-    } else {
-      send(inFlight, stored, queues, PublishOptions.group(headers.get(PublishOptions.GROUP)));
-    }
-  }
-
-  private void send(InFlight inFlight, Message stored, List<QueueRef> queues, long group) {
-    Publish message = inFlight.message;
-    context.metrics().published(stored.getBody().size(), queues.size(), message.qos() > 0);
-    if (queues.isEmpty()) {
-      if (message.qos() == 2) {
-        handshakes.drop(message.packetId(), stored);
-      }
-      inFlight.done(Outcome.UNROUTED);
+  private void route(InFlight inFlight, boolean isRefreshed) {
+    List<QueueRef> queues;
+    PublishOptions options;
+    try {
+      queues = publishing.route(inFlight, isRefreshed);
+      options = publishing.options(inFlight);
+    } catch (RefusedException e) {
+      ReasonCode reason =
+          switch (e.reason()) {
+            case ACCESS_REFUSED -> ReasonCode.NOT_AUTHORIZED;
+            case PRECONDITION_FAILED -> ReasonCode.UNSPECIFIED_ERROR; // an invalid header
+            default -> throw e;
+          };
+      flowControl.onPublishAnswered(inFlight.bytes);
+      refuse(inFlight, reason, String.valueOf(e.getMessage()));
       return;
     }
-    flowControl.pauseIfBrokerIsFull();
-    long expiry = message.properties().number(Property.MESSAGE_EXPIRY_INTERVAL, -1);
-    PublishOptions options =
-        expiry < 0 && group == 0
-            ? PublishOptions.NONE
-            : new PublishOptions(
-                expiry < 0 ? QueueSettings.UNLIMITED : expiry * 1_000, 0, -1, null, group);
-    if (message.qos() == 2) {
-      handshakes.publish(message.packetId(), stored, options, queues, inFlight);
+    RetainedMessages retained = connection.node().retained();
+    String vhost = connection.owner().vhost();
+    if (inFlight.message.isRetained() && !isRefreshed && !retained.isPrepared(vhost)) {
+      connection.await(retained.prepare(vhost, true), exchange -> route(inFlight, true));
+    } else if (queues == null) {
+      connection.await(publishing.refresh(), done -> route(inFlight, true));
     } else {
-      context.broker().publish(stored, options, queues, inFlight);
+      boolean isConfirmable = inFlight.message.qos() > 0;
+      publishing.send(inFlight.toStored(options), options, queues, isConfirmable, inFlight);
     }
-    flowControl.charge(stored, queues);
   }
 
   // ---- answers
@@ -288,9 +287,6 @@ final class Publisher {
 
   void close() {
     answers.clear();
-    if (hasPublished) {
-      hasPublished = false;
-      context.metrics().publisherEnded();
-    }
+    publishing.close();
   }
 }

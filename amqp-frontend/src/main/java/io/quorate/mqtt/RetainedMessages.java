@@ -1,7 +1,9 @@
 package io.quorate.mqtt;
 
 import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Message;
@@ -10,7 +12,6 @@ import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.PeekOptions;
-import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RetainedExchange;
@@ -42,12 +43,14 @@ final class RetainedMessages {
   private static final long MAX_AGE_NANOS = TimeUnit.HOURS.toNanos(12);
 
   private final Broker broker;
+  private final ProtocolQueues queues;
   private final FrontendMetrics metrics;
   private final Map<String, Index> indexes = new ConcurrentHashMap<>();
 
-  RetainedMessages(Broker broker, FrontendMetrics metrics) {
-    this.broker = broker;
-    this.metrics = metrics;
+  RetainedMessages(FrontendContext context) {
+    this.broker = context.broker();
+    this.queues = context.protocolQueues();
+    this.metrics = context.metrics();
   }
 
   // ---- publishing
@@ -218,9 +221,8 @@ final class RetainedMessages {
       return CompletableFuture.completedFuture(false);
     }
     CompletableFuture<Boolean> published = new CompletableFuture<>();
-    broker.publish(
+    queues.store(
         MqttFormat.forNewSubscription(retained, read, now),
-        PublishOptions.NONE,
         List.of(target),
         outcome -> {
           metrics.publishedUnconfirmed(outcome);

@@ -1,13 +1,13 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.QueueDeclarations;
-import io.quorate.frontend.core.QueueDeclarations.Declared;
+import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.mqtt.protocol.Properties;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +42,7 @@ final class Session {
 
   private final MqttConnection connection;
   private final Broker broker;
+  private final ProtocolQueues queues;
   private final String clientId;
   private final Subscriptions subscriptions = new Subscriptions();
   private final SharedSubscriptions shared;
@@ -62,6 +63,7 @@ final class Session {
   Session(MqttConnection connection, String clientId, long expirySeconds, Properties connect) {
     this.connection = connection;
     this.broker = connection.context().broker();
+    this.queues = connection.context().protocolQueues();
     this.clientId = clientId;
     this.expirySeconds = expirySeconds;
     this.handshakes = new Handshakes(broker);
@@ -146,7 +148,7 @@ final class Session {
   private CompletableFuture<Boolean> delete(@Nullable QueueDefinition deleted) {
     return deleted == null
         ? CompletableFuture.completedFuture(true)
-        : broker.delete(deleted.ref(), DeleteCondition.NONE).thenApply(ready -> true);
+        : queues.delete(deleted, DeleteCondition.NONE).thenApply(ready -> true);
   }
 
   private CompletableFuture<Boolean> deleteHandshakes() {
@@ -177,14 +179,8 @@ final class Session {
   }
 
   private CompletableFuture<Declared> declare(boolean durable, Map<String, Object> arguments) {
-    return new QueueDeclarations(connection.context())
-        .declare(
-            vhost(),
-            queueName(),
-            durable,
-            false,
-            durable ? null : connection.exclusiveQueues().owner(),
-            arguments);
+    NewQueue own = new NewQueue(queueName(), durable, !durable, false, arguments);
+    return connection.queues().declareForProtocol(own);
   }
 
   /** The session outlives its connection. */
@@ -220,10 +216,7 @@ final class Session {
       return CompletableFuture.completedFuture(true);
     }
     queue = current.withArguments(arguments);
-    return broker
-        .changeCatalog(new CatalogChange.PutQueueArguments(current.ref().id(), arguments))
-        .thenCompose(done -> broker.redeclare(current.ref()))
-        .thenApply(stats -> true);
+    return queues.setArguments(current, arguments);
   }
 
   private static boolean isSame(
@@ -255,11 +248,8 @@ final class Session {
       then.accept(own);
       return;
     }
-    CompletableFuture<Declared> declaration =
-        declare(false, Map.of(USER, connection.owner().name()));
-    connection.exclusiveQueues().onDeclare(declaration);
     connection.await(
-        declaration,
+        declare(false, Map.of(USER, connection.owner().name())),
         declared -> {
           queue = declared.queue();
           consume(declared.queue());

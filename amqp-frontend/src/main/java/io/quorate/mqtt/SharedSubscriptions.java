@@ -1,13 +1,14 @@
 package io.quorate.mqtt;
 
 import io.quorate.amqp.protocol.OctetText;
-import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.Topics;
-import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExclusiveAccess;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ final class SharedSubscriptions {
   private static final int MAX_QUEUE_NAME = 255;
 
   private final MqttConnection connection;
-  private final Broker broker;
+  private final ProtocolQueues queues;
   private final Deliveries deliveries;
 
   /** By the whole filter. */
@@ -48,7 +49,7 @@ final class SharedSubscriptions {
   SharedSubscriptions(MqttConnection connection, Deliveries deliveries) {
     this.connection = connection;
     this.deliveries = deliveries;
-    this.broker = connection.context().broker();
+    this.queues = connection.context().protocolQueues();
   }
 
   static boolean isShared(String filter) {
@@ -110,27 +111,21 @@ final class SharedSubscriptions {
   private CompletableFuture<QueueDefinition> declare(String filter, long expirySeconds) {
     String vhost = connection.owner().vhost();
     long expiresMs = Math.max(MIN_EXPIRY_MS, expirySeconds * 1_000);
-    QueueDefinition known = broker.catalog().queue(vhost, queueName(filter));
+    String name = queueName(filter);
+    QueueDefinition known = connection.context().broker().catalog().queue(vhost, name);
+    Map<String, Object> arguments =
+        Map.of(MqttNode.QUEUE_TYPE, MqttNode.CLASSIC, EXPIRES, expiresMs);
     CompletableFuture<QueueDefinition> declared =
         known != null
             ? keepFor(ExclusiveAccess.requireShared(known), expiresMs)
-            : new QueueDeclarations(connection.context())
-                .declare(
-                    vhost,
-                    queueName(filter),
-                    true,
-                    false,
-                    null,
-                    Map.of(MqttNode.QUEUE_TYPE, MqttNode.CLASSIC, EXPIRES, expiresMs))
-                .thenApply(QueueDeclarations.Declared::queue);
-    String bindingKey = Topics.swap(String.valueOf(topics(filter)));
-    return declared.thenCompose(
-        queue ->
-            broker
-                .changeCatalog(
-                    new CatalogChange.BindQueue(
-                        vhost, Addresses.TOPIC_EXCHANGE, queue.name(), bindingKey, Map.of()))
-                .thenApply(done -> queue));
+            : connection
+                .queues()
+                .declareForProtocol(new NewQueue(name, true, false, false, arguments))
+                .thenApply(Declared::queue);
+    String key = Topics.swap(String.valueOf(topics(filter)));
+    BindingDefinition binding =
+        new BindingDefinition(vhost, Addresses.TOPIC_EXCHANGE, true, name, key, Map.of());
+    return declared.thenCompose(queue -> queues.bind(binding).thenApply(done -> queue));
   }
 
   /** The queue expires with the session that lasts longest. */
@@ -140,10 +135,7 @@ final class SharedSubscriptions {
     }
     Map<String, Object> arguments = new HashMap<>(queue.arguments());
     arguments.put(EXPIRES, expiresMs);
-    return broker
-        .changeCatalog(new CatalogChange.PutQueueArguments(queue.ref().id(), arguments))
-        .thenCompose(done -> broker.redeclare(queue.ref()))
-        .thenApply(stats -> queue);
+    return queues.setArguments(queue, arguments).thenApply(done -> queue);
   }
 
   // ---- the consumers of this client

@@ -1,11 +1,10 @@
 package io.quorate.mqtt;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.frontend.core.EventQueue;
-import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.core.ProtocolQueues;
+import io.quorate.frontend.core.Refusals;
+import io.quorate.frontend.message.BasicFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
@@ -19,6 +18,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -135,6 +135,7 @@ final class StoredHandshakes {
 
   private final MqttConnection connection;
   private final Broker broker;
+  private final ProtocolQueues queues;
   private final EventQueue events;
   private final String name;
   private final Handshakes handshakes;
@@ -160,6 +161,7 @@ final class StoredHandshakes {
   StoredHandshakes(MqttConnection connection, String clientId, Handshakes handshakes) {
     this.connection = connection;
     this.broker = connection.context().broker();
+    this.queues = connection.context().protocolQueues();
     this.events = connection.events();
     this.name = PREFIX + clientId;
     this.handshakes = handshakes;
@@ -190,21 +192,16 @@ final class StoredHandshakes {
   private void declare() {
     isDeclaring = true;
     long expires = connection.context().settings().get(MqttSettings.MAX_SESSION_EXPIRY).toMillis();
+    Map<String, Object> arguments =
+        Map.of(MqttNode.QUEUE_TYPE, MqttNode.CLASSIC, "x-expires", expires);
     events.post(
-        new QueueDeclarations(connection.context())
-            .declare(
-                connection.owner().vhost(),
-                name,
-                true,
-                false,
-                null,
-                Map.of(MqttNode.QUEUE_TYPE, MqttNode.CLASSIC, "x-expires", expires)),
+        connection.queues().declareForProtocol(new NewQueue(name, true, false, false, arguments)),
         (declared, error) -> consume(require(declared, error).queue()));
   }
 
   private static <T> T require(@Nullable T value, @Nullable Throwable error) {
     if (value == null) {
-      throw Errors.fromBroker(Objects.requireNonNull(error));
+      throw Refusals.of(error);
     }
     return value;
   }
@@ -213,8 +210,8 @@ final class StoredHandshakes {
     queue = found;
     ConsumerOptions options = new ConsumerOptions(false, true, 0, 0, Long.MAX_VALUE, true);
     events.post(
-        broker.consume(
-            found.ref(),
+        queues.read(
+            found,
             options,
             events.listener(
                 deliveries -> deliveries.forEach(this::onDelivery), this::onQueueDeleted)),
@@ -236,7 +233,7 @@ final class StoredHandshakes {
         broker.stats(found.ref()),
         (stats, error) -> {
           if (require(stats, error).messages() == 0 && held.isEmpty()) {
-            broker.publish(message(ids), PublishOptions.NONE, List.of(found.ref()), done -> {});
+            queues.store(message(ids), List.of(found.ref()), done -> {});
           }
         });
   }
@@ -244,7 +241,7 @@ final class StoredHandshakes {
   private Message message(Ids stored) {
     return Message.newBuilder()
         .setRoutingKey(name)
-        .setProperties(ByteString.copyFrom(ContentHeader.encode(BasicProperties.EMPTY)))
+        .setProperties(BasicFormat.NO_PROPERTIES)
         .setBody(stored.encode())
         .build();
   }
@@ -298,7 +295,7 @@ final class StoredHandshakes {
     List<Long> replaced = List.copyOf(held);
     held.clear();
     events.post(
-        broker.commit(toCommit(batch, next, replaced)).thenApply(nothing -> true),
+        queues.commit(toCommit(batch, next, replaced)).thenApply(nothing -> true),
         (done, error) -> {
           committing = List.of();
           if (error == null) {
@@ -354,7 +351,7 @@ final class StoredHandshakes {
       return;
     }
     if (!RefusedException.is(error, RefusedException.Reason.PRECONDITION_FAILED)) {
-      throw Errors.fromBroker(error);
+      throw Refusals.of(error);
     }
     Change first = batch.get(0);
     if (batch.size() > 1) {

@@ -1,13 +1,12 @@
 package io.quorate.mqtt;
 
+import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Subscribe;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayList;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class Subscriber {
 
   private final MqttConnection connection;
-  private final Broker broker;
+  private final ProtocolQueues queues;
   private final Session session;
   private final Subscriptions subscriptions;
   private final SharedSubscriptions shared;
@@ -31,7 +30,7 @@ final class Subscriber {
       Subscriptions subscriptions,
       SharedSubscriptions shared) {
     this.connection = connection;
-    this.broker = connection.context().broker();
+    this.queues = connection.context().protocolQueues();
     this.session = session;
     this.subscriptions = subscriptions;
     this.shared = shared;
@@ -39,7 +38,7 @@ final class Subscriber {
 
   /** The subscriptions that an earlier connection of the client has left, if it still may. */
   void resume(QueueDefinition queue) {
-    for (BindingDefinition binding : broker.catalog().bindings(queue)) {
+    for (BindingDefinition binding : connection.context().broker().catalog().bindings(queue)) {
       if (binding.source().equals(Addresses.TOPIC_EXCHANGE)) {
         subscriptions.put(Subscription.of(binding));
       }
@@ -118,6 +117,9 @@ final class Subscriber {
     try {
       requireRight(topics);
     } catch (RefusedException e) {
+      if (e.reason() != RefusedException.Reason.ACCESS_REFUSED) {
+        throw e; // the connection ends
+      }
       return ReasonCode.NOT_AUTHORIZED;
     }
     int max = connection.context().settings().get(MqttSettings.MAX_SUBSCRIPTIONS);
@@ -153,25 +155,20 @@ final class Subscriber {
     if (subscription.equals(replaced)) {
       return CompletableFuture.completedFuture(true);
     }
-    return broker
-        .changeCatalog(
-            new CatalogChange.BindQueue(
-                queue.vhost(),
-                Addresses.TOPIC_EXCHANGE,
-                queue.name(),
-                subscription.bindingKey(),
-                subscription.arguments()))
+    return queues
+        .bind(binding(queue, subscription))
         .thenCompose(
             done ->
                 replaced == null
                     ? CompletableFuture.completedFuture(done)
-                    : broker.changeCatalog(unbinding(queue, replaced)));
+                    : queues.unbind(binding(queue, replaced)));
   }
 
-  private static CatalogChange unbinding(QueueDefinition queue, Subscription subscription) {
-    return new CatalogChange.UnbindQueue(
+  private static BindingDefinition binding(QueueDefinition queue, Subscription subscription) {
+    return new BindingDefinition(
         queue.vhost(),
         Addresses.TOPIC_EXCHANGE,
+        true,
         queue.name(),
         subscription.bindingKey(),
         subscription.arguments());
@@ -214,6 +211,6 @@ final class Subscriber {
     }
     Subscription ended = subscriptions.remove(filter);
     QueueDefinition queue = session.queue();
-    return ended == null || queue == null ? null : broker.changeCatalog(unbinding(queue, ended));
+    return ended == null || queue == null ? null : queues.unbind(binding(queue, ended));
   }
 }

@@ -1,10 +1,9 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendMetrics;
-import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Delivery;
@@ -19,10 +18,10 @@ import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
-import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +52,7 @@ final class Will {
 
   private final MqttConnection connection;
   private final Broker broker;
+  private final ProtocolQueues queues;
   private final EventQueue events;
   private final Publish message;
   private final long delaySeconds;
@@ -68,6 +68,7 @@ final class Will {
   Will(MqttConnection connection, Publish message, long sessionExpirySeconds) {
     this.connection = connection;
     this.broker = connection.context().broker();
+    this.queues = connection.context().protocolQueues();
     this.events = connection.events();
     this.message = message;
     this.delaySeconds =
@@ -100,7 +101,7 @@ final class Will {
                                 delayed,
                                 page.messages().get(0).getDelivery().getMessage()));
     return published
-        .thenCompose(done -> broker.delete(delayed.ref(), DeleteCondition.NONE))
+        .thenCompose(done -> connection.context().protocolQueues().delete(delayed, DeleteCondition.NONE))
         .thenApply(ready -> true);
   }
 
@@ -115,14 +116,13 @@ final class Will {
         .prepare(delayed.vhost(), isRetained)
         .thenApply(
             exchange -> {
-              List<QueueRef> queues =
+              List<QueueRef> routed =
                   broker.catalog().route(delayed.vhost(), exchange, will.getRoutingKey(), Map::of);
-              if (queues == null || queues.isEmpty()) {
+              if (routed == null || routed.isEmpty()) {
                 metrics.dropped(DropReason.UNROUTABLE);
               } else {
                 Message published = MqttFormat.publishWill(will, System.currentTimeMillis());
-                broker.publish(
-                    published, PublishOptions.NONE, queues, metrics::publishedUnconfirmed);
+                connection.context().protocolQueues().store(published, routed, metrics::publishedUnconfirmed);
               }
               return true;
             });
@@ -138,15 +138,11 @@ final class Will {
         .retained()
         .prepare(connection.owner().vhost(), message.isRetained())
         .thenCompose(
-            exchange ->
-                new QueueDeclarations(connection.context())
-                    .declare(
-                        connection.owner().vhost(),
-                        name,
-                        true,
-                        false,
-                        null,
-                        arguments(exchange, will.getRoutingKey())))
+            exchange -> {
+              Map<String, Object> arguments = arguments(exchange, will.getRoutingKey());
+              NewQueue own = new NewQueue(name, true, false, false, arguments);
+              return connection.queues().declareForProtocol(own);
+            })
         .thenCompose(declared -> consume(declared.queue(), will));
   }
 
@@ -162,7 +158,7 @@ final class Will {
     try {
       requireRights();
       return true;
-    } catch (RefusedException | ProtocolException e) {
+    } catch (RefusedException e) {
       connection.log("will not published: " + e.getMessage());
       connection.context().metrics().dropped(DropReason.PUBLISH_FAILED);
       return false;
@@ -186,9 +182,9 @@ final class Will {
   /** The message comes to this connection, since it is the only consumer. */
   private CompletableFuture<Boolean> consume(QueueDefinition declared, Message will) {
     ConsumerOptions options = new ConsumerOptions(false, true, 0, 1);
-    return broker
-        .consume(
-            declared.ref(),
+    return queues
+        .read(
+            declared,
             options,
             // the client's next connection drops the queue
             events.listener(this::onDeliveries, () -> {}))
@@ -202,7 +198,7 @@ final class Will {
                       close(false);
                     }
                   });
-              broker.publish(will, PublishOptions.NONE, List.of(declared.ref()), this::onStored);
+              queues.store(will, List.of(declared.ref()), this::onStored);
               return stored;
             });
   }
@@ -234,7 +230,7 @@ final class Will {
     }
     if (!isPublished || !stored.isDone() || stored.isCompletedExceptionally() || !isAllowed()) {
       events.post(
-          broker.delete(own.ref(), DeleteCondition.NONE),
+          queues.delete(own, DeleteCondition.NONE),
           (ready, error) -> connection.logFailure("will not deleted", error));
       return;
     }

@@ -12,8 +12,8 @@
  * </ul>
  *
  * <p>{@code MqttNode} has what all connections share, with the {@code RetainedMessages}. The life
- * of a connection, logins, rights, flow control, credit, acks and routing are the parts of {@code
- * io.quorate.amqp} that all protocols use.
+ * of a connection, logins, rights, flow control, credit, acks and routing are in {@code
+ * io.quorate.frontend.core}.
  */
 @NullMarked
 package io.quorate.mqtt;

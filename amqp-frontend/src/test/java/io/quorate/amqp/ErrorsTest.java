@@ -20,7 +20,10 @@ class ErrorsTest {
     "PRECONDITION_FAILED, 406, false",
     "RESOURCE_LOCKED, 405, false",
     "ACCESS_REFUSED, 403, false",
-    "UNAVAILABLE, 541, true"
+    "UNAVAILABLE, 541, true",
+    "NOT_ALLOWED, 530, true",
+    "CONNECTION_FORCED, 320, true",
+    "RESOURCE_EXHAUSTED, 506, true"
   })
   void refusals_have_the_reply_codes_of_rabbitmq(
       Reason reason, int code, boolean closesConnection) {
@@ -29,6 +32,11 @@ class ErrorsTest {
     assertThat(error.replyCode().code()).isEqualTo(code);
     assertThat(error.replyText()).isEqualTo(error.replyCode().name() + " - no leader");
     assertThat(error.closesConnection()).isEqualTo(closesConnection);
+  }
+
+  @Test
+  void theReasonOfAnOperatorIsNoFormat() {
+    assertThat(Errors.closedByOperator("100% idle").replyText()).endsWith("100% idle");
   }
 
   @Test

@@ -1,7 +1,6 @@
 package io.quorate.amqp.channel;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.ChannelEndpoint;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.Method;
@@ -11,6 +10,7 @@ import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.amqp.protocol.method.ChannelClose;
 import io.quorate.amqp.protocol.method.ChannelCloseOk;
 import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.raftqueue.api.AuditLog;
 import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
@@ -156,7 +156,7 @@ public final class Channel implements ChannelEndpoint {
 
   private void onAckAnswered(boolean isKnown) {
     if (!isKnown) {
-      connection.close(Errors.shuttingDown());
+      connection.onFailure(Refusals.shuttingDown());
     }
     completeRelease();
     methods.onAckAnswered();

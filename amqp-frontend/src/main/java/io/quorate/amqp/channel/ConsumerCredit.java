@@ -73,7 +73,7 @@ final class ConsumerCredit {
   /** The credit that a new consumer starts with. */
   int initial(Consumer consumer) {
     // with auto-ack a delivery is lost if the client is gone: consume-ok has to reach it first
-    return output.isWritable() && !consumer.autoAck ? consumer.window.grant(room(consumer)) : 0;
+    return output.isWritable() && !consumer.autoAck ? consumer.window().grant(room(consumer)) : 0;
   }
 
   /** Grants the credit requested in this burst. */
@@ -84,7 +84,7 @@ final class ConsumerCredit {
     for (Consumer consumer : requests) {
       consumer.isCreditRequested = false;
       if (consumer.state == Consumer.State.ACTIVE) {
-        consumer.window.grant(consumer.handle(), room(consumer));
+        consumer.grant(room(consumer));
       }
     }
     requests.clear();
@@ -93,10 +93,7 @@ final class ConsumerCredit {
   /** Grants all credit that earlier acks allow, to a consumer that is about to be cancelled. */
   void grantRemaining(Consumer consumer) {
     if (consumer.state == Consumer.State.ACTIVE && output.isWritable()) {
-      int credit = consumer.window.grantAll(room(consumer));
-      if (credit > 0) {
-        consumer.handle().grant(credit, consumer.window.takeWritten());
-      }
+      consumer.grantAll(room(consumer));
     }
   }
 

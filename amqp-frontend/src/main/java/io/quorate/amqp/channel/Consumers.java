@@ -6,24 +6,17 @@ import io.quorate.amqp.protocol.method.BasicCancel;
 import io.quorate.amqp.protocol.method.BasicCancelOk;
 import io.quorate.amqp.protocol.method.BasicConsume;
 import io.quorate.amqp.protocol.method.BasicConsumeOk;
-import io.quorate.frontend.core.AckBatch;
 import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.frontend.core.CreditWindow;
 import io.quorate.frontend.core.DropReason;
-import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
-import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.settings.SettingValues;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +29,6 @@ final class Consumers {
 
   private final Connection connection;
   private final FrontendContext context;
-  private final EventQueue events;
   private final ChannelOutput output;
   private final MethodQueue methods;
   private final AckSender acks;
@@ -58,7 +50,6 @@ final class Consumers {
       Transaction transaction) {
     this.connection = connection;
     this.context = connection.context();
-    this.events = connection.events();
     this.output = output;
     this.methods = methods;
     this.acks = acks;
@@ -99,7 +90,7 @@ final class Consumers {
 
   /** Whether a consumer of this channel consumes from this queue. */
   boolean isConsuming(QueueDefinition queue) {
-    return consumers.values().stream().anyMatch(one -> one.queue.ref().equals(queue.ref()));
+    return consumers.values().stream().anyMatch(one -> one.queue().ref().equals(queue.ref()));
   }
 
   // ---- basic.consume
@@ -119,9 +110,9 @@ final class Consumers {
       throw Errors.consumerTagInUse(tag);
     }
     long priority = ConsumerArguments.priority(method.arguments(), queue);
-    SettingValues settings = context.settings();
     Consumer consumer =
         new Consumer(
+            connection,
             new ClientConsumer(
                 0,
                 tag,
@@ -132,9 +123,7 @@ final class Consumers {
                 0,
                 method.arguments()),
             queue,
-            prefetch == 0 ? settings.get(AmqpSettings.UNLIMITED_PREFETCH) : prefetch,
-            CreditWindow.of(settings),
-            new QueueTransformation(context, queue));
+            prefetch == 0 ? context.settings().get(AmqpSettings.UNLIMITED_PREFETCH) : prefetch);
     consumers.put(tag, consumer);
     ConsumerOptions options =
         new ConsumerOptions(
@@ -142,11 +131,10 @@ final class Consumers {
             method.exclusive(),
             priority,
             credit.initial(consumer),
-            consumer.window.maxBytes());
-    DeliveryListener listener =
-        events.listener(arrived -> onDeliveries(consumer, arrived), () -> onQueueDeleted(consumer));
+            consumer.window().maxBytes());
     methods.awaitOutcome(
-        context.broker().consume(queue.ref(), options, listener),
+        consumer.start(
+            options, arrived -> onDeliveries(consumer, arrived), () -> onQueueDeleted(consumer)),
         (handle, error) -> {
           if (handle == null) {
             onRefused(consumer, Objects.requireNonNull(error), onNotFound);
@@ -156,7 +144,6 @@ final class Consumers {
         },
         late -> {
           consumer.onAccepted(late);
-          context.metrics().consumerStarted();
           end(consumer, () -> {});
         });
   }
@@ -169,12 +156,11 @@ final class Consumers {
       onNotFound.accept(error);
       return;
     }
-    throw Errors.notConsumed(consumer.queue, error);
+    throw consumer.refusal(error);
   }
 
   private void onAccepted(Consumer consumer, ConsumerHandle handle, boolean noWait) {
     consumer.onAccepted(handle);
-    context.metrics().consumerStarted();
     methods.reply(
         () -> {
           if (!noWait) {
@@ -194,7 +180,7 @@ final class Consumers {
       deliveries.deliver(consumer, consumer.unsent);
       consumer.unsent.clear();
     }
-    if (consumer.isQueueDeleted) {
+    if (consumer.isQueueDeleted()) {
       onQueueDeleted(consumer);
     } else {
       credit.request(consumer);
@@ -228,7 +214,7 @@ final class Consumers {
   }
 
   private void endIfRefused(Consumer consumer) {
-    String queue = consumer.queue.name();
+    String queue = consumer.queue().name();
     if (consumer.state == Consumer.State.ACTIVE
         && !DirectReplyTo.isReplyName(queue)
         && !connection.access().mayReadQueue(queue)) {
@@ -246,20 +232,14 @@ final class Consumers {
     }
   }
 
+  /** A consumer that is starting ends when it is activated. */
   private void onQueueDeleted(Consumer consumer) {
-    switch (consumer.state) {
-      case STARTING, ENDING -> consumer.isQueueDeleted = true;
-      case ACTIVE -> {
-        consumer.isQueueDeleted = true;
-        consumer.state = Consumer.State.ENDED;
-        consumers.remove(consumer.tag);
-        context.metrics().consumerEnded();
-        deliveries.requeueParked(consumer);
-        notifyCancelled(consumer);
-      }
-      case ENDED -> {
-        // ended before
-      }
+    if (consumer.state == Consumer.State.ACTIVE) {
+      consumer.state = Consumer.State.ENDED;
+      consumers.remove(consumer.tag);
+      consumer.onEnded();
+      deliveries.requeueParked(consumer);
+      notifyCancelled(consumer);
     }
   }
 
@@ -308,43 +288,17 @@ final class Consumers {
   private void end(Consumer consumer, Runnable then) {
     consumer.state = Consumer.State.ENDING;
     ending++;
-    events.post(
-        consumer.handle().cancel(),
-        (done, error) -> {
+    consumer.cancel(
+        () -> {
           consumer.state = Consumer.State.ENDED;
-          context.metrics().consumerEnded();
-          requeueUnsent(consumer);
-          deleteQueueIfUnused(
-              consumer,
-              () -> {
-                then.run();
-                onEnded();
-              });
+          deliveries.requeueParked(consumer);
+          consumer.giveBack(consumer.unsent, acks);
+          output.requestFlush();
+        },
+        () -> {
+          then.run();
+          onEnded();
         });
-  }
-
-  private void requeueUnsent(Consumer consumer) {
-    deliveries.requeueParked(consumer);
-    if (consumer.autoAck) {
-      context.metrics().dropped(DropReason.CONSUMER_GONE, consumer.unsent.size());
-    } else {
-      consumer.unsent.forEach(
-          delivery -> acks.add(AckBatch.Kind.REQUEUE, consumer.acks(), delivery.getPosition()));
-    }
-    consumer.unsent.clear();
-    output.requestFlush();
-  }
-
-  /** An auto-delete queue is deleted with its last consumer. */
-  private void deleteQueueIfUnused(Consumer consumer, Runnable then) {
-    if (!consumer.queue.autoDelete() || consumer.isQueueDeleted) {
-      then.run();
-      return;
-    }
-    // refused while the queue has another consumer, on any node
-    events.post(
-        context.broker().delete(consumer.queue.ref(), DeleteCondition.LAST_CONSUMER_GONE),
-        (deleted, error) -> then.run());
   }
 
   private void onEnded() {

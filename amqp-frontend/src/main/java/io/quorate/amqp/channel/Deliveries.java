@@ -15,7 +15,6 @@ import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.GetResult;
-import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueRef;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -82,7 +81,6 @@ final class Deliveries {
         deliver(consumer, delivery);
       }
     }
-    consumer.window.delivered(deliveries.size());
     credit.request(consumer);
   }
 
@@ -93,9 +91,8 @@ final class Deliveries {
   }
 
   private void write(Consumer consumer, Delivery delivery) {
-    Message message = BasicFormat.convert(consumer.transformation.apply(delivery.getMessage()));
-    consumer.window.written(MessageSize.payload(delivery.getMessage()));
-    metrics.delivered(consumer.autoAck, delivery.getRedelivered());
+    Message message = BasicFormat.convert(consumer.transform(delivery));
+    consumer.onSent(delivery, consumer.autoAck);
     output.writeContent(
         new BasicDeliver(
             consumer.tag,
@@ -103,7 +100,7 @@ final class Deliveries {
             delivery.getRedelivered(),
             message.getExchange(),
             message.getRoutingKey()),
-        properties(consumer.queue.ref(), message, delivery.getDeliveryCount()),
+        properties(consumer.queue().ref(), message, delivery.getDeliveryCount()),
         message.getBody());
   }
 
@@ -219,8 +216,7 @@ final class Deliveries {
   }
 
   private void onAcked(AckBatch batch) {
-    Consumer consumer = batch.consumer();
-    if (consumer != null) {
+    if (batch.consumer() instanceof Consumer consumer) {
       credit.onAcked(consumer);
     }
   }

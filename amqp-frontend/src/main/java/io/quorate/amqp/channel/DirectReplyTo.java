@@ -4,12 +4,10 @@ import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.BasicConsume;
 import io.quorate.frontend.core.NameGenerator;
-import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DirectReplyTo {
 
-  static final String PSEUDO_QUEUE = "amq.rabbitmq.reply-to";
+  static final String PSEUDO_QUEUE = PublishedMessage.DIRECT_REPLY_TO;
   private static final String PREFIX = PSEUDO_QUEUE + ".";
 
   private final Connection connection;
@@ -46,30 +44,17 @@ final class DirectReplyTo {
     if (!method.noAck()) {
       throw Errors.replyConsumerWithAcks();
     }
-    if (activeQueue() != null) {
+    if (queueName() != null) {
       throw Errors.replyConsumerTwice();
     }
-    Broker broker = connection.context().broker();
-    CompletableFuture<CatalogResult> declaration =
-        broker.changeCatalog(
-            new CatalogChange.DeclareQueue(
-                connection.vhost(),
-                newName(connection.context().names()),
-                false,
-                true,
-                true,
-                connection.exclusiveQueues().owner(),
-                broker.localShard(),
-                Map.of()));
-    connection.exclusiveQueues().onDeclare(declaration);
+    String name = newName(connection.context().names());
     methods.await(
-        declaration,
-        result -> {
-          QueueDefinition declared = ((CatalogResult.Queue) result).queue();
-          queue = declared;
+        connection.queues().declareForProtocol(new NewQueue(name, false, true, true, Map.of())),
+        declared -> {
+          queue = declared.queue();
           consumers.consume(
               method,
-              declared,
+              declared.queue(),
               error -> {
                 throw Errors.fromBroker(error);
               });
@@ -81,17 +66,9 @@ final class DirectReplyTo {
     return names.next(PREFIX) + "." + names.next("") + "==";
   }
 
-  /** The queue that requests of this channel name in {@code reply-to}. */
-  String queueName() {
-    QueueDefinition active = activeQueue();
-    if (active == null) {
-      throw Errors.noReplyConsumer();
-    }
-    return active.name();
-  }
-
-  private @Nullable QueueDefinition activeQueue() {
+  /** The queue that requests of this channel name in {@code reply-to}; null without a consumer. */
+  @Nullable String queueName() {
     QueueDefinition declared = queue;
-    return declared != null && consumers.isConsuming(declared) ? declared : null;
+    return declared != null && consumers.isConsuming(declared) ? declared.name() : null;
   }
 }

@@ -1,6 +1,5 @@
 package io.quorate.amqp.channel;
 
-import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.method.ExchangeBind;
@@ -11,14 +10,14 @@ import io.quorate.amqp.protocol.method.ExchangeDelete;
 import io.quorate.amqp.protocol.method.ExchangeDeleteOk;
 import io.quorate.amqp.protocol.method.ExchangeUnbind;
 import io.quorate.amqp.protocol.method.ExchangeUnbindOk;
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.access.VhostOperations;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
-/**
- * The methods of class exchange. The catalog checks most of what they ask for: names, arguments,
- * and that source and destination of a binding exist.
- */
+/** The methods of class exchange. */
 final class ExchangeMethods {
 
   /** The arguments of {@code exchange.declare} that have a meaning. */
@@ -27,28 +26,22 @@ final class ExchangeMethods {
 
   private final Connection connection;
   private final MethodQueue methods;
-  private final NameResolver names;
 
-  ExchangeMethods(Connection connection, MethodQueue methods, NameResolver names) {
+  ExchangeMethods(Connection connection, MethodQueue methods) {
     this.connection = connection;
     this.methods = methods;
-    this.names = names;
+  }
+
+  private VhostOperations operations() {
+    return connection.queues().operations();
   }
 
   void declare(ExchangeDeclare method) {
     String name = NameResolver.stripNewlines(method.exchange());
-    if (name.isEmpty()) {
-      throw Errors.defaultExchange();
-    }
     if (method.passive()) {
-      names.findExchange(
-          name,
-          exchange -> {
-            if (exchange == null) {
-              throw Errors.noExchange(name, connection.vhost());
-            }
-            methods.replyUnless(method.noWait(), new ExchangeDeclareOk());
-          });
+      methods.find(
+          operations().inspectExchange(name),
+          exchange -> methods.replyUnless(method.noWait(), new ExchangeDeclareOk()));
       return;
     }
     ExchangeDefinition exchange =
@@ -60,44 +53,41 @@ final class ExchangeMethods {
             method.autoDelete(),
             method.internal(),
             method.arguments());
-    change(new CatalogChange.DeclareExchange(exchange), method.noWait(), new ExchangeDeclareOk());
+    reply(operations().declareExchange(exchange), method.noWait(), new ExchangeDeclareOk());
   }
 
   void delete(ExchangeDelete method) {
     String name = NameResolver.stripNewlines(method.exchange());
-    change(
-        new CatalogChange.DeleteExchange(connection.vhost(), name, method.ifUnused()),
+    reply(
+        operations().deleteExchange(name, method.ifUnused()),
         method.noWait(),
         new ExchangeDeleteOk());
   }
 
   void bind(ExchangeBind method) {
-    change(
-        new CatalogChange.BindExchange(
-            connection.vhost(),
-            NameResolver.stripNewlines(method.source()),
-            NameResolver.stripNewlines(method.destination()),
-            method.routingKey(),
-            method.arguments()),
-        method.noWait(),
-        new ExchangeBindOk());
+    BindingDefinition binding =
+        binding(method.source(), method.destination(), method.routingKey(), method.arguments());
+    reply(operations().bind(binding), method.noWait(), new ExchangeBindOk());
   }
 
   void unbind(ExchangeUnbind method) {
-    change(
-        new CatalogChange.UnbindExchange(
-            connection.vhost(),
-            NameResolver.stripNewlines(method.source()),
-            NameResolver.stripNewlines(method.destination()),
-            method.routingKey(),
-            method.arguments()),
-        method.noWait(),
-        new ExchangeUnbindOk());
+    BindingDefinition binding =
+        binding(method.source(), method.destination(), method.routingKey(), method.arguments());
+    reply(operations().unbind(binding), method.noWait(), new ExchangeUnbindOk());
   }
 
-  private void change(CatalogChange change, boolean noWait, Method ok) {
-    methods.await(
-        connection.context().broker().changeCatalog(change),
-        done -> methods.replyUnless(noWait, ok));
+  private BindingDefinition binding(
+      String source, String destination, String routingKey, Map<String, Object> arguments) {
+    return new BindingDefinition(
+        connection.vhost(),
+        NameResolver.stripNewlines(source),
+        false,
+        NameResolver.stripNewlines(destination),
+        routingKey,
+        arguments);
+  }
+
+  private void reply(CompletableFuture<Boolean> change, boolean noWait, Method ok) {
+    methods.await(change, done -> methods.replyUnless(noWait, ok));
   }
 }

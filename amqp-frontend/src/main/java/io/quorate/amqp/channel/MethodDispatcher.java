@@ -40,22 +40,25 @@ import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
 import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.Subscription;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.access.VhostOperations;
+import java.util.concurrent.CompletableFuture;
 
 /** Handles the methods of a channel, or passes them to the part they belong to. */
 final class MethodDispatcher {
 
   private static final Completion IGNORED = outcome -> {};
 
+  private final Connection connection;
   private final int channel;
   private final FrontendContext context;
   private final Broker broker;
@@ -67,8 +70,7 @@ final class MethodDispatcher {
   private final Deliveries deliveries;
   private final DirectReplyTo directReplyTo;
   private final Publisher publisher;
-  private final NameResolver names;
-  private final MethodRights rights;
+  private final NameResolver names = new NameResolver();
   private final QueueMethods queueMethods;
   private final ExchangeMethods exchangeMethods;
 
@@ -81,6 +83,7 @@ final class MethodDispatcher {
       Consumers consumers,
       DirectReplyTo directReplyTo,
       Publisher publisher) {
+    this.connection = connection;
     this.channel = channel;
     this.context = connection.context();
     this.broker = context.broker();
@@ -92,10 +95,8 @@ final class MethodDispatcher {
     this.deliveries = consumers.deliveries();
     this.directReplyTo = directReplyTo;
     this.publisher = publisher;
-    this.names = new NameResolver(connection, methods);
-    this.rights = new MethodRights(connection, names);
     this.queueMethods = new QueueMethods(connection, methods, names);
-    this.exchangeMethods = new ExchangeMethods(connection, methods, names);
+    this.exchangeMethods = new ExchangeMethods(connection, methods);
   }
 
   /** Handles a method other than {@code basic.publish} and {@code channel.close}. */
@@ -123,7 +124,6 @@ final class MethodDispatcher {
   }
 
   private void handleAfterAcks(Method method) {
-    rights.require(method);
     switch (method.methodType()) {
       case BASIC_QOS -> qos((BasicQos) method);
       case BASIC_CONSUME -> consume((BasicConsume) method);
@@ -181,33 +181,38 @@ final class MethodDispatcher {
     if (method.queue().equals(DirectReplyTo.PSEUDO_QUEUE)) {
       directReplyTo.consume(method);
     } else {
-      names.queue(method.queue(), queue -> consume(method, queue));
+      String name = names.queueName(method.queue());
+      methods.find(operations().readableQueue(name), queue -> consume(method, queue));
     }
+  }
+
+  private VhostOperations operations() {
+    return connection.queues().operations();
   }
 
   private void consume(BasicConsume method, QueueDefinition queue) {
     consumers.consume(
         method,
         queue,
-        error -> names.findSuccessor(queue, error, successor -> consume(method, successor)));
+        error ->
+            methods.await(operations().successor(queue, error), next -> consume(method, next)));
   }
 
-  /** Refuses a get that the type of the queue does not have. */
-  static void requireGet(Catalog catalog, QueueDefinition queue) {
-    if (catalog.settings(queue).singleActiveConsumer() && queue.type().equals("quorum")) {
-      throw Errors.getBesideActiveConsumer(queue);
-    }
-  }
+  private record Got(QueueDefinition queue, GetResult result) {}
 
   private void get(BasicGet method) {
-    names.request(
-        method.queue(),
-        queue -> {
-          requireGet(broker.catalog(), queue);
-          return broker.get(queue.ref(), method.noAck());
-        },
-        (queue, result) -> replyToGet(method, queue, result),
-        (queue, late) -> requeueLate(method, queue.ref(), late));
+    VhostOperations operations = operations();
+    methods.find(
+        operations.readableQueue(names.queueName(method.queue())),
+        found ->
+            methods.await(
+                operations.ask(found, queue -> get(queue, method.noAck())),
+                got -> replyToGet(method, got.queue(), got.result()),
+                late -> requeueLate(method, late.queue().ref(), late.result())));
+  }
+
+  private CompletableFuture<Got> get(QueueDefinition queue, boolean noAck) {
+    return Subscription.getOne(broker, queue, noAck).thenApply(result -> new Got(queue, result));
   }
 
   private void replyToGet(BasicGet method, QueueDefinition queue, GetResult result) {
@@ -257,8 +262,14 @@ final class MethodDispatcher {
     methods.reply(new TxSelectOk());
   }
 
+  private void requireTransaction() {
+    if (!transaction.isSelected()) {
+      throw Errors.noTransaction();
+    }
+  }
+
   private void commit() {
-    transaction.requireSelected();
+    requireTransaction();
     methods.awaitDone(
         publisher.commit(),
         () -> {
@@ -268,7 +279,7 @@ final class MethodDispatcher {
   }
 
   private void rollback() {
-    transaction.requireSelected();
+    requireTransaction();
     transaction.takeMessages();
     deliveries.rollback();
     methods.reply(new TxRollbackOk());

@@ -7,9 +7,11 @@ import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.InboundFlowControl;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -75,9 +77,15 @@ final class MethodQueue {
     try {
       command.run();
     } catch (ProtocolException e) {
-      Method method = current;
-      onError.accept(method == null ? e : e.at(method.methodType()));
+      fail(e);
+    } catch (RefusedException | CompletionException e) {
+      fail(Errors.fromBroker(e));
     }
+  }
+
+  private void fail(ProtocolException error) {
+    Method method = current;
+    onError.accept(method == null ? error : error.at(method.methodType()));
   }
 
   /** Continues the current method, then runs the queued ones until one waits. */
@@ -114,6 +122,15 @@ final class MethodQueue {
     await(answer, then, late -> {});
   }
 
+  /** As {@link #await}, but goes on at once if this node knows the answer. */
+  <T> void find(CompletableFuture<T> lookup, Consumer<? super T> then) {
+    if (lookup.isDone()) {
+      then.accept(lookup.join());
+    } else {
+      await(lookup, then);
+    }
+  }
+
   /**
    * As the other {@code await}.
    *
@@ -121,6 +138,9 @@ final class MethodQueue {
    */
   <T> void await(
       CompletableFuture<T> answer, Consumer<? super T> then, Consumer<? super T> onLate) {
+    if (answer.isCompletedExceptionally()) {
+      answer.join(); // throws: the client gets this error before the answer to a later frame
+    }
     awaitOutcome(
         answer,
         (value, error) -> {

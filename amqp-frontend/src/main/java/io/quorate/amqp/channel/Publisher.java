@@ -11,44 +11,36 @@ import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.amqp.protocol.method.BasicReturn;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.DropReason;
-import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
 import io.quorate.frontend.core.InboundFlowControl;
-import io.quorate.frontend.core.Router;
+import io.quorate.frontend.core.Publishing;
+import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Commit;
-import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the messages of a channel: checks and routes them, sends them to the broker or to the
+ * The messages that a client publishes on a channel: assembles them for {@link Publishing} or the
  * transaction, returns unroutable ones, and confirms them.
  */
 final class Publisher {
 
-  private final Connection connection;
-  private final FrontendContext context;
-  private final Broker broker;
+  private final Publishing publishing;
   private final FrontendMetrics metrics;
   private final InboundFlowControl flowControl;
   private final ChannelOutput output;
   private final MethodQueue methods;
   private final Transaction transaction;
-  private final DirectReplyTo directReplyTo;
-  private final Router router;
+  private final Supplier<@Nullable String> replyQueue;
   private final ContentAssembler assembler;
   private final int maxBodyBytes;
   // null until confirm.select
@@ -56,7 +48,6 @@ final class Publisher {
   // of messages that are complete but not sent, held or returned yet
   private long waitingBytes;
   private int waitingCount;
-  private boolean hasPublished;
   private boolean isClosed;
 
   Publisher(
@@ -65,16 +56,14 @@ final class Publisher {
       MethodQueue methods,
       Transaction transaction,
       DirectReplyTo directReplyTo) {
-    this.connection = connection;
-    this.context = connection.context();
-    this.broker = context.broker();
+    FrontendContext context = connection.context();
+    this.publishing = new Publishing(connection.endpoint(), false);
     this.metrics = context.metrics();
     this.flowControl = connection.flowControl();
     this.output = output;
     this.methods = methods;
     this.transaction = transaction;
-    this.directReplyTo = directReplyTo;
-    this.router = new Router(context);
+    this.replyQueue = directReplyTo::queueName;
     this.assembler = new ContentAssembler(flowControl::addUnfinishedBytes);
     this.maxBodyBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
   }
@@ -87,10 +76,7 @@ final class Publisher {
 
   void onPublish(BasicPublish publish) {
     assembler.begin(publish);
-    if (!hasPublished) {
-      hasPublished = true;
-      metrics.publisherStarted();
-    }
+    publishing.open();
   }
 
   void onContentHeader(ByteBuffer payload) {
@@ -104,7 +90,7 @@ final class Publisher {
           0,
           () -> {
             requireNotImmediate(publish);
-            throw Errors.messageTooLarge(header.bodySize(), maxBodyBytes);
+            throw Refusals.messageTooLarge(header.bodySize(), maxBodyBytes);
           });
     } else {
       submit(assembler.onHeader(header));
@@ -121,36 +107,12 @@ final class Publisher {
       flowControl.onPublish(sizeBytes);
       waitingBytes += sizeBytes;
       waitingCount++;
-      methods.submit(message.publish(), 0, () -> publish(message));
+      message.setReplyQueue(replyQueue);
+      methods.submit(message.publish(), 0, () -> publish(message, false));
     }
   }
 
-  // ---- checks and routing, in RabbitMQ's order: exchange, direct reply-to, user, CC and BCC
-
-  private void publish(PublishedMessage message) {
-    requireNotImmediate(message.publish());
-    String exchange = message.publish().exchange();
-    requireRights(exchange, message::routingKeys);
-    if (router.hasExchange(connection.vhost(), exchange)) {
-      checkAndRoute(message);
-      return;
-    }
-    refreshCatalog(
-        () -> {
-          if (!router.hasExchange(connection.vhost(), exchange)) {
-            throw Errors.noExchange(exchange, connection.vhost());
-          }
-          checkAndRoute(message);
-        });
-  }
-
-  private void requireRights(String exchange, Supplier<List<String>> routingKeys) {
-    try {
-      connection.access().publish(exchange, routingKeys);
-    } catch (RefusedException e) {
-      throw Errors.fromBroker(e);
-    }
-  }
+  // ---- to the broker
 
   private static void requireNotImmediate(BasicPublish publish) {
     if (publish.immediate()) {
@@ -158,120 +120,38 @@ final class Publisher {
     }
   }
 
-  private void checkAndRoute(PublishedMessage message) {
-    String replyTo = message.wantsDirectReply() ? directReplyTo.queueName() : null;
-    message.checkProperties(connection.user(), connection.access().mayImpersonate());
-    List<QueueRef> queues = route(message);
-    if (queues != null && (!queues.isEmpty() || router.isEmptyRouteCertain())) {
-      onRouted(message, replyTo, queues);
+  private void publish(PublishedMessage published, boolean isRefreshed) {
+    requireNotImmediate(published.publish());
+    List<QueueRef> queues = publishing.route(published, isRefreshed);
+    if (queues == null) {
+      methods.await(publishing.refresh(), done -> publish(published, true));
       return;
     }
-    refreshCatalog(
-        () -> {
-          List<QueueRef> found = route(message);
-          if (found == null) {
-            throw Errors.noExchange(message.publish().exchange(), connection.vhost());
-          }
-          onRouted(message, replyTo, found);
-        });
-  }
-
-  private void refreshCatalog(Runnable then) {
-    methods.awaitDone(
-        broker.refreshCatalog(),
-        () -> {
-          router.onRefreshed();
-          then.run();
-        });
-  }
-
-  /** The queues that a message goes to; null if the exchange does not exist. */
-  private @Nullable List<QueueRef> route(PublishedMessage message) {
-    BasicPublish publish = message.publish();
-    List<String> keys = message.hasCopies() ? message.routingKeys() : List.of(publish.routingKey());
-    return router.route(connection.vhost(), publish.exchange(), keys, message);
-  }
-
-  // ---- to the broker
-
-  private void onRouted(
-      PublishedMessage published, @Nullable String replyTo, List<QueueRef> queues) {
-    BasicPublish publish = published.publish();
+    boolean mandatory = published.publish().mandatory();
     long sizeBytes = published.sizeBytes();
-    PublishOptions options =
-        published.options(router.isDelaying(connection.vhost(), publish.exchange(), published));
-    Message message = published.toStored(options, replyTo);
+    PublishOptions options = publishing.options(published);
+    Message message = published.toStored(options);
     waitingBytes -= sizeBytes;
     waitingCount--;
     if (transaction.isSelected()) {
       // not in flight: the connection has to be read until the commit
       flowControl.onPublishAnswered(sizeBytes);
-      transaction.hold(
-          new Transaction.HeldMessage(message, options, publish.mandatory(), sizeBytes, queues));
+      transaction.hold(new Transaction.HeldMessage(message, options, mandatory, sizeBytes, queues));
     } else {
       ConfirmTracker tracker = confirms;
       long sequence = tracker == null ? 0 : tracker.begin();
-      send(queues, new InFlight(message, options, publish.mandatory(), sizeBytes, sequence));
+      InFlight answer = new InFlight(message, mandatory, sizeBytes, sequence);
+      publishing.send(message, options, queues, sequence > 0, answer);
     }
   }
 
-  /**
-   * Commits the transaction. Messages without a queue are returned now. It holds its acks until the
-   * caller takes them.
-   */
+  /** Messages without a queue are returned now. */
   CompletableFuture<Void> commit() {
-    List<Transaction.HeldMessage> messages = transaction.takeMessages();
-    for (Transaction.HeldMessage held : messages) { // the right may have ended meanwhile
-      requireRights(held.message().getExchange(), () -> List.of(held.message().getRoutingKey()));
-    }
-    List<Commit.Publish> routed = new ArrayList<>();
-    long bytes = 0;
-    for (Transaction.HeldMessage held : messages) {
-      List<QueueRef> queues = router.existing(held.queues());
-      metrics.published(held.message().getBody().size(), queues.size(), false);
-      if (queues.isEmpty()) {
-        onUnroutable(held.message(), held.mandatory());
-      } else {
-        routed.add(new Commit.Publish(held.message(), held.options(), queues));
-        bytes += held.sizeBytes();
-      }
-    }
-    if (!routed.isEmpty()) {
-      flowControl.pauseIfBrokerIsFull();
-    }
-    long inFlight = bytes;
-    long startNanos = context.nanoClock().getAsLong();
-    flowControl.onPublish(inFlight);
-    Commit commit = new Commit(routed, transaction.releases());
-    CompletableFuture<Void> committed = broker.commit(commit);
-    flowControl.charge(commit);
-    connection
-        .events()
-        .post(
-            committed,
-            (done, error) -> {
-              flowControl.onPublishAnswered(inFlight);
-              if (!routed.isEmpty()) {
-                metrics.publishAnswered(context.nanoClock().getAsLong() - startNanos);
-              }
-            });
-    return committed;
+    return publishing.commit(
+        transaction, false, held -> returnOrDrop(held.message(), held.mandatory()));
   }
 
-  private void send(List<QueueRef> queues, InFlight message) {
-    metrics.published(message.message.getBody().size(), queues.size(), message.sequence > 0);
-    if (queues.isEmpty()) {
-      flowControl.onPublishAnswered(message.sizeBytes);
-      onUnroutable(message.message, message.mandatory);
-      message.complete(true);
-    } else {
-      flowControl.pauseIfBrokerIsFull();
-      broker.publish(message.message, message.options, queues, message);
-      flowControl.charge(message.message, queues);
-    }
-  }
-
-  private void onUnroutable(Message message, boolean mandatory) {
+  private void returnOrDrop(Message message, boolean mandatory) {
     if (mandatory && !isClosed) {
       returnUnroutable(message);
       output.requestFlush();
@@ -292,56 +172,43 @@ final class Publisher {
         message.getBody());
   }
 
-  /** A message in flight to the broker, and the event of the broker's answer. */
-  private final class InFlight extends EventQueue.Event implements Completion {
+  private final class InFlight extends Publishing.InFlight {
     private final Message message;
-    private final PublishOptions options;
     private final boolean mandatory;
     private final long sizeBytes;
-    private final long startNanos = context.nanoClock().getAsLong();
     // 0: the client wants no confirm
     private final long sequence;
-    private volatile Outcome outcome = Outcome.UNKNOWN;
 
-    InFlight(
-        Message message, PublishOptions options, boolean mandatory, long sizeBytes, long sequence) {
+    InFlight(Message message, boolean mandatory, long sizeBytes, long sequence) {
+      super(Publisher.this.publishing);
       this.message = message;
-      this.options = options;
       this.mandatory = mandatory;
       this.sizeBytes = sizeBytes;
       this.sequence = sequence;
     }
 
     @Override
-    public void done(Outcome result) {
-      outcome = result;
-      connection.events().post(this);
+    protected void onUnroutable() {
+      flowControl.onPublishAnswered(sizeBytes);
+      returnOrDrop(message, mandatory);
+      complete(true);
     }
 
     @Override
-    protected void handle() {
+    protected void onAnswered(Outcome result) {
       flowControl.onPublishAnswered(sizeBytes);
-      metrics.publishAnswered(context.nanoClock().getAsLong() - startNanos);
-      if (outcome == Outcome.UNROUTED) {
-        onUnroutable(message, mandatory);
-      } else if (outcome == Outcome.REJECTED && sequence == 0) {
+      if (result == Outcome.UNROUTED) {
+        returnOrDrop(message, mandatory);
+      } else if (result == Outcome.REJECTED && sequence == 0) {
         metrics.dropped(DropReason.QUEUE_REFUSED);
       }
-      if (isClosed || sequence == 0) {
-        return;
-      }
-      switch (outcome) {
-        case ACCEPTED -> complete(true);
-        // A nack: without a return the client would not notice, and it can publish again.
-        case UNROUTED -> complete(mandatory);
-        case REJECTED -> complete(false);
-        case UNKNOWN -> connection.close(Errors.shuttingDown());
-      }
+      // Without a return the client would not notice a deleted queue: a nack lets it publish again.
+      complete(result == Outcome.ACCEPTED || (result == Outcome.UNROUTED && mandatory));
     }
 
     void complete(boolean isAccepted) {
       ConfirmTracker tracker = confirms;
-      if (sequence > 0 && tracker != null) {
+      if (sequence > 0 && tracker != null && !isClosed) {
         tracker.onAnswered(sequence, isAccepted);
         output.requestFlush();
       }
@@ -395,9 +262,7 @@ final class Publisher {
 
   /** The channel is closed: drops incomplete messages, and confirms nothing more. */
   void close() {
-    if (hasPublished && !isClosed) {
-      metrics.publisherEnded();
-    }
+    publishing.close();
     isClosed = true;
     assembler.reset();
     flowControl.onPublishAnswered(waitingBytes);

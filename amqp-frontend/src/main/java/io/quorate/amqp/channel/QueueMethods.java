@@ -1,6 +1,5 @@
 package io.quorate.amqp.channel;
 
-import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.QueueBind;
 import io.quorate.amqp.protocol.method.QueueBindOk;
@@ -12,15 +11,14 @@ import io.quorate.amqp.protocol.method.QueuePurge;
 import io.quorate.amqp.protocol.method.QueuePurgeOk;
 import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.QueueUnbindOk;
-import io.quorate.frontend.core.QueueDeclarations;
+import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.access.VhostOperations;
+import java.util.Map;
 
 /** The methods of class queue. */
 final class QueueMethods {
@@ -28,17 +26,17 @@ final class QueueMethods {
   private static final long MAX_COUNT = 0xffff_ffffL;
 
   private final Connection connection;
-  private final Broker broker;
-  private final QueueDeclarations declarations;
   private final MethodQueue methods;
   private final NameResolver names;
 
   QueueMethods(Connection connection, MethodQueue methods, NameResolver names) {
     this.connection = connection;
-    this.broker = connection.context().broker();
-    this.declarations = new QueueDeclarations(connection.context());
     this.methods = methods;
     this.names = names;
+  }
+
+  private VhostOperations operations() {
+    return connection.queues().operations();
   }
 
   // ---- declare
@@ -50,14 +48,18 @@ final class QueueMethods {
     } else if (method.passive()) {
       declarePassive(method, name);
     } else {
-      if (name.isEmpty()) {
-        create(method, connection.context().names().next("amq.gen-"));
-      } else if (name.startsWith("amq.")) {
-        // as in RabbitMQ, even if there is such a queue
-        throw Errors.reservedQueueName(name);
-      } else {
-        create(method, name);
-      }
+      NewQueue queue =
+          new NewQueue(
+              name.isEmpty() ? connection.context().names().next("amq.gen-") : name,
+              method.durable(),
+              method.exclusive(),
+              method.autoDelete(),
+              method.arguments());
+      methods.await(
+          name.isEmpty()
+              ? connection.queues().declareServerNamed(queue)
+              : connection.queues().declare(queue),
+          declared -> replyDeclared(method, queue.name(), declared.stats()));
     }
   }
 
@@ -68,144 +70,80 @@ final class QueueMethods {
       methods.replyUnless(method.noWait(), ok);
       return;
     }
-    names.findQueue(
-        name,
-        queue -> {
-          if (queue == null) {
-            throw Errors.noQueue(name, connection.vhost());
-          }
-          methods.replyUnless(method.noWait(), ok);
-        });
+    Broker broker = connection.context().broker();
+    String vhost = connection.vhost();
+    methods.find(
+        broker.find(
+            () -> broker.catalog().queue(vhost, name), () -> RefusedException.noQueue(name, vhost)),
+        queue -> methods.replyUnless(method.noWait(), ok));
   }
 
   private void declarePassive(QueueDeclare method, String name) {
     if (name.isEmpty()) {
       // as in RabbitMQ: not the last one declared
-      throw Errors.noQueue("", connection.vhost());
+      throw RefusedException.noQueue("", connection.vhost());
     }
+    VhostOperations operations = operations();
     if (method.noWait()) {
-      names.queue(name, queue -> names.setLastDeclaredQueue(name));
+      methods.find(
+          operations.inspectQueue(name).thenApply(operations::requireUnlocked),
+          queue -> names.setLastDeclaredQueue(name));
     } else {
-      names.request(
-          name,
-          queue ->
-              broker.catalog().settings(queue).expires() == QueueSettings.UNLIMITED
-                  ? broker.stats(queue.ref())
-                  : broker.redeclare(queue.ref()), // the queue is in use
-          (queue, stats) -> replyDeclared(method, queue, stats),
-          (queue, late) -> {});
+      methods.await(operations.touchQueue(name), stats -> replyDeclared(method, name, stats));
     }
   }
 
-  private void create(QueueDeclare method, String name) {
-    CompletableFuture<QueueDeclarations.Declared> declaration =
-        declarations.declare(
-            connection.vhost(),
-            name,
-            method.durable(),
-            method.autoDelete(),
-            method.exclusive() ? connection.exclusiveQueues().owner() : null,
-            method.arguments());
-    if (method.exclusive()) {
-      connection.exclusiveQueues().onDeclare(declaration);
-    }
-    methods.await(
-        declaration, declared -> replyDeclared(method, declared.queue(), declared.stats()));
-  }
-
-  private void replyDeclared(QueueDeclare method, QueueDefinition queue, QueueStats stats) {
-    names.setLastDeclaredQueue(queue.name());
+  private void replyDeclared(QueueDeclare method, String name, QueueStats stats) {
+    names.setLastDeclaredQueue(name);
     methods.replyUnless(
         method.noWait(),
-        new QueueDeclareOk(queue.name(), Math.min(stats.ready(), MAX_COUNT), stats.consumers()));
+        new QueueDeclareOk(name, Math.min(stats.ready(), MAX_COUNT), stats.consumers()));
   }
 
   // ---- bindings
 
   void bind(QueueBind method) {
-    String exchange = exchange(method.exchange());
-    String name = NameResolver.stripNewlines(method.queue());
-    String routingKey = names.routingKey(name, method.routingKey());
-    names.queue(
-        name,
-        queue ->
-            methods.await(
-                broker.changeCatalog(
-                    new CatalogChange.BindQueue(
-                        connection.vhost(),
-                        exchange,
-                        queue.name(),
-                        routingKey,
-                        method.arguments())),
-                done -> methods.replyUnless(method.noWait(), new QueueBindOk())));
+    BindingDefinition binding =
+        binding(method.exchange(), method.queue(), method.routingKey(), method.arguments());
+    methods.await(
+        operations().bind(binding),
+        done -> methods.replyUnless(method.noWait(), new QueueBindOk()));
   }
 
-  /** As in RabbitMQ, a binding that does not exist is no error, nor is its queue or exchange. */
   void unbind(QueueUnbind method) {
-    String exchange = exchange(method.exchange());
-    String name = NameResolver.stripNewlines(method.queue());
-    String routingKey = names.routingKey(name, method.routingKey());
-    names.queueIfExists(
-        names.queueName(name),
-        queue -> {
-          if (queue == null) {
-            methods.reply(new QueueUnbindOk());
-            return;
-          }
-          methods.await(
-              broker.changeCatalog(
-                  new CatalogChange.UnbindQueue(
-                      connection.vhost(), exchange, queue.name(), routingKey, method.arguments())),
-              done -> methods.reply(new QueueUnbindOk()));
-        });
+    BindingDefinition binding =
+        binding(method.exchange(), method.queue(), method.routingKey(), method.arguments());
+    methods.await(operations().unbind(binding), done -> methods.reply(new QueueUnbindOk()));
   }
 
-  /** Refused before the queue is looked up, as in RabbitMQ. */
-  private static String exchange(String name) {
-    String exchange = NameResolver.stripNewlines(name);
-    if (exchange.isEmpty()) {
-      throw Errors.defaultExchange();
-    }
-    return exchange;
+  private BindingDefinition binding(
+      String exchange, String queue, String routingKey, Map<String, Object> arguments) {
+    String name = NameResolver.stripNewlines(queue);
+    return new BindingDefinition(
+        connection.vhost(),
+        NameResolver.stripNewlines(exchange),
+        true,
+        names.queueName(name),
+        names.routingKey(name, routingKey),
+        arguments);
   }
 
   // ---- purge and delete
 
   void purge(QueuePurge method) {
-    names.request(
-        method.queue(),
-        queue -> broker.purge(queue.ref()),
-        (queue, count) ->
-            methods.replyUnless(method.noWait(), new QueuePurgeOk(Math.min(count, MAX_COUNT))),
-        (queue, late) -> {});
+    methods.await(
+        operations().purgeQueue(names.queueName(method.queue())),
+        count ->
+            methods.replyUnless(method.noWait(), new QueuePurgeOk(Math.min(count, MAX_COUNT))));
   }
 
   /** As in RabbitMQ, a queue that does not exist is no error. */
   void delete(QueueDelete method) {
-    names.queueIfExists(
-        names.queueName(NameResolver.stripNewlines(method.queue())),
-        queue -> {
-          if (queue == null) {
-            replyDeleted(method, 0);
-          } else {
-            delete(method, queue);
-          }
-        });
-  }
-
-  private void delete(QueueDelete method, QueueDefinition queue) {
-    methods.awaitOutcome(
-        broker.delete(queue.ref(), DeleteCondition.of(method.ifUnused(), method.ifEmpty())),
-        (ready, error) -> {
-          if (error != null) {
-            throw Errors.notDeleted(queue, error);
-          }
-          replyDeleted(method, Objects.requireNonNull(ready));
-        },
-        late -> {});
-  }
-
-  private void replyDeleted(QueueDelete method, long ready) {
-    methods.replyUnless(method.noWait(), new QueueDeleteOk(Math.min(ready, MAX_COUNT)));
+    String name = names.queueName(NameResolver.stripNewlines(method.queue()));
+    methods.await(
+        operations().deleteQueue(name, DeleteCondition.of(method.ifUnused(), method.ifEmpty())),
+        ready ->
+            methods.replyUnless(
+                method.noWait(), new QueueDeleteOk(Math.min(ready.orElse(0L), MAX_COUNT))));
   }
 }

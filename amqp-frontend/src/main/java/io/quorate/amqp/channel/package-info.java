@@ -5,17 +5,12 @@
  *   <li>order: {@code MethodQueue} runs the methods one after the other
  *   <li>publishing: {@code ContentAssembler}, {@code Publisher}, {@code ConfirmTracker}
  *   <li>consuming: {@code Consumers}, {@code ConsumerCredit}, {@code Deliveries}
- *   <li>acks: {@code UnackedDeliveries}, {@code AckSender}
- *   <li>{@code Transaction}
  *   <li>declarations: {@code QueueMethods}, {@code ExchangeMethods}
  * </ul>
  *
  * <p>Each part knows the parts before it in this list that it needs, and the {@link
  * io.quorate.amqp.connection.Connection}; none knows the channel. Everything runs on the
  * connection's thread.
- *
- * <p>AMQP 1.0 and MQTT use the public parts, too: those for acks, credit, transactions and the
- * transformation of messages.
  */
 @NullMarked
 package io.quorate.amqp.channel;

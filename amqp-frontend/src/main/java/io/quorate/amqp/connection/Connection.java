@@ -17,13 +17,14 @@ import io.quorate.amqp.protocol.method.ConnectionUnblocked;
 import io.quorate.amqp.protocol.method.ConnectionUpdateSecret;
 import io.quorate.amqp.protocol.method.ConnectionUpdateSecretOk;
 import io.quorate.frontend.core.ClientEndpoint;
+import io.quorate.frontend.core.ConnectionQueues;
 import io.quorate.frontend.core.EventQueue;
-import io.quorate.frontend.core.ExclusiveQueues;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
 import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -89,8 +90,8 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
     return endpoint.flowControl();
   }
 
-  public ExclusiveQueues exclusiveQueues() {
-    return endpoint.exclusiveQueues();
+  public ConnectionQueues queues() {
+    return endpoint.queues();
   }
 
   public String user() {
@@ -307,6 +308,8 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
   public void onFailure(RuntimeException failure) {
     if (failure instanceof ProtocolException error) {
       close(error);
+    } else if (failure instanceof RefusedException) {
+      close(Errors.fromBroker(failure));
     } else {
       log.error("connection {}: internal error, closing it", this, failure);
       close(Errors.internalError());

@@ -3,7 +3,6 @@ package io.quorate.amqp.connection;
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.ProtocolConstants;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.ConnectionOpen;
 import io.quorate.amqp.protocol.method.ConnectionOpenOk;
 import io.quorate.amqp.protocol.method.ConnectionStart;
@@ -16,6 +15,7 @@ import io.quorate.frontend.core.ClientLogin;
 import io.quorate.frontend.core.ServerProperties;
 import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.HashMap;
 import java.util.List;
@@ -185,9 +185,9 @@ final class Handshake {
     login.enter(
         method.virtualHost(),
         refusal -> {
-          ProtocolException error = refusal == null ? endpoint.owner().countConnection() : refusal;
+          RefusedException error = refusal == null ? endpoint.owner().countConnection() : refusal;
           if (error != null) {
-            throw error.at(method.methodType());
+            throw Errors.fromBroker(error).at(method.methodType());
           }
           write(new ConnectionOpenOk());
           connection.onOpened();

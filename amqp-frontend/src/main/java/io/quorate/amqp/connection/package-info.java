@@ -1,8 +1,5 @@
 /**
- * A client's connection. {@link io.quorate.frontend.core.ClientEndpoint} has what connections of
- * all protocols do alike: login, flow control, waiting for the broker, and the end.
- *
- * <p>{@link io.quorate.amqp.connection.Connection} is that of AMQP 0-9-1. It reads frames and hands
+ * A connection of AMQP 0-9-1. {@link io.quorate.amqp.connection.Connection} reads frames and hands
  * those of a channel to its {@link io.quorate.amqp.connection.ChannelEndpoint}; this package does
  * not know what channels do.
  *

@@ -1,6 +1,5 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.channel.Consumer;
 import io.quorate.raftqueue.api.QueueRef;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -39,19 +38,14 @@ public final class AckBatch {
 
   private final QueueRef queue;
   private final long consumerId;
-  private final @Nullable Consumer consumer;
+  private final @Nullable Subscription consumer;
   private final Positions[] kinds = {new Positions(), new Positions(), new Positions()};
-
-  /** For consumers of another protocol than AMQP 0-9-1. */
-  public AckBatch(QueueRef queue, long consumerId) {
-    this(queue, consumerId, null);
-  }
 
   /**
    * @param consumerId identifies the consumer, or the {@code basic.get}, to the broker
    * @param consumer null for a {@code basic.get}
    */
-  AckBatch(QueueRef queue, long consumerId, @Nullable Consumer consumer) {
+  public AckBatch(QueueRef queue, long consumerId, @Nullable Subscription consumer) {
     this.queue = queue;
     this.consumerId = consumerId;
     this.consumer = consumer;
@@ -65,7 +59,7 @@ public final class AckBatch {
     return consumerId;
   }
 
-  @Nullable Consumer consumer() {
+  public @Nullable Subscription consumer() {
     return consumer;
   }
 

@@ -1,8 +1,6 @@
 package io.quorate.frontend.core;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.channel.MethodDispatcher;
 import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
@@ -18,7 +16,6 @@ import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.ExclusiveAccess;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.Outcome;
@@ -30,16 +27,17 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/** Publishes and gets messages without a connection, by the rules of a channel. Thread-safe. */
+/** Publishes and gets messages without a connection, by the rules of clients. Thread-safe. */
 public final class AdminMessages implements Messages {
 
   /** Bytes of a header frame beside the properties. */
@@ -48,14 +46,12 @@ public final class AdminMessages implements Messages {
   private static final int TRANSFORMATION_RUNS = 10;
 
   private final Broker broker;
-  private final Router router;
   private final int maxBodyBytes;
   private final int maxPropertyBytes;
   private final Transformations transformations;
 
   public AdminMessages(Broker broker, SettingValues settings) {
     this.broker = broker;
-    this.router = new Router(broker, System::nanoTime);
     this.maxBodyBytes = settings.size(AmqpSettings.MAX_MESSAGE);
     this.maxPropertyBytes = settings.size(AmqpSettings.FRAME_MAX) - FRAME_OVERHEAD;
     this.transformations = new Transformations(settings.size(AmqpSettings.TRANSFORM_MAX_BYTES));
@@ -77,30 +73,30 @@ public final class AdminMessages implements Messages {
           Access access = access(user, vhost);
           access.publish(exchange);
           PublishedMessage message = message(exchange, routingKey, properties, body);
-          access.publish(exchange, message::routingKeys);
-          message.checkProperties(user.name(), access.mayImpersonate());
-          if (message.wantsDirectReply()) {
-            throw Errors.noReplyConsumer();
-          }
+          Router router = new Router(broker, vhost, System::nanoTime);
+          List<QueueRef> known = router.route(access, user.name(), message, false);
           if (!broker.isWritable()) {
             throw blocked();
           }
-          List<QueueRef> known = route(vhost, message);
-          return (known == null || known.isEmpty()
-                  ? broker.refreshCatalog().thenApply(refreshed -> route(vhost, message))
-                  : CompletableFuture.completedFuture(known))
-              .thenCompose(
-                  queues -> {
-                    if (queues == null) {
-                      throw Errors.noExchange(exchange, vhost);
-                    }
-                    if (!broker.isWritable(queues)) {
-                      throw blocked();
-                    }
-                    return plan || queues.isEmpty()
-                        ? CompletableFuture.completedFuture(queues)
-                        : send(vhost, message, queues);
-                  });
+          CompletableFuture<List<QueueRef>> routed =
+              known != null
+                  ? CompletableFuture.completedFuture(known)
+                  : broker
+                      .refreshCatalog()
+                      .thenApply(
+                          refreshed ->
+                              Objects.requireNonNull(
+                                  router.route(access, user.name(), message, true)));
+          return routed.thenCompose(
+              queues -> {
+                if (!broker.isWritable(queues)) {
+                  throw blocked();
+                }
+                PublishOptions options = router.options(message);
+                return plan || queues.isEmpty()
+                    ? CompletableFuture.completedFuture(queues)
+                    : send(message.toStored(options), options, queues);
+              });
         });
   }
 
@@ -113,32 +109,26 @@ public final class AdminMessages implements Messages {
   private PublishedMessage message(
       String exchange, String routingKey, Map<String, Object> properties, ByteString body) {
     if (body.size() > maxBodyBytes) {
-      throw Errors.messageTooLarge(body.size(), maxBodyBytes);
+      throw Refusals.messageTooLarge(body.size(), maxBodyBytes);
     }
     BasicPublish publish = new BasicPublish(exchange, routingKey, true, false);
-    byte[] encoded;
+    ContentHeader header;
     try {
       publish.write(new ByteArrayWriter(64)); // checks the length of the names
-      encoded = ContentHeader.encode(PropertyNames.encode(properties));
-    } catch (IllegalArgumentException e) {
+      header =
+          ContentHeader.of(body.size(), ContentHeader.encode(PropertyNames.encode(properties)));
+      header.properties(); // checks what only the decoder limits
+    } catch (IllegalArgumentException | ProtocolException e) {
       throw new RefusedException(Reason.COMMAND_INVALID, "invalid message: " + e.getMessage());
     }
-    if (encoded.length > maxPropertyBytes) {
-      throw Errors.messageTooLarge(encoded.length, maxPropertyBytes);
+    if (header.encodedProperties().length > maxPropertyBytes) {
+      throw Refusals.messageTooLarge(header.encodedProperties().length, maxPropertyBytes);
     }
-    return new PublishedMessage(publish, ContentHeader.of(body.size(), encoded), body);
-  }
-
-  /** Null if the exchange does not exist. */
-  private @Nullable List<QueueRef> route(String vhost, PublishedMessage message) {
-    return router.route(vhost, message.publish().exchange(), message.routingKeys(), message);
+    return new PublishedMessage(publish, header, body);
   }
 
   private CompletableFuture<List<QueueRef>> send(
-      String vhost, PublishedMessage published, List<QueueRef> queues) {
-    PublishOptions options =
-        published.options(router.isDelaying(vhost, published.publish().exchange(), published));
-    Message message = published.toStored(options, null);
+      Message message, PublishOptions options, List<QueueRef> queues) {
     return await(done -> broker.publish(message, options, queues, done))
         .thenApply(
             outcome -> {
@@ -163,7 +153,7 @@ public final class AdminMessages implements Messages {
             throw new RefusedException(Reason.COMMAND_INVALID, "invalid steps: " + problem);
           }
           PublishedMessage published = message(exchange, routingKey, properties, body);
-          Message message = published.toStored(published.options(false), null);
+          Message message = published.toStored(published.options(false));
           try {
             Message transformed = message;
             long shortest = Long.MAX_VALUE;
@@ -198,8 +188,7 @@ public final class AdminMessages implements Messages {
             find(user, vhost, queue)
                 .thenCompose(
                     found -> {
-                      MethodDispatcher.requireGet(broker.catalog(), found);
-                      Got got = new Got(found.ref(), isAwaited);
+                      Got got = new Got(found, isAwaited);
                       return get(got, maxMessages, maxBytes)
                           .handle((done, error) -> error)
                           .thenCompose(
@@ -215,20 +204,19 @@ public final class AdminMessages implements Messages {
 
   /** Messages that are not released yet. */
   private static final class Got {
-    final QueueRef queue;
+    final QueueDefinition queue;
     final List<Delivery> messages = new ArrayList<>();
     final BooleanSupplier isAwaited;
     long consumer;
 
-    Got(QueueRef queue, BooleanSupplier isAwaited) {
+    Got(QueueDefinition queue, BooleanSupplier isAwaited) {
       this.queue = queue;
       this.isAwaited = isAwaited;
     }
   }
 
   private CompletableFuture<Void> get(Got got, int maxMessages, long maxBytes) {
-    return broker
-        .get(got.queue, false)
+    return Subscription.getOne(broker, got.queue, false)
         .thenCompose(
             result -> {
               Delivery delivery = result.delivery();
@@ -259,9 +247,9 @@ public final class AdminMessages implements Messages {
     return await(
         done -> {
           switch (release) {
-            case ACK -> broker.ack(got.queue, got.consumer, positions, true, done);
-            case REJECT -> broker.reject(got.queue, got.consumer, positions, done);
-            case REQUEUE -> broker.requeue(got.queue, got.consumer, positions, done);
+            case ACK -> broker.ack(got.queue.ref(), got.consumer, positions, true, done);
+            case REJECT -> broker.reject(got.queue.ref(), got.consumer, positions, done);
+            case REQUEUE -> broker.requeue(got.queue.ref(), got.consumer, positions, done);
           }
         });
   }
@@ -291,10 +279,7 @@ public final class AdminMessages implements Messages {
 
   /** A queue that the user may read. */
   private CompletableFuture<QueueDefinition> find(UserDefinition user, String vhost, String name) {
-    access(user, vhost).readQueue(name);
-    return broker
-        .find(() -> broker.catalog().queue(vhost, name), () -> Errors.noQueue(name, vhost))
-        .thenApply(ExclusiveAccess::requireShared);
+    return new VhostOperations(broker, access(user, vhost), vhost, null).readableQueue(name);
   }
 
   @Override
@@ -306,11 +291,11 @@ public final class AdminMessages implements Messages {
 
   private Access access(UserDefinition user, String vhost) {
     if (broker.catalog().vhost(vhost) == null) {
-      throw Errors.noVhost(vhost);
+      throw Refusals.noVhost(vhost);
     }
     Access access = Access.of(broker.catalog(), user, vhost);
     if (access == null) {
-      throw Errors.vhostRefused(vhost, user.name());
+      throw Refusals.vhostRefused(vhost, user.name());
     }
     return access;
   }
@@ -333,29 +318,12 @@ public final class AdminMessages implements Messages {
     return future;
   }
 
-  /** Turns the errors of the protocol into refusals. */
+  /** A refusal that is thrown at once fails the future too. */
   private static <T> CompletableFuture<T> refusing(Supplier<CompletableFuture<T>> operation) {
-    CompletableFuture<T> result;
     try {
-      result = operation.get();
-    } catch (ProtocolException | RefusedException e) {
-      result = CompletableFuture.failedFuture(e);
+      return operation.get();
+    } catch (RefusedException e) {
+      return CompletableFuture.failedFuture(e);
     }
-    return result.exceptionallyCompose(
-        error ->
-            CompletableFuture.failedFuture(
-                RefusedException.cause(error) instanceof ProtocolException refused
-                    ? new RefusedException(reason(refused), String.valueOf(refused.getMessage()))
-                    : RefusedException.cause(error)));
-  }
-
-  private static Reason reason(ProtocolException error) {
-    return switch (error.replyCode()) {
-      case NOT_FOUND -> Reason.NOT_FOUND;
-      case ACCESS_REFUSED, NOT_ALLOWED -> Reason.ACCESS_REFUSED;
-      case RESOURCE_LOCKED -> Reason.RESOURCE_LOCKED;
-      case PRECONDITION_FAILED -> Reason.PRECONDITION_FAILED;
-      default -> Reason.COMMAND_INVALID;
-    };
   }
 }

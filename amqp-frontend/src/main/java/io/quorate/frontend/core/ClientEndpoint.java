@@ -1,12 +1,10 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.Errors;
 import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -84,7 +82,7 @@ public final class ClientEndpoint {
   private final Protocol protocol;
   private final EventQueue events;
   private final InboundFlowControl flowControl;
-  private final ExclusiveQueues exclusiveQueues;
+  private final ConnectionQueues queues;
   private final ConnectionUser owner;
   private final ClientLogin login;
   private final List<Runnable> flushRequests = new ArrayList<>();
@@ -103,9 +101,8 @@ public final class ClientEndpoint {
     this.flowControl =
         new InboundFlowControl(
             context, socket, events, protocol::notifyBlocked, protocol::resumeInput);
-    this.exclusiveQueues =
-        new ExclusiveQueues(context.broker(), socket, context.names().next("connection-"));
     this.owner = new ConnectionUser(context, peer, socket, this::onTokenExpired);
+    this.queues = new ConnectionQueues(context, owner, socket);
     this.login = new ClientLogin(this, context, peer);
     socket.schedule(
         context.settings().millis(AmqpSettings.HANDSHAKE_TIMEOUT), this::onHandshakeTimeout);
@@ -127,8 +124,8 @@ public final class ClientEndpoint {
     return flowControl;
   }
 
-  public ExclusiveQueues exclusiveQueues() {
-    return exclusiveQueues;
+  public ConnectionQueues queues() {
+    return queues;
   }
 
   public ConnectionUser owner() {
@@ -185,7 +182,7 @@ public final class ClientEndpoint {
         answer,
         (value, error) -> {
           if (value == null) {
-            throw Errors.fromBroker(Objects.requireNonNull(error));
+            throw Refusals.of(error);
           }
           then.accept(value);
         });
@@ -370,7 +367,7 @@ public final class ClientEndpoint {
     if (state == State.CLOSED) {
       socket.close();
     } else {
-      protocol.onFailure(Errors.shuttingDown());
+      protocol.onFailure(Refusals.shuttingDown());
     }
     endBurst();
   }
@@ -405,7 +402,7 @@ public final class ClientEndpoint {
     flowControl.stop();
     CompletableFuture<?> released = protocol.release();
     owner.release();
-    return CompletableFuture.allOf(released, exclusiveQueues.deleteAll());
+    return CompletableFuture.allOf(released, queues.deleteExclusive());
   }
 
   private int closeTimeoutMs() {

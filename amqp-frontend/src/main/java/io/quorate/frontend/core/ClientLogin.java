@@ -1,6 +1,5 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.raftqueue.api.AuditLog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.RefusedException;
@@ -53,7 +52,7 @@ public final class ClientLogin {
   }
 
   /** What the client has chosen. */
-  String mechanism() {
+  public String mechanism() {
     return mechanism;
   }
 
@@ -141,7 +140,7 @@ public final class ClientLogin {
    *
    * @param then receives why it is refused; null if it is not
    */
-  public void enter(String vhost, Consumer<@Nullable ProtocolException> then) {
+  public void enter(String vhost, Consumer<@Nullable RefusedException> then) {
     ConnectionUser owner = endpoint.owner();
     if (owner.enter(vhost) == null) {
       then.accept(null);
@@ -150,7 +149,7 @@ public final class ClientLogin {
     endpoint.await(
         context.broker().refreshCatalog().thenApply(done -> true),
         done -> {
-          ProtocolException refusal = owner.enter(vhost);
+          RefusedException refusal = owner.enter(vhost);
           if (refusal != null) {
             AuditLog.write("open", "refused", owner.name(), peer.address(), vhost);
           }

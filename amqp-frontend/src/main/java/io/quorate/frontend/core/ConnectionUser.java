@@ -1,10 +1,9 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import java.util.ArrayList;
@@ -87,7 +86,7 @@ public final class ConnectionUser {
       return CompletableFuture.completedFuture(Login.REFUSED);
     }
     if (isRenewing || !Login.isToken(secret)) {
-      throw Errors.secretRefused(name);
+      throw Refusals.secretRefused(name);
     }
     isRenewing = true;
     return context.broker().authenticate(name, secret, peer.network());
@@ -103,7 +102,7 @@ public final class ConnectionUser {
     }
     UserDefinition renewed = login == null ? null : login.user();
     if (login == null || renewed == null || !renewed.name().equals(name)) {
-      throw Errors.secretRefused(name);
+      throw Refusals.secretRefused(name);
     }
     onLogin(name, login);
   }
@@ -113,12 +112,12 @@ public final class ConnectionUser {
   /**
    * The rights of the user as of now.
    *
-   * @throws ProtocolException that closes the connection if it may not use its virtual host
+   * @throws RefusedException that closes the connection if it may not use its virtual host
    */
   public Access access() {
     Access current = access;
     if (current == null || context.broker().catalog().accessVersion() != accessVersion) {
-      ProtocolException refusal = load();
+      RefusedException refusal = load();
       if (refusal != null) {
         throw refusal;
       }
@@ -128,13 +127,13 @@ public final class ConnectionUser {
   }
 
   /** The client names its virtual host; returns why it may not use it. */
-  public @Nullable ProtocolException enter(String virtualHost) {
+  public @Nullable RefusedException enter(String virtualHost) {
     vhost = virtualHost;
     return load();
   }
 
   /** Reads the rights of the user; returns why it has none. */
-  private @Nullable ProtocolException load() {
+  private @Nullable RefusedException load() {
     Catalog catalog = context.broker().catalog();
     accessVersion = catalog.accessVersion(); // first: what follows is as new, or newer
     Login current = token;
@@ -145,28 +144,28 @@ public final class ConnectionUser {
     }
     if (!isOpen) {
       return catalog.vhost(vhost) == null
-          ? Errors.noVhost(vhost)
-          : Errors.vhostRefused(vhost, name);
+          ? Refusals.noVhost(vhost)
+          : Refusals.vhostRefused(vhost, name);
     }
     return catalog.vhost(vhost) == null
-        ? Errors.deleted("vhost", vhost)
-        : known == null ? Errors.deleted("user", name) : Errors.vhostRefused(vhost, name);
+        ? Refusals.deleted("vhost", vhost)
+        : known == null ? Refusals.deleted("user", name) : Refusals.vhostRefused(vhost, name);
   }
 
   // ---- limits
 
   /** The connection is about to be open: counts it; returns which limit is reached. */
-  public @Nullable ProtocolException countConnection() {
+  public @Nullable RefusedException countConnection() {
     Catalog catalog = context.broker().catalog();
     VhostDefinition host = catalog.vhost(vhost);
     UserDefinition user = catalog.user(name);
     long ofVhost = limit(host == null ? null : host.limits(), VhostDefinition.MAX_CONNECTIONS);
     long ofUser = limit(user == null ? null : user.limits(), UserDefinition.MAX_CONNECTIONS);
     if (!count("connections to vhost " + vhost, ofVhost)) {
-      return Errors.tooManyConnectionsOfVhost(vhost, name, ofVhost);
+      return Refusals.tooManyConnectionsOfVhost(vhost, name, ofVhost);
     }
     if (!count("connections of user " + name, ofUser)) {
-      return Errors.tooManyConnectionsOfUser(name, ofUser);
+      return Refusals.tooManyConnectionsOfUser(name, ofUser);
     }
     isOpen = true;
     return null;
@@ -190,12 +189,12 @@ public final class ConnectionUser {
     long limit =
         limit(definition == null ? null : definition.limits(), UserDefinition.MAX_CHANNELS);
     if (!context.usage().add(channelsOfUser(), limit)) {
-      throw Errors.tooManyChannelsOfUser(name, limit);
+      throw Refusals.tooManyChannelsOfUser(name, limit);
     }
     int ofNode = context.settings().get(AmqpSettings.MAX_CHANNELS);
     if (!context.usage().add(CHANNELS, ofNode)) {
       context.usage().remove(channelsOfUser());
-      throw Errors.tooManyChannels(ofNode);
+      throw Refusals.tooManyChannels(ofNode);
     }
     context.metrics().channelOpened();
   }

@@ -22,7 +22,7 @@ public final class CreditWindow {
     this.maxBytes = maxBytes;
   }
 
-  public static CreditWindow of(SettingValues settings) {
+  static CreditWindow of(SettingValues settings) {
     return new CreditWindow(
         settings.get(AmqpSettings.PREFETCH_WINDOW),
         settings.get(AmqpSettings.PREFETCH_WINDOW_BYTES));
@@ -33,12 +33,12 @@ public final class CreditWindow {
   }
 
   /** Deliveries that were granted and have not arrived yet. */
-  public void delivered(int messages) {
+  void delivered(int messages) {
     inFlight -= messages;
   }
 
   /** Delivered bytes were written to the socket. */
-  public void written(long bytes) {
+  void written(long bytes) {
     writtenBytes += bytes;
   }
 
@@ -47,7 +47,7 @@ public final class CreditWindow {
    *
    * @param room see {@link #grant(long)}
    */
-  public void grant(ConsumerHandle consumer, long room) {
+  void grant(ConsumerHandle consumer, long room) {
     int credit = grant(room);
     if (credit > 0 || shouldReportWritten()) {
       consumer.grant(credit, takeWritten());
@@ -59,13 +59,13 @@ public final class CreditWindow {
    *
    * @param room deliveries that the consumer's prefetch allows, those in flight included
    */
-  int grant(long room) {
+  public int grant(long room) {
     int wanted = (int) Math.min(maxMessages, room);
     return inFlight > wanted / 2 ? 0 : grantUpTo(wanted);
   }
 
   /** As {@link #grant}, but grants less than half a window too. */
-  public int grantAll(long room) {
+  int grantAll(long room) {
     return grantUpTo((int) Math.min(maxMessages, room));
   }
 
@@ -91,7 +91,7 @@ public final class CreditWindow {
   }
 
   /** The bytes written since the last call. */
-  public long takeWritten() {
+  long takeWritten() {
     long bytes = writtenBytes;
     writtenBytes = 0;
     return bytes;

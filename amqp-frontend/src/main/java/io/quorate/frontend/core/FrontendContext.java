@@ -18,4 +18,9 @@ public record FrontendContext(
     LongSupplier nanoClock,
     NameGenerator names,
     UsageCounts usage,
-    Transformations transformations) {}
+    Transformations transformations) {
+
+  public ProtocolQueues protocolQueues() {
+    return new ProtocolQueues(broker);
+  }
+}

@@ -1,10 +1,10 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.Errors;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.EnumSet;
 import java.util.List;
@@ -96,7 +96,7 @@ public final class InboundFlowControl {
   }
 
   /** The client wants to know when it waits for the broker. */
-  void enableBlockedNotices() {
+  public void enableBlockedNotices() {
     notifiesClient = true;
   }
 
@@ -179,7 +179,10 @@ public final class InboundFlowControl {
   public void addUnfinishedBytes(int bytes) {
     unfinishedBytes += bytes;
     if (unfinishedBytes > maxUnfinishedBytes) {
-      throw Errors.tooManyUnfinishedBytes(maxUnfinishedBytes);
+      throw Refusals.refusal(
+          RefusedException.Reason.RESOURCE_EXHAUSTED,
+          "unfinished messages on all channels together hold more than %d bytes",
+          maxUnfinishedBytes);
     }
   }
 
@@ -191,7 +194,11 @@ public final class InboundFlowControl {
   public void addTransactionBytes(long bytes) {
     transactionBytes += bytes;
     if (bytes > 0 && transactionBytes > maxTransactionBytes) {
-      throw Errors.transactionTooLarge(maxTransactionBytes);
+      throw Refusals.refusal(
+          RefusedException.Reason.PRECONDITION_FAILED,
+          "transactions of this connection hold more than %d bytes (amqp.transaction-bytes);"
+              + " commit more often",
+          maxTransactionBytes);
     }
   }
 

@@ -3,7 +3,6 @@ package io.quorate.frontend.core;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.HeaderValues;
 import io.quorate.frontend.message.PropertyEncoder;
@@ -14,6 +13,7 @@ import io.quorate.frontend.transform.Transformations;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +31,7 @@ public final class QueueTransformation {
   private static final Logger LOG = LoggerFactory.getLogger(QueueTransformation.class);
 
   /** Tells why a message was not transformed. */
-  static final String ERROR = "x-transform-error";
+  public static final String ERROR = "x-transform-error";
 
   private static final int MAX_ERROR_LENGTH = 200;
 
@@ -120,7 +120,7 @@ public final class QueueTransformation {
     if (expiration != null && !expiration.equals(before)) {
       try {
         PublishedMessage.timeToLive(expiration);
-      } catch (ProtocolException e) {
+      } catch (RefusedException e) {
         throw new Transformation.FailedException(String.valueOf(e.getMessage()));
       }
     }

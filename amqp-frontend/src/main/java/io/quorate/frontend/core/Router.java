@@ -1,87 +1,109 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.frontend.message.Publication;
 import io.quorate.frontend.message.PublishHeaders;
+import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the queues that messages go to, for every protocol. For the connection's thread. */
-public final class Router {
+/**
+ * Checks the messages of one publisher and finds their queues, for every protocol and for the admin
+ * APIs. Not thread-safe.
+ */
+final class Router {
 
   /** How long an empty route counts as certain after the catalog was refreshed. */
   private static final long EMPTY_ROUTE_NANOS = 500_000_000L;
 
   private final Broker broker;
+  private final String vhost;
   private final LongSupplier nanoClock;
-  private boolean isRefreshed;
+  private boolean wasRefreshed;
   private long refreshedNanos;
 
-  public Router(FrontendContext context) {
-    this(context.broker(), context.nanoClock());
-  }
-
-  public Router(Broker broker, LongSupplier nanoClock) {
+  Router(Broker broker, String vhost, LongSupplier nanoClock) {
     this.broker = broker;
+    this.vhost = vhost;
     this.nanoClock = nanoClock;
   }
 
   /**
-   * Whether an exchange that a client wants to publish to exists.
+   * The queues that a message goes to. Refuses it in RabbitMQ's order: rights, exchange, the rules
+   * of its protocol, sender, further routing keys.
    *
-   * @throws ProtocolException if it is internal
+   * @param isRefreshed whether the catalog was refreshed for this message
+   * @return null if this node may not know the exchange or a binding yet. Then the caller refreshes
+   *     the catalog and asks again
    */
-  public boolean hasExchange(String vhost, String name) {
+  @Nullable List<QueueRef> route(
+      Access access, String user, Publication message, boolean isRefreshed) {
+    access.publish(message.exchange(), message::routingKeys);
+    List<QueueRef> queues = null;
+    if (hasExchange(message.exchange())) {
+      message.validate();
+      requireSender(access, user, message);
+      queues = find(message);
+    }
+    if (!isRefreshed) {
+      return queues == null || (queues.isEmpty() && !isEmptyRouteCertain()) ? null : queues;
+    }
+    refreshedNanos = nanoClock.getAsLong();
+    wasRefreshed = true;
+    if (queues == null) {
+      throw RefusedException.noExchange(message.routingExchange(), vhost);
+    }
+    return queues;
+  }
+
+  /** Whether an exchange that a client wants to publish to exists. Refuses an internal one. */
+  boolean hasExchange(String name) {
     if (name.isEmpty()) {
       return true;
     }
     ExchangeDefinition exchange = broker.catalog().exchange(vhost, name);
     if (exchange != null && exchange.internal()) {
-      throw Errors.internalExchange(name, vhost);
+      throw Refusals.internalExchange(name, vhost);
     }
     return exchange != null;
   }
 
-  /** Whether a message asks an exchange of the type {@code x-delayed-message} for a delay. */
-  public boolean isDelaying(String vhost, String name, RoutedMessage message) {
-    if (!message.headers().containsKey(PublishHeaders.DELAY)) {
-      return false;
+  private static void requireSender(Access access, String user, Publication message) {
+    String sender = message.userId();
+    if (sender != null && !sender.equals(user) && !access.mayImpersonate()) {
+      throw Refusals.refusal(
+          message.wrongUserReason(),
+          "user_id property set to '%s' but authenticated user was '%s'",
+          sender,
+          user);
     }
-    ExchangeDefinition exchange = broker.catalog().exchange(vhost, name);
-    return exchange != null && exchange.type().equals("x-delayed-message");
   }
 
-  /**
-   * The queues that a message goes to; null if the exchange does not exist.
-   *
-   * @param exchange as the client has named it
-   * @throws ProtocolException if the exchange is internal
-   */
-  public @Nullable List<QueueRef> route(
-      String vhost, String exchange, List<String> routingKeys, RoutedMessage message) {
-    return hasExchange(vhost, exchange)
-        ? routeInternally(vhost, exchange, routingKeys, message)
-        : null;
-  }
-
-  /** As {@link #route}, for an exchange that the broker has chosen. It may be internal. */
-  public @Nullable List<QueueRef> routeInternally(
-      String vhost, String exchange, List<String> routingKeys, RoutedMessage message) {
+  private @Nullable List<QueueRef> find(Publication message) {
+    List<String> keys = message.routingKeys();
     List<QueueRef> queues =
-        routingKeys.size() == 1
-            ? broker.catalog().route(vhost, exchange, routingKeys.get(0), message)
-            : broker.catalog().route(vhost, exchange, routingKeys, message);
+        keys.size() == 1
+            ? broker.catalog().route(vhost, message.routingExchange(), keys.get(0), message)
+            : broker.catalog().route(vhost, message.routingExchange(), keys, message);
     return queues == null ? null : withoutLost(queues);
   }
 
+  PublishOptions options(Publication message) {
+    ExchangeDefinition exchange =
+        message.headers().containsKey(PublishHeaders.DELAY)
+            ? broker.catalog().exchange(vhost, message.exchange())
+            : null;
+    return message.options(exchange != null && exchange.type().equals("x-delayed-message"));
+  }
+
   /** Those of the queues of a message that still exist when its transaction is committed. */
-  public List<QueueRef> existing(List<QueueRef> queues) {
+  List<QueueRef> existing(List<QueueRef> queues) {
     Catalog catalog = broker.catalog();
     return withoutLost(queues.stream().filter(queue -> catalog.queue(queue.id()) != null).toList());
   }
@@ -103,14 +125,8 @@ public final class Router {
     return !queue.replicated() && broker.isLost(queue);
   }
 
-  /** The catalog was refreshed. */
-  public void onRefreshed() {
-    refreshedNanos = nanoClock.getAsLong();
-    isRefreshed = true;
-  }
-
   /** This node may not know a new queue or binding yet: the catalog is refreshed now and then. */
-  public boolean isEmptyRouteCertain() {
-    return isRefreshed && nanoClock.getAsLong() - refreshedNanos < EMPTY_ROUTE_NANOS;
+  private boolean isEmptyRouteCertain() {
+    return wasRefreshed && nanoClock.getAsLong() - refreshedNanos < EMPTY_ROUTE_NANOS;
   }
 }

@@ -1,7 +1,9 @@
 package io.quorate.frontend.core;
 
 import io.quorate.amqp.protocol.OctetText;
+import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.WireReader;
+import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +37,13 @@ record SaslResponse(String user, String password) {
   private static @Nullable SaslResponse amqplain(byte[] response) {
     ByteBuffer table = ByteBuffer.allocate(Integer.BYTES + response.length);
     table.putInt(response.length).put(response).flip();
-    Map<String, @Nullable Object> fields = new WireReader(table).table();
+    Map<String, @Nullable Object> fields;
+    try {
+      fields = new WireReader(table).table();
+    } catch (ProtocolException e) {
+      throw new RefusedException(
+          RefusedException.Reason.COMMAND_INVALID, "invalid AMQPLAIN response: " + e.getMessage());
+    }
     return fields.get("LOGIN") instanceof String user
             && fields.get("PASSWORD") instanceof String password
         ? new SaslResponse(user, password)

@@ -1,6 +1,5 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.Errors;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Messages;
@@ -54,18 +53,12 @@ public final class Transaction {
   }
 
   /** Whether the channel is in transaction mode, which it never leaves. */
-  boolean isSelected() {
+  public boolean isSelected() {
     return isSelected;
   }
 
-  void select() {
+  public void select() {
     isSelected = true;
-  }
-
-  void requireSelected() {
-    if (!isSelected) {
-      throw Errors.noTransaction();
-    }
   }
 
   public void hold(HeldMessage held) {

@@ -64,7 +64,7 @@ public final class UnackedDeliveries {
   }
 
   /** Removes one; false if the tag is unknown or already acked. */
-  boolean remove(long tag, Receiver receiver) {
+  public boolean remove(long tag, Receiver receiver) {
     int index = find(tag);
     if (index < 0) {
       return false;
@@ -78,7 +78,7 @@ public final class UnackedDeliveries {
    * Removes all up to and including {@code tag}, oldest first; false if {@code tag} itself is
    * unknown or already acked, nothing is removed then.
    */
-  boolean removeUpTo(long tag, Receiver receiver) {
+  public boolean removeUpTo(long tag, Receiver receiver) {
     int last = find(tag);
     if (last < 0) {
       return false;
@@ -118,7 +118,7 @@ public final class UnackedDeliveries {
   }
 
   /** Adds removed deliveries again, each at the place of its tag. */
-  void restore(List<Transaction.HeldAck> removed) {
+  public void restore(List<Transaction.HeldAck> removed) {
     if (removed.isEmpty()) {
       return;
     }

@@ -2,7 +2,6 @@ package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.ByteArrayWriter;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Header;
@@ -15,8 +14,9 @@ import io.quorate.amqp10.protocol.ValueWriter;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * A message in the format of AMQP 1.0. Its sections stay encoded, so that the bare message reaches
  * consumers octet by octet, and are decoded on demand. Not thread-safe.
  */
-public final class Amqp10Message implements RoutedMessage {
+public final class Amqp10Message implements Publication {
 
   private static final int NONE = -1;
 
@@ -42,7 +42,8 @@ public final class Amqp10Message implements RoutedMessage {
 
   private @Nullable Properties decodedProperties;
   private @Nullable Map<String, Object> headers;
-  private @Nullable String publishedKey;
+  private String exchange = "";
+  private List<String> routingKeys = List.of();
 
   private Amqp10Message(ByteString sections, ByteString body) {
     this.sections = sections;
@@ -162,12 +163,7 @@ public final class Amqp10Message implements RoutedMessage {
     return sections;
   }
 
-  /**
-   * What the header and the annotations demand of the queues.
-   *
-   * @param isDelaying whether its exchange delays messages
-   * @throws ProtocolException if an annotation is invalid
-   */
+  @Override
   public PublishOptions options(boolean isDelaying) {
     Header values = header();
     return PublishHeaders.options(
@@ -181,15 +177,11 @@ public final class Amqp10Message implements RoutedMessage {
     return annotations == NONE ? Map.of() : HeaderValues.present(BasicFormat.annotations(this));
   }
 
-  /**
-   * The message as queues have it, without the annotations for the broker.
-   *
-   * @param options what the annotations of this message demand
-   */
-  public Message toStored(String exchange, String routingKey, PublishOptions options) {
+  @Override
+  public Message toStored(PublishOptions options) {
     return Message.newBuilder()
         .setExchange(exchange)
-        .setRoutingKey(routingKey)
+        .setRoutingKey(routingKeys.get(0))
         .setProperties(visibleSections(options))
         .setBody(body)
         .setFormat(Message.Format.AMQP_1_0)
@@ -307,14 +299,37 @@ public final class Amqp10Message implements RoutedMessage {
     return known;
   }
 
-  /** Before it is routed by several keys. */
-  public void setPublishedKey(String routingKey) {
-    publishedKey = routingKey;
+  /** Before it is routed or stored: the address is not a part of the message. */
+  public Amqp10Message sendTo(String target, List<String> keys) {
+    exchange = target;
+    routingKeys = keys;
+    return this;
+  }
+
+  @Override
+  public String exchange() {
+    return exchange;
+  }
+
+  @Override
+  public List<String> routingKeys() {
+    return routingKeys;
   }
 
   @Override
   public @Nullable String publishedKey() {
-    return publishedKey;
+    return routingKeys.isEmpty() ? null : routingKeys.get(0);
+  }
+
+  @Override
+  public @Nullable String userId() {
+    ByteString id = properties().userId();
+    return id == null ? null : id.toStringUtf8();
+  }
+
+  @Override
+  public RefusedException.Reason wrongUserReason() {
+    return RefusedException.Reason.ACCESS_REFUSED;
   }
 
   @Override

@@ -37,6 +37,10 @@ public final class BasicFormat {
   /** A header: a correlation id that is too long for the property. */
   static final String LONG_CORRELATION_ID = "x-correlation-id";
 
+  /** The properties of a message that has none. */
+  public static final ByteString NO_PROPERTIES =
+      ByteString.copyFrom(ContentHeader.encode(BasicProperties.EMPTY));
+
   private BasicFormat() {}
 
   /** Whether the broker writes a header or an annotation of this name into dead letters. */

@@ -1,6 +1,8 @@
 package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
+import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.amqp.protocol.FieldWriter;
 import io.quorate.amqp.protocol.OctetText;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Described;
@@ -9,10 +11,12 @@ import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Unsigned;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +26,16 @@ public final class HeaderValues {
   private static final String UUID_PREFIX = "urn:uuid:";
 
   private HeaderValues() {}
+
+  /** Tells tables apart; the same in every release, since clients keep it. */
+  public static String hash(Map<String, Object> table) {
+    if (table.isEmpty()) {
+      return "";
+    }
+    ByteArrayWriter out = new ByteArrayWriter();
+    FieldWriter.table(out, new TreeMap<>(table));
+    return Integer.toHexString(Arrays.hashCode(out.toByteArray()));
+  }
 
   /** Whether the other protocol has no such value. */
   static boolean isLost(@Nullable Object value) {

@@ -13,6 +13,8 @@ import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.Topics;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueSettings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Date;
@@ -76,6 +78,31 @@ public final class MqttFormat {
         .setBody(published.payload())
         .setFormat(Message.Format.MQTT)
         .build();
+  }
+
+  /** What a published message demands of the queues, by its expiry and its {@link #headers}. */
+  public static PublishOptions options(Publish published, Map<String, Object> headers) {
+    long expiry = published.properties().number(Property.MESSAGE_EXPIRY_INTERVAL, -1);
+    return PublishHeaders.options(
+        PublishHeaders.withNumbers(headers),
+        expiry < 0 ? QueueSettings.UNLIMITED : expiry * 1_000,
+        -1,
+        false);
+  }
+
+  /** A message as consumers see it, without the user properties that gave these options. */
+  public static Publish visible(Publish published, PublishOptions options) {
+    List<Properties.Pair> pairs = new ArrayList<>();
+    for (Properties.Pair pair : published.properties().pairs()) {
+      if (options.delayMs() > 0 && pair.name().equals(PublishHeaders.DELAY)) {
+        pairs.add(new Properties.Pair(pair.name(), Long.toString(-options.delayMs())));
+      } else if (options.number() == null || !PublishHeaders.HIDDEN.contains(pair.name())) {
+        pairs.add(pair);
+      }
+    }
+    Properties others = published.properties().only(one -> one != Property.USER_PROPERTY);
+    return new Publish(
+        published.flags(), published.topic(), 0, others.with(pairs), published.payload());
   }
 
   /** A will, as its queue has it until it is published. */
@@ -160,6 +187,28 @@ public final class MqttFormat {
         stored.flags(), topic, 0, withRestOfExpiry(stored, nowMs), message.getBody());
   }
 
+  /**
+   * A message after its transformation, which knows neither QoS 2, nor the retain flag, nor how
+   * long the message has waited.
+   *
+   * @param original as {@link #read} returns it
+   */
+  public static Publish transformed(Publish original, Message transformed) {
+    Publish changed = ofBasic(original.topic(), transformed);
+    Properties properties = changed.properties();
+    long rest = original.properties().number(Property.MESSAGE_EXPIRY_INTERVAL, Long.MAX_VALUE);
+    if (properties.number(Property.MESSAGE_EXPIRY_INTERVAL, -1) > rest) {
+      properties = withExpiry(properties, rest);
+    }
+    return new Publish(original.flags(), original.topic(), 0, properties, changed.payload());
+  }
+
+  private static Properties withExpiry(Properties properties, long seconds) {
+    return properties
+        .only(property -> property != Property.MESSAGE_EXPIRY_INTERVAL)
+        .with(Property.MESSAGE_EXPIRY_INTERVAL, seconds);
+  }
+
   /** Subscribers learn how long a message is still valid (specification 3.3.2.3.3). */
   private static Properties withRestOfExpiry(Stored stored, long nowMs) {
     long interval = stored.properties().number(Property.MESSAGE_EXPIRY_INTERVAL, -1);
@@ -167,10 +216,7 @@ public final class MqttFormat {
       return stored.properties();
     }
     long waited = Math.max(0, nowMs / 1_000 - stored.arrivalSeconds());
-    return stored
-        .properties()
-        .only(property -> property != Property.MESSAGE_EXPIRY_INTERVAL)
-        .with(Property.MESSAGE_EXPIRY_INTERVAL, Math.max(0, interval - waited));
+    return withExpiry(stored.properties(), Math.max(0, interval - waited));
   }
 
   private static Publish ofBasic(String topic, Message message) {

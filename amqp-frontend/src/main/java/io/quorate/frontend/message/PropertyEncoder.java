@@ -9,12 +9,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes properties that the broker changes; all others pass through as octets. */
-final class PropertyEncoder {
+public final class PropertyEncoder {
 
   private PropertyEncoder() {}
 
   /** Adds a header, or replaces one of the same name. */
-  static ByteString withHeader(ByteString encoded, String name, Object value) {
+  public static ByteString withHeader(ByteString encoded, String name, Object value) {
     BasicProperties properties = ContentHeader.of(0, encoded.toByteArray()).properties();
     Map<String, @Nullable Object> before = properties.headers();
     Map<String, @Nullable Object> headers =

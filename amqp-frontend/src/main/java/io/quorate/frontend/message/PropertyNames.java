@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Properties of a message by the names that RabbitMQ's administration has for them. */
-final class PropertyNames {
+public final class PropertyNames {
 
   private static final Set<String> ALL =
       new TreeSet<>(
@@ -19,7 +19,7 @@ final class PropertyNames {
   private PropertyNames() {}
 
   /** Those that the message has. */
-  static Map<String, Object> decode(BasicProperties properties) {
+  public static Map<String, Object> decode(BasicProperties properties) {
     Map<String, Object> named = new LinkedHashMap<>();
     put(named, "content_type", properties.contentType());
     put(named, "content_encoding", properties.contentEncoding());
@@ -47,7 +47,7 @@ final class PropertyNames {
   /**
    * @throws IllegalArgumentException if a name or a value is invalid; the text tells why
    */
-  static BasicProperties encode(Map<String, Object> named) {
+  public static BasicProperties encode(Map<String, Object> named) {
     for (String name : named.keySet()) {
       if (!ALL.contains(name)) {
         throw new IllegalArgumentException(

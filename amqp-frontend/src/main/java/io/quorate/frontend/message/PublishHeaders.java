@@ -1,9 +1,10 @@
 package io.quorate.frontend.message;
 
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.RefusedException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -50,7 +51,7 @@ public final class PublishHeaders {
    *
    * @param ttlMs and {@code priority} as {@link PublishOptions} has them
    * @param isDelaying whether the message is published to an exchange that delays messages
-   * @throws ProtocolException if a header is invalid
+   * @throws RefusedException if a header is invalid
    */
   public static PublishOptions options(
       Map<String, Object> headers, long ttlMs, int priority, boolean isDelaying) {
@@ -79,7 +80,7 @@ public final class PublishHeaders {
       delayMs = Long.parseLong(text);
     }
     if (delayMs > MAX_DELAY_MS) {
-      throw Errors.invalidHeader(DELAY, "an integer up to " + MAX_DELAY_MS);
+      throw invalid(DELAY, "an integer up to " + MAX_DELAY_MS);
     }
     return Math.max(0, delayMs);
   }
@@ -93,11 +94,11 @@ public final class PublishHeaders {
         || producer.isEmpty()
         || producer.length() > MAX_PRODUCER_LENGTH
         || producer.startsWith("#")) {
-      throw Errors.invalidHeader(PRODUCER, "a string of 1 to 255 characters that begins without #");
+      throw invalid(PRODUCER, "a string of 1 to 255 characters that begins without #");
     }
     long sequence = positive(headers, SEQUENCE);
     if (sequence == 0) {
-      throw Errors.invalidHeader(SEQUENCE, "an integer above 0");
+      throw invalid(SEQUENCE, "an integer above 0");
     }
     return new PublishOptions.Number(
         producer, positive(headers, EPOCH), sequence, positive(headers, SEQUENCE_FLOOR));
@@ -110,9 +111,29 @@ public final class PublishHeaders {
       return 0;
     }
     if (!isInteger(value) || ((Number) value).longValue() < 0) {
-      throw Errors.invalidHeader(name, "an integer above 0");
+      throw invalid(name, "an integer above 0");
     }
     return ((Number) value).longValue();
+  }
+
+  private static RefusedException invalid(String header, String expected) {
+    return new RefusedException(
+        RefusedException.Reason.PRECONDITION_FAILED,
+        "invalid header '%s': expected %s".formatted(header, expected));
+  }
+
+  /** For a protocol whose headers are all strings: reads the numbers that queues look for. */
+  static Map<String, Object> withNumbers(Map<String, Object> strings) {
+    if (!strings.containsKey(DELAY) && !strings.containsKey(SEQUENCE)) {
+      return strings;
+    }
+    Map<String, Object> headers = new HashMap<>(strings);
+    for (String name : List.of(DELAY, SEQUENCE, EPOCH, SEQUENCE_FLOOR)) {
+      if (strings.get(name) instanceof String text && DIGITS.matcher(text).matches()) {
+        headers.put(name, Long.parseLong(text));
+      }
+    }
+    return headers;
   }
 
   public static boolean isInteger(@Nullable Object value) {

@@ -2,16 +2,13 @@ package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.quorate.amqp.Errors;
-import io.quorate.amqp.channel.DirectReplyTo;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
-import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.RefusedException;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -19,18 +16,22 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A complete message as its publisher sent it, and what routing asks of it. Not thread-safe. */
-final class PublishedMessage implements RoutedMessage {
+/** A complete message in the format of AMQP 0-9-1, as its publisher sent it. Not thread-safe. */
+public final class PublishedMessage implements Publication {
+
+  /** The pseudo queue of direct reply-to. */
+  public static final String DIRECT_REPLY_TO = "amq.rabbitmq.reply-to";
 
   /** Header with further routing keys. */
-  static final String CC = "CC";
+  public static final String CC = "CC";
 
   /** Header with further routing keys. */
-  static final String BCC = "BCC";
+  public static final String BCC = "BCC";
 
   private static final long OVERHEAD_BYTES = 64;
 
@@ -42,48 +43,67 @@ final class PublishedMessage implements RoutedMessage {
   private final BasicPublish publish;
   private final ContentHeader header;
   private final ByteString body;
+  private Supplier<@Nullable String> replyQueue = () -> null;
 
-  PublishedMessage(BasicPublish publish, ContentHeader header, ByteString body) {
+  public PublishedMessage(BasicPublish publish, ContentHeader header, ByteString body) {
     this.publish = publish;
     this.header = header;
     this.body = body;
   }
 
-  BasicPublish publish() {
+  public BasicPublish publish() {
     return publish;
   }
 
-  ByteString body() {
+  public ByteString body() {
     return body;
   }
 
   /** What the message counts against the connection's limit of unconfirmed bytes. */
-  long sizeBytes() {
+  public long sizeBytes() {
     return OVERHEAD_BYTES + header.encodedProperties().length + body.size();
   }
 
-  /** Whether {@code reply-to} names the pseudo queue of direct reply-to. */
-  boolean wantsDirectReply() {
-    return DirectReplyTo.PSEUDO_QUEUE.equals(header.properties().replyTo());
+  /** Tells the queue that stands for the pseudo queue in {@code reply-to}, if there is one. */
+  public void setReplyQueue(Supplier<@Nullable String> queue) {
+    replyQueue = queue;
   }
 
-  /** Refuses a wrong user. */
-  void checkProperties(String user, boolean mayImpersonate) {
-    BasicProperties properties = header.properties();
-    String userId = properties.userId();
-    if (userId != null && !userId.equals(user) && !mayImpersonate) {
-      throw Errors.wrongUserId(userId, user);
+  @Override
+  public void validate() {
+    directReplyTo();
+  }
+
+  /** Null unless {@code reply-to} names the pseudo queue. */
+  private @Nullable String directReplyTo() {
+    if (!DIRECT_REPLY_TO.equals(header.properties().replyTo())) {
+      return null;
     }
+    String queue = replyQueue.get();
+    if (queue == null) {
+      throw invalid("fast reply consumer does not exist");
+    }
+    return queue;
+  }
+
+  private static RefusedException invalid(String text) {
+    return new RefusedException(RefusedException.Reason.PRECONDITION_FAILED, text);
   }
 
   /**
-   * What the properties demand of the queues.
-   *
-   * @param isDelaying whether its exchange delays messages
-   * @throws ProtocolException if the expiration is not a number of milliseconds, or a header is
-   *     invalid
+   * @param reason in RabbitMQ's words
    */
-  PublishOptions options(boolean isDelaying) {
+  private static RefusedException invalidExpiration(String expiration, String reason) {
+    return invalid("invalid expiration '" + expiration + "': " + reason);
+  }
+
+  @Override
+  public @Nullable String userId() {
+    return header.properties().userId();
+  }
+
+  @Override
+  public PublishOptions options(boolean isDelaying) {
     String expiration = header.properties().expiration();
     Integer priority = header.properties().priority();
     return PublishHeaders.options(
@@ -94,39 +114,33 @@ final class PublishedMessage implements RoutedMessage {
   }
 
   /**
-   * @throws ProtocolException if the expiration is not a number of milliseconds
+   * @throws RefusedException if the expiration is not a number of milliseconds
    */
-  static long timeToLive(String expiration) {
+  public static long timeToLive(String expiration) {
     Matcher number = INTEGER.matcher(expiration);
     if (!number.lookingAt()) {
-      throw Errors.invalidExpiration(expiration, "no_integer");
+      throw invalidExpiration(expiration, "no_integer");
     }
     if (number.end() < expiration.length()) {
       String rest = expiration.substring(number.end());
-      throw Errors.invalidExpiration(expiration, "{leftover_string,\"" + rest + "\"}");
+      throw invalidExpiration(expiration, "{leftover_string,\"" + rest + "\"}");
     }
     BigInteger ttlMs = new BigInteger(expiration);
     if (ttlMs.signum() < 0) {
-      throw Errors.invalidExpiration(expiration, "{value_negative," + ttlMs + "}");
+      throw invalidExpiration(expiration, "{value_negative," + ttlMs + "}");
     }
     if (ttlMs.compareTo(MAX_EXPIRATION_MS) > 0) {
-      throw Errors.invalidExpiration(expiration, "{value_too_big," + ttlMs + "}");
+      throw invalidExpiration(expiration, "{value_too_big," + ttlMs + "}");
     }
     return ttlMs.longValue();
   }
 
-  /**
-   * The message as queues have it, without the headers for the broker.
-   *
-   * @param options what the headers of this message demand
-   * @param directReplyTo the queue that replaces the pseudo queue in {@code reply-to}; null keeps
-   *     the property
-   */
-  Message toStored(PublishOptions options, @Nullable String directReplyTo) {
+  @Override
+  public Message toStored(PublishOptions options) {
     return Message.newBuilder()
         .setExchange(publish.exchange())
         .setRoutingKey(publish.routingKey())
-        .setProperties(visibleProperties(options, directReplyTo))
+        .setProperties(visibleProperties(options, directReplyTo()))
         .setBody(body)
         .setHasPublishedDeaths(headers().containsKey(PublishHeaders.DEATHS))
         .build();
@@ -155,14 +169,17 @@ final class PublishedMessage implements RoutedMessage {
 
   // ---- routing
 
-  /** Whether the message has more than one routing key. */
-  boolean hasCopies() {
-    Map<String, @Nullable Object> headers = header.properties().headers();
-    return headers != null && (headers.containsKey(CC) || headers.containsKey(BCC));
+  @Override
+  public String exchange() {
+    return publish.exchange();
   }
 
-  /** All routing keys, each once: the publisher's, then those of CC and BCC. */
-  List<String> routingKeys() {
+  /** The publisher's key, then those of CC and BCC. */
+  @Override
+  public List<String> routingKeys() {
+    if (!headers().containsKey(CC) && !headers().containsKey(BCC)) {
+      return List.of(publish.routingKey());
+    }
     Set<String> keys = new LinkedHashSet<>();
     keys.add(publish.routingKey());
     addKeys(CC, keys);
@@ -177,7 +194,7 @@ final class PublishedMessage implements RoutedMessage {
       return;
     }
     if (!(headers.get(name) instanceof List<?> list)) {
-      throw Errors.invalidRoutingHeader(name);
+      throw invalid("invalid message: header '" + name + "' must be an array of strings");
     }
     for (Object element : list) {
       if (element instanceof String key) {

@@ -3,7 +3,8 @@
  * converted when a consumer of another protocol receives it.
  *
  * <ul>
- *   <li>{@code Amqp10Message}: a message in the format of AMQP 1.0, and what routing asks of it
+ *   <li>{@code Publication}: what publishing asks of a {@code PublishedMessage} (AMQP 0-9-1), an
+ *       {@code Amqp10Message} or an MQTT message
  *   <li>{@code BasicFormat}: any message for consumers of AMQP 0-9-1
  *   <li>{@code Amqp10Format}: any message for consumers of AMQP 1.0
  *   <li>{@code MqttFormat}: messages of MQTT, and any message for clients of MQTT

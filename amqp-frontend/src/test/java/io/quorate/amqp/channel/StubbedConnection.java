@@ -93,6 +93,7 @@ final class StubbedConnection {
             (proxy, method, arguments) ->
                 switch (method.getName()) {
                   case "catalog" -> catalog;
+                  case "find" -> InvocationHandler.invokeDefault(proxy, method, arguments);
                   case "newPublisherBudget" -> budget;
                   case "authenticate" ->
                       CompletableFuture.completedFuture(new Login(USER, Login.NEVER));

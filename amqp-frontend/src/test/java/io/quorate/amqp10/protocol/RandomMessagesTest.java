@@ -93,6 +93,7 @@ class RandomMessagesTest {
     Section.write(out, Section.VALUE);
     ValueWriter.value(out, values.next());
     return Amqp10Message.read(ByteString.copyFrom(out.toByteArray()))
-        .toStored("", "key", PublishOptions.NONE);
+        .sendTo("", List.of("key"))
+        .toStored(PublishOptions.NONE);
   }
 }

@@ -1,0 +1,70 @@
+package io.quorate.frontend.core;
+
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.DeliveryListener;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.access.VhostOperations;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Uses the queues that a protocol keeps for itself: sessions, subscriptions, wills, packet ids. No
+ * rights for these queues are checked, so their names must not be the client's free choice.
+ * Thread-safe.
+ */
+public final class ProtocolQueues {
+
+  private final Broker broker;
+
+  ProtocolQueues(Broker broker) {
+    this.broker = broker;
+  }
+
+  /** The caller has checked the right to read from the exchange. */
+  public CompletableFuture<Boolean> bind(BindingDefinition binding) {
+    return broker.changeCatalog(binding.toBind()).thenApply(done -> true);
+  }
+
+  public CompletableFuture<Boolean> unbind(BindingDefinition binding) {
+    return broker.changeCatalog(binding.toUnbind()).thenApply(done -> true);
+  }
+
+  /** Completes when the leader of the queue follows the new arguments. */
+  public CompletableFuture<Boolean> setArguments(
+      QueueDefinition queue, Map<String, Object> arguments) {
+    return broker
+        .changeCatalog(new CatalogChange.PutQueueArguments(queue.ref().id(), arguments))
+        .thenCompose(done -> broker.redeclare(queue.ref()))
+        .thenApply(stats -> true);
+  }
+
+  public CompletableFuture<Long> delete(QueueDefinition queue, DeleteCondition condition) {
+    return VhostOperations.delete(broker, queue, condition);
+  }
+
+  /** Stores a message of the protocol, or a message whose publisher's rights were checked. */
+  public void store(Message message, List<QueueRef> queues, Completion completion) {
+    broker.publish(message, PublishOptions.NONE, queues, completion);
+  }
+
+  public CompletableFuture<Void> commit(Commit commit) {
+    return broker.commit(commit);
+  }
+
+  /** Reads what was stored. Messages for the client need a {@link Subscription}. */
+  public CompletableFuture<ConsumerHandle> read(
+      QueueDefinition queue, ConsumerOptions options, DeliveryListener listener) {
+    return broker.consume(queue.ref(), options, listener);
+  }
+}

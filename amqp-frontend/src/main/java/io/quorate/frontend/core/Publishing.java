@@ -1,0 +1,214 @@
+package io.quorate.frontend.core;
+
+import io.quorate.frontend.message.Publication;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Access;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes the messages of one channel, link or connection, for every protocol. A message takes
+ * the steps {@link #route}, {@link #options} and {@link #send}; a transaction holds it instead of
+ * the last step, until {@link #commit}. For the connection's thread.
+ */
+public final class Publishing {
+
+  private final ClientEndpoint endpoint;
+  private final ConnectionUser user;
+  private final FrontendContext context;
+  private final Broker broker;
+  private final FrontendMetrics metrics;
+  private final InboundFlowControl flowControl;
+  private final Router router;
+  private final boolean hasCredit;
+  private boolean isCounted;
+
+  /**
+   * @param hasCredit whether the protocol holds its publishers back by credit while the broker is
+   *     full. Otherwise the connection is not read then
+   */
+  public Publishing(ClientEndpoint endpoint, boolean hasCredit) {
+    this.endpoint = endpoint;
+    this.user = endpoint.owner();
+    this.context = endpoint.context();
+    this.broker = context.broker();
+    this.metrics = context.metrics();
+    this.flowControl = endpoint.flowControl();
+    this.router = new Router(broker, user.vhost(), context.nanoClock());
+    this.hasCredit = hasCredit;
+  }
+
+  /** Counts a publisher until {@link #close}. Repeated calls do nothing. */
+  public void open() {
+    if (!isCounted) {
+      isCounted = true;
+      metrics.publisherStarted();
+    }
+  }
+
+  public void close() {
+    if (isCounted) {
+      isCounted = false;
+      metrics.publisherEnded();
+    }
+  }
+
+  // ---- routing
+
+  /** Checks an exchange before the first message. Fails with NOT_FOUND. */
+  public CompletableFuture<Boolean> findExchange(String name) {
+    user.access().publish(name);
+    return broker.find(
+        () -> router.hasExchange(name) ? Boolean.TRUE : null,
+        () -> RefusedException.noExchange(name, user.vhost()));
+  }
+
+  /** See {@link Router#route}. */
+  public @Nullable List<QueueRef> route(Publication message, boolean isRefreshed) {
+    return router.route(user.access(), user.name(), message, isRefreshed);
+  }
+
+  /** Completes when {@link #route} can be certain. */
+  public CompletableFuture<Boolean> refresh() {
+    return broker.refreshCatalog().thenApply(refreshed -> true);
+  }
+
+  /** What a routed message demands of its queues. Throws if a header is invalid. */
+  public PublishOptions options(Publication message) {
+    return router.options(message);
+  }
+
+  // ---- to the broker
+
+  /** A message in flight to the broker, and the event of the broker's answer. */
+  public abstract static class InFlight extends EventQueue.Event implements Completion {
+    private final Publishing publishing;
+    private final long startNanos;
+    private volatile Outcome outcome = Outcome.UNKNOWN;
+
+    protected InFlight(Publishing publishing) {
+      this.publishing = publishing;
+      this.startNanos = publishing.context.nanoClock().getAsLong();
+    }
+
+    /** Runs on the connection's thread. After UNKNOWN the connection ends instead. */
+    protected abstract void onAnswered(Outcome result);
+
+    /** The message has no queue, so the broker does not get it. */
+    protected void onUnroutable() {
+      onAnswered(Outcome.UNROUTED);
+    }
+
+    /** Whether the protocol commits the message with state of its own, and calls {@link #done}. */
+    protected boolean takeOver(Message stored, PublishOptions options, List<QueueRef> queues) {
+      return false;
+    }
+
+    @Override
+    public final void done(Outcome result) {
+      outcome = result;
+      publishing.endpoint.events().post(this);
+    }
+
+    @Override
+    protected final void handle() {
+      publishing.countAnswer(startNanos);
+      if (outcome == Outcome.UNKNOWN) {
+        publishing.endpoint.shutDown();
+      } else {
+        onAnswered(outcome);
+      }
+    }
+  }
+
+  /**
+   * @param isConfirmable whether the client waits for the answer
+   */
+  public void send(
+      Message message,
+      PublishOptions options,
+      List<QueueRef> queues,
+      boolean isConfirmable,
+      InFlight answer) {
+    metrics.published(message.getBody().size(), queues.size(), isConfirmable);
+    if (queues.isEmpty()) {
+      answer.onUnroutable();
+      return;
+    }
+    pauseIfBrokerIsFull();
+    if (!answer.takeOver(message, options, queues)) {
+      broker.publish(message, options, queues, answer);
+    }
+    flowControl.charge(message, queues);
+  }
+
+  private void pauseIfBrokerIsFull() {
+    if (!hasCredit) {
+      flowControl.pauseIfBrokerIsFull();
+    }
+  }
+
+  private void countAnswer(long startNanos) {
+    metrics.publishAnswered(context.nanoClock().getAsLong() - startNanos);
+  }
+
+  /**
+   * Commits a transaction, which holds its acks until the caller takes them. Throws if the user may
+   * not publish its messages any more.
+   *
+   * @param isConfirmable whether the client was told of each message
+   * @param onUnroutable receives the messages that have no queue any more
+   */
+  public CompletableFuture<Void> commit(
+      Transaction transaction,
+      boolean isConfirmable,
+      Consumer<Transaction.HeldMessage> onUnroutable) {
+    List<Transaction.HeldMessage> messages = transaction.takeMessages();
+    Access access = user.access();
+    for (Transaction.HeldMessage held : messages) {
+      access.publish(held.message().getExchange(), () -> List.of(held.message().getRoutingKey()));
+    }
+    List<Commit.Publish> routed = new ArrayList<>();
+    long bytes = 0;
+    for (Transaction.HeldMessage held : messages) {
+      List<QueueRef> queues = router.existing(held.queues());
+      metrics.published(held.message().getBody().size(), queues.size(), isConfirmable);
+      if (queues.isEmpty()) {
+        onUnroutable.accept(held);
+      } else {
+        routed.add(new Commit.Publish(held.message(), held.options(), queues));
+        bytes += held.sizeBytes();
+      }
+    }
+    if (!routed.isEmpty()) {
+      pauseIfBrokerIsFull();
+    }
+    long inFlight = bytes;
+    long startNanos = context.nanoClock().getAsLong();
+    flowControl.onPublish(inFlight);
+    Commit commit = new Commit(routed, transaction.releases());
+    CompletableFuture<Void> committed = broker.commit(commit);
+    flowControl.charge(commit);
+    endpoint
+        .events()
+        .post(
+            committed,
+            (done, error) -> {
+              flowControl.onPublishAnswered(inFlight);
+              if (!routed.isEmpty()) {
+                countAnswer(startNanos);
+              }
+            });
+    return committed;
+  }
+}

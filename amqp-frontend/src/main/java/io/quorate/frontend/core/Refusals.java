@@ -1,0 +1,100 @@
+package io.quorate.frontend.core;
+
+import static io.quorate.raftqueue.api.RefusedException.Reason.ACCESS_REFUSED;
+import static io.quorate.raftqueue.api.RefusedException.Reason.CONNECTION_FORCED;
+import static io.quorate.raftqueue.api.RefusedException.Reason.NOT_ALLOWED;
+import static io.quorate.raftqueue.api.RefusedException.Reason.PRECONDITION_FAILED;
+
+import io.quorate.raftqueue.api.RefusedException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the refusals of all protocols. Their texts are RabbitMQ's where it has one. */
+public final class Refusals {
+
+  private Refusals() {}
+
+  /**
+   * The refusal with which a future has failed.
+   *
+   * @throws IllegalStateException if the broker failed instead of refusing
+   */
+  public static RefusedException of(@Nullable Throwable error) {
+    Throwable cause = RefusedException.cause(Objects.requireNonNull(error));
+    if (cause instanceof RefusedException refusal) {
+      return refusal;
+    }
+    throw new IllegalStateException("the broker failed", cause);
+  }
+
+  static RefusedException refusal(RefusedException.Reason reason, String text, Object... values) {
+    return new RefusedException(reason, text.formatted(values));
+  }
+
+  public static RefusedException shuttingDown() {
+    return refusal(CONNECTION_FORCED, "node is shutting down");
+  }
+
+  public static RefusedException messageTooLarge(long size, long max) {
+    return refusal(
+        PRECONDITION_FAILED, "message size %d is larger than configured max size %d", size, max);
+  }
+
+  static RefusedException internalExchange(String name, String vhost) {
+    return refusal(
+        ACCESS_REFUSED, "cannot publish to internal exchange '%s' in vhost '%s'", name, vhost);
+  }
+
+  static RefusedException noVhost(String vhost) {
+    return refusal(NOT_ALLOWED, "vhost %s not found", vhost);
+  }
+
+  static RefusedException vhostRefused(String vhost, String user) {
+    return refusal(NOT_ALLOWED, "access to vhost '%s' refused for user '%s'", vhost, user);
+  }
+
+  static RefusedException secretRefused(String user) {
+    return refusal(NOT_ALLOWED, "New secret was refused for user '%s'", user);
+  }
+
+  /**
+   * The user or the virtual host of an open connection is gone.
+   *
+   * @param kind user or vhost
+   */
+  static RefusedException deleted(String kind, String name) {
+    return refusal(CONNECTION_FORCED, "%s '%s' is deleted", kind, name);
+  }
+
+  static RefusedException tooManyConnectionsOfVhost(String vhost, String user, long limit) {
+    return refusal(
+        NOT_ALLOWED,
+        "access to vhost '%s' refused for user '%s': connection limit (%d) is reached",
+        vhost,
+        user,
+        limit);
+  }
+
+  static RefusedException tooManyConnectionsOfUser(String user, long limit) {
+    return refusal(
+        NOT_ALLOWED,
+        "connection refused for user '%s': user connection limit (%d) is reached",
+        user,
+        limit);
+  }
+
+  static RefusedException tooManyChannels(int limit) {
+    return refusal(
+        NOT_ALLOWED,
+        "number of channels opened on this node has reached the maximum allowed limit of %d",
+        limit);
+  }
+
+  static RefusedException tooManyChannelsOfUser(String user, long limit) {
+    return refusal(
+        NOT_ALLOWED,
+        "number of channels opened for user '%s' has reached the maximum allowed user limit of %d",
+        user,
+        limit);
+  }
+}

@@ -1,0 +1,213 @@
+package io.quorate.frontend.core;
+
+import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.GetResult;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's consumer of one queue, for every protocol: its handle at the broker, its credit, the
+ * transformation of its messages, and its end. The protocol decides how many messages its client
+ * has room for. For the connection's thread.
+ */
+public class Subscription {
+
+  private final FrontendContext context;
+  private final EventQueue events;
+  private final QueueDefinition queue;
+  private final CreditWindow window;
+  private final QueueTransformation transformation;
+  private @Nullable ConsumerHandle handle;
+  private @Nullable AckBatch acks;
+  private boolean isAutoAck;
+  private boolean isQueueDeleted;
+
+  /**
+   * @param queue one that the client may read
+   */
+  public Subscription(FrontendContext context, EventQueue events, QueueDefinition queue) {
+    this.context = context;
+    this.events = events;
+    this.queue = queue;
+    this.window = CreditWindow.of(context.settings());
+    this.transformation = new QueueTransformation(context, queue);
+  }
+
+  /** Takes one message without a subscription. */
+  public static CompletableFuture<GetResult> getOne(
+      Broker broker, QueueDefinition from, boolean autoAck) {
+    if (broker.catalog().settings(from).singleActiveConsumer() && from.type().equals("quorum")) {
+      throw Refusals.refusal( // as in RabbitMQ
+          Reason.RESOURCE_LOCKED,
+          "cannot obtain access to locked queue '%s' in vhost '%s'. basic.get operations are not"
+              + " supported by quorum queues with single active consumer",
+          from.name(),
+          from.vhost());
+    }
+    return broker.get(from.ref(), autoAck);
+  }
+
+  public final QueueDefinition queue() {
+    return queue;
+  }
+
+  public final CreditWindow window() {
+    return window;
+  }
+
+  public final boolean isQueueDeleted() {
+    return isQueueDeleted;
+  }
+
+  // ---- the start
+
+  /** Asks the queue. The caller passes the answer to {@link #onAccepted}, even if it is late. */
+  public final CompletableFuture<ConsumerHandle> start(
+      ConsumerOptions options, Consumer<List<Delivery>> onDeliveries, Runnable onQueueDeleted) {
+    isAutoAck = options.autoAck();
+    return context
+        .broker()
+        .consume(
+            queue.ref(),
+            options,
+            events.listener(
+                deliveries -> {
+                  window.delivered(deliveries.size());
+                  onDeliveries.accept(deliveries);
+                },
+                () -> {
+                  isQueueDeleted = true;
+                  onQueueDeleted.run();
+                }));
+  }
+
+  /** Why the queue has not accepted the consumer. */
+  public final RefusedException refusal(@Nullable Throwable error) {
+    return RefusedException.is(error, Reason.ACCESS_REFUSED)
+        ? Refusals.refusal(
+            Reason.ACCESS_REFUSED,
+            "queue '%s' in vhost '%s' in exclusive use",
+            queue.name(),
+            queue.vhost())
+        : Refusals.of(error);
+  }
+
+  /** {@link #cancel} or {@link #onEnded} follows. */
+  public final void onAccepted(ConsumerHandle accepted) {
+    handle = accepted;
+    acks = new AckBatch(accepted.queue(), accepted.id(), this);
+    context.metrics().consumerStarted();
+  }
+
+  public final boolean isAccepted() {
+    return handle != null;
+  }
+
+  public final ConsumerHandle handle() {
+    return Objects.requireNonNull(handle, "not accepted yet");
+  }
+
+  /** Takes the acks of its deliveries. */
+  public final AckBatch acks() {
+    return Objects.requireNonNull(acks, "not accepted yet");
+  }
+
+  // ---- deliveries
+
+  /**
+   * Grants the queue credit.
+   *
+   * @param room messages that the client can take, those in flight included
+   */
+  public final void grant(long room) {
+    window.grant(handle(), room);
+  }
+
+  /** As {@link #grant}, but also for less than half a window. */
+  public final void grantAll(long room) {
+    int credit = window.grantAll(room);
+    long written = window.takeWritten();
+    if (credit > 0 || written > 0) {
+      handle().grant(credit, written);
+    }
+  }
+
+  /** See {@link QueueTransformation#apply}. */
+  public final Message transform(Delivery delivery) {
+    return transformation.apply(delivery.getMessage());
+  }
+
+  /**
+   * @param isSettled whether the client does not ack it
+   */
+  public final void onSent(Delivery delivery, boolean isSettled) {
+    window.written(MessageSize.payload(delivery.getMessage()));
+    context.metrics().delivered(isSettled, delivery.getRedelivered());
+  }
+
+  /**
+   * Removes a message that the client does not get. A message that the client wants but cannot
+   * receive is rejected, so that a dead-letter exchange of its queue can keep it.
+   */
+  public final void drop(Delivery delivery, DropReason reason, AckSender sender) {
+    window.written(MessageSize.payload(delivery.getMessage()));
+    context.metrics().dropped(reason);
+    if (!isAutoAck) {
+      boolean isWanted = reason == DropReason.TOO_LARGE || reason == DropReason.INVALID_TOPIC;
+      sender.add(
+          isWanted ? AckBatch.Kind.REJECT : AckBatch.Kind.ACK, acks(), delivery.getPosition());
+    }
+  }
+
+  /** Requeues messages that were not sent, and clears the collection. With auto-ack they are lost. */
+  public final void giveBack(Collection<Delivery> unsent, AckSender sender) {
+    if (isAutoAck) {
+      context.metrics().dropped(DropReason.CONSUMER_GONE, unsent.size());
+    } else {
+      unsent.forEach(one -> sender.add(AckBatch.Kind.REQUEUE, acks(), one.getPosition()));
+    }
+    unsent.clear();
+  }
+
+  // ---- the end
+
+  /**
+   * Ends the consumer. An auto-delete queue is deleted with its last consumer.
+   *
+   * @param requeue runs when no delivery comes any more
+   * @param then runs at the very end
+   */
+  public final void cancel(Runnable requeue, Runnable then) {
+    events.post(
+        handle().cancel(),
+        (done, error) -> {
+          onEnded();
+          requeue.run();
+          if (!queue.autoDelete() || isQueueDeleted) {
+            then.run();
+          } else { // refused while the queue has another consumer, on any node
+            events.post(
+                context.broker().delete(queue.ref(), DeleteCondition.LAST_CONSUMER_GONE),
+                (deleted, refused) -> then.run());
+          }
+        });
+  }
+
+  /** Instead of {@link #cancel}, for a consumer that has ended with its queue. */
+  public final void onEnded() {
+    context.metrics().consumerEnded();
+  }
+}
