@@ -260,6 +260,10 @@ final class PublisherLink extends Link {
           maxSectionBytes,
           message.sections().size());
     }
+    if (message.exceeds(maxMessageBytes)) {
+      throw EndpointException.link(
+          Condition.MESSAGE_SIZE_EXCEEDED, "body size: expected %d octets at most", maxMessageBytes);
+    }
     return message;
   }
 

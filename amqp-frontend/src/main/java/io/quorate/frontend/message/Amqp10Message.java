@@ -216,6 +216,15 @@ public final class Amqp10Message implements Publication {
     return body;
   }
 
+  /** Whether the body is too large, as consumers of AMQP 0-9-1 get it. */
+  public boolean exceeds(int maxBodyBytes) {
+    if (body.size() <= maxBodyBytes) {
+      return false;
+    }
+    ByteString octets = octets();
+    return octets == null || octets.size() > maxBodyBytes;
+  }
+
   /** The sections before the body that no broker may change. */
   ByteString bareSections() {
     return sections.substring(bare);
