@@ -1,71 +1,99 @@
 package io.quorate.frontend;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.quorate.raftqueue.api.Broker;
+import java.util.Set;
 
 /** Which package may use what. */
 @AnalyzeClasses(
-    packages = {"io.quorate.amqp", "io.quorate.amqp10", "io.quorate.mqtt"},
+    packages = {"io.quorate.frontend", "io.quorate.amqp", "io.quorate.amqp10", "io.quorate.mqtt"},
     importOptions = ImportOption.DoNotIncludeTests.class)
 class FrontendArchitectureTest {
+
+  private static final String SHARED = "io.quorate.frontend..";
+  private static final String[] PROTOCOLS = {
+    "io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt.."
+  };
+
+  private static final Set<String> CALLS_OF_THE_CORE =
+      Set.of("publish", "commit", "consume", "get", "changeCatalog", "purge", "delete");
+
+  @ArchTest
+  static void noProtocolUsesAnother(JavaClasses classes) {
+    for (String protocol : PROTOCOLS) {
+      noClasses()
+          .that()
+          .resideInAPackage(protocol)
+          .should()
+          .dependOnClassesThat(resideInAnyPackage(PROTOCOLS).and(not(resideInAPackage(protocol))))
+          .because("what protocols share belongs into io.quorate.frontend")
+          .check(classes);
+    }
+  }
+
+  @ArchTest
+  static final ArchRule ONLY_THE_CORE_PUBLISHES_CONSUMES_AND_CHANGES_THE_CATALOG =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.quorate.frontend.core")
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "publishes, consumes or changes the catalog",
+                  (JavaAccess<?> call) ->
+                      call.getTargetOwner().isAssignableTo(Broker.class)
+                          && CALLS_OF_THE_CORE.contains(call.getName())))
+          .because("a protocol that calls the broker itself has its own copy of the rules");
 
   @ArchTest
   static final ArchRule PACKAGES_ARE_LAYERED =
       layeredArchitecture()
-          .consideringOnlyDependenciesInAnyPackage(
-              "io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt..")
-          .layer("netty")
+          .consideringOnlyDependenciesInAnyPackage(SHARED, PROTOCOLS)
+          .layer("server")
           .definedBy("io.quorate.frontend.server")
           .layer("channel")
           .definedBy("io.quorate.amqp.channel")
-          .layer("connection")
-          .definedBy("io.quorate.amqp.connection")
-          .layer("shared")
-          .definedBy("io.quorate.amqp")
+          .layer("engines")
+          .definedBy(
+              "io.quorate.amqp",
+              "io.quorate.amqp.connection",
+              "io.quorate.amqp10",
+              "io.quorate.mqtt")
+          .layer("core")
+          .definedBy("io.quorate.frontend.core")
           .layer("message")
           .definedBy("io.quorate.frontend.message")
-          .layer("protocol")
-          .definedBy(
-              "io.quorate.amqp.protocol..",
-              "io.quorate.amqp10.protocol",
-              "io.quorate.mqtt.protocol")
-          .layer("amqp10")
-          .definedBy("io.quorate.amqp10")
-          .layer("mqtt")
-          .definedBy("io.quorate.mqtt")
           .layer("transform")
           .definedBy("io.quorate.frontend.transform")
-          .whereLayer("netty")
+          .whereLayer("server")
           .mayNotBeAccessedByAnyLayer()
-          .whereLayer("amqp10")
-          .mayOnlyBeAccessedByLayers("netty")
-          .whereLayer("mqtt")
-          .mayOnlyBeAccessedByLayers("netty")
           .whereLayer("channel")
-          .mayOnlyBeAccessedByLayers("netty", "amqp10", "mqtt")
-          .whereLayer("connection")
-          .mayOnlyBeAccessedByLayers("netty", "channel", "amqp10", "mqtt")
+          .mayOnlyBeAccessedByLayers("server")
+          .whereLayer("engines")
+          .mayOnlyBeAccessedByLayers("server", "channel")
+          .whereLayer("core")
+          .mayOnlyBeAccessedByLayers("server", "channel", "engines")
           .whereLayer("message")
-          .mayOnlyBeAccessedByLayers("channel", "amqp10", "mqtt")
-          .whereLayer("shared")
-          .mayOnlyBeAccessedByLayers("netty", "channel", "connection", "message", "amqp10", "mqtt")
+          .mayOnlyBeAccessedByLayers("channel", "engines", "core")
           .whereLayer("transform")
-          .mayOnlyBeAccessedByLayers("netty", "channel", "shared");
+          .mayOnlyBeAccessedByLayers("server", "core");
 
   @ArchTest
-  static final ArchRule NO_IO_OUTSIDE_NETTY =
+  static final ArchRule NO_IO_OUTSIDE_THE_SERVER =
       noClasses()
           .that()
-          .resideInAnyPackage("io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt..")
-          .and()
           .resideOutsideOfPackage("io.quorate.frontend.server")
           .should()
           .dependOnClassesThat()
@@ -75,18 +103,15 @@ class FrontendArchitectureTest {
   @ArchTest
   static final ArchRule ONLY_THE_API_OF_THE_BROKER =
       noClasses()
-          .that()
-          .resideInAnyPackage("io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt..")
           .should()
           .dependOnClassesThat(
               resideInAPackage("io.quorate..")
+                  .and(not(resideInAnyPackage(PROTOCOLS)))
                   .and(
                       not(
                           resideInAnyPackage(
-                              "io.quorate.amqp..",
-                              "io.quorate.amqp10..",
-                              "io.quorate.mqtt..",
-                              "io.quorate.raftqueue.api",
+                              SHARED,
+                              "io.quorate.raftqueue.api..",
                               "io.quorate.raftqueue.settings",
                               "io.quorate.raftqueue.thread",
                               "io.quorate.message.v1"))))
@@ -95,8 +120,6 @@ class FrontendArchitectureTest {
   @ArchTest
   static final ArchRule NO_RATIS =
       noClasses()
-          .that()
-          .resideInAnyPackage("io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.apache.ratis..", "io.grpc..")

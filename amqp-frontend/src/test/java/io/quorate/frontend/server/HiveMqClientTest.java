@@ -14,6 +14,7 @@ import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5Publish;
 import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5PublishResult;
 import com.hivemq.client.mqtt.mqtt5.message.publish.pubrec.Mqtt5PubRecReasonCode;
 import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.NamePattern;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
@@ -75,6 +76,55 @@ class HiveMqClientTest {
 
   private static String text(Mqtt5Publish message) {
     return new String(message.getPayloadAsBytes(), StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void aTransformationKeepsQosAndRetainFlag() throws Exception {
+    Map<String, Object> steps = Map.of("transform", "remove body.card; set headers.seen = 'yes'");
+    broker.changeCatalog(
+        new CatalogChange.PutPolicy(
+            new PolicyDefinition("/", name, false, name, "queues", 0, steps)));
+    Mqtt5BlockingClient client = client(name);
+    client.connect();
+    try (Mqtt5Publishes publishes = client.publishes(MqttGlobalPublishFilter.ALL)) {
+      client
+          .publishWith()
+          .topic(name)
+          .qos(MqttQos.EXACTLY_ONCE)
+          .retain(true)
+          .payload(octets("{\"id\":1,\"card\":\"4111\"}"))
+          .send();
+      client.subscribeWith().topicFilter(name).qos(MqttQos.EXACTLY_ONCE).send();
+      Mqtt5Publish received = next(publishes);
+      assertThat(text(received)).isEqualTo("{\"id\":1}");
+      assertThat(received.getQos()).isEqualTo(MqttQos.EXACTLY_ONCE);
+      assertThat(received.isRetain()).isTrue();
+      assertThat(received.getUserProperties().asList().toString()).contains("seen", "yes");
+    }
+    client.publishWith().topic(name).qos(MqttQos.AT_LEAST_ONCE).retain(true).send(); // removes it
+  }
+
+  @Test
+  void aNumberedMessageWithQos2ArrivesOnce() throws Exception {
+    Mqtt5BlockingClient client = client(name);
+    client.connectWith().sessionExpiryInterval(100).send();
+    try (Mqtt5Publishes publishes = client.publishes(MqttGlobalPublishFilter.ALL)) {
+      client.subscribeWith().topicFilter(name).qos(MqttQos.EXACTLY_ONCE).send();
+      for (String number : List.of("1", "1", "2")) {
+        client
+            .publishWith()
+            .topic(name)
+            .qos(MqttQos.EXACTLY_ONCE)
+            .payload(octets(number))
+            .userProperties()
+            .add("x-producer", name)
+            .add("x-sequence", number)
+            .applyUserProperties()
+            .send();
+      }
+      assertThat(text(next(publishes))).isEqualTo("1");
+      assertThat(text(next(publishes))).isEqualTo("2");
+    }
   }
 
   @Test

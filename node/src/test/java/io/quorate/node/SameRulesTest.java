@@ -1,0 +1,256 @@
+package io.quorate.node;
+
+import com.rabbitmq.client.MessageProperties;
+import static io.quorate.node.Way.TOPIC;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.GetResponse;
+import io.quorate.node.Way.Login;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Each rule has the same outcome through every protocol and every admin API. */
+@Timeout(120)
+class SameRulesTest {
+
+  private static final Set<Way> ALL = EnumSet.allOf(Way.class);
+  private static final Set<Way> PROTOCOLS = EnumSet.of(Way.AMQP_0_9_1, Way.AMQP_1_0, Way.MQTT);
+  private static final Set<Way> NAMING_EXCHANGES = EnumSet.complementOf(EnumSet.of(Way.MQTT));
+  private static final String ORDER = "{\"id\":\"kept\",\"card\":\"secret\"}";
+  private static final Map<String, Object> REMOVE_CARD = Map.of("x-transform", "remove body.card");
+
+  private static final List<Rule> RULES =
+      List.of(
+          new Rule("rights: publish", ALL, Case::publishNeedsWrite),
+          new Rule("rights: topics", ALL, Case::publishNeedsItsTopic),
+          new Rule("rights: bind and receive", ALL, Case::bindAndReceiveNeedRead),
+          new Rule("internal exchange", NAMING_EXCHANGES, Case::internalExchangeIsRefused),
+          new Rule("exclusive queue", ALL, Case::exclusiveQueueTakesOnlyPublishes),
+          new Rule("limits: message size", ALL, Case::largeMessageIsRefused),
+          new Rule("limits: effective policy", ALL, Case::lowerLengthLimitCounts),
+          new Rule("headers: producer", ALL, Case::numberCountsOnceAndIsHidden),
+          new Rule("headers: delay", ALL, Case::delayedMessageIsOvertaken),
+          new Rule("transformation: of any publisher", ALL, Case::anyMessageIsTransformed),
+          new Rule("transformation: for consumers only", ALL, Case::consumersGetTransformation));
+
+  @TempDir static Path directory;
+
+  private static final AtomicInteger KEYS = new AtomicInteger();
+  private static TestNodes nodes;
+  private static Login guest;
+  private static Connection connection;
+
+  private interface Check {
+    void run(Case test) throws Exception;
+  }
+
+  private record Rule(String name, Set<Way> ways, Check check) {}
+
+  @BeforeAll
+  static void start() throws Exception {
+    nodes = TestNodes.start(directory, 1, Map.of("amqp.max-message-bytes", "16KiB"));
+    guest = new Login(nodes.node(1), "guest");
+    connection = guest.amqp();
+    addUser("reader", "^$", ".*");
+    addUser("writer", ".*", "^$");
+    guest.http(
+        "PUT",
+        "topic-permissions/%2F/writer",
+        Map.of("exchange", TOPIC, "write", "^key[0-9]+$", "read", ".*"));
+  }
+
+  private static void addUser(String name, String write, String read) throws Exception {
+    guest.http("PUT", "users/" + name, Map.of("password", name, "tags", "management"));
+    guest.http(
+        "PUT", "permissions/%2F/" + name, Map.of("configure", "^$", "write", write, "read", read));
+  }
+
+  @AfterAll
+  static void stop() {
+    connection.abort();
+    nodes.close();
+  }
+
+  static Stream<Arguments> table() {
+    return RULES.stream()
+        .flatMap(rule -> rule.ways().stream().map(way -> Arguments.of(rule.name(), way, rule)));
+  }
+
+  @ParameterizedTest(name = "{0} through {1}")
+  @MethodSource("table")
+  void ruleHolds(String name, Way way, Rule rule) throws Exception {
+    try (Channel channel = connection.createChannel()) {
+      rule.check().run(new Case(way, "key" + KEYS.incrementAndGet(), channel));
+    }
+  }
+
+  /** One rule through one way. The channel prepares the queue of the key, and looks into it. */
+  private record Case(Way way, String key, Channel channel) {
+
+    void publishNeedsWrite() throws Exception {
+      declare(Map.of());
+      assertRefused(() -> publish("reader", key, "no"), "write access to exchange");
+      publish("writer", key, "yes");
+      assertQueueHas("yes");
+    }
+
+    void publishNeedsItsTopic() throws Exception {
+      declare(Map.of());
+      channel.queueBind(Way.queue(key), TOPIC, "other" + key);
+      assertRefused(() -> publish("writer", "other" + key, "no"), "write access to topic");
+      publish("guest", "other" + key, "yes");
+      assertQueueHas("yes");
+    }
+
+    void bindAndReceiveNeedRead() throws Exception {
+      channel.queueDeclare(Way.queue(key), true, false, false, null);
+      assertRefused(() -> way.bind(as("writer"), key), "read access to exchange");
+      put("unrouted");
+      way.bind(guest, key);
+      put("routed-now");
+      assertRefused(() -> way.receive(as("writer"), key), "read access to queue");
+      assertThat(way.receive(as("reader"), key)).contains("routed-now");
+    }
+
+    void internalExchangeIsRefused() throws Exception {
+      declare(Map.of());
+      channel.exchangeDeclare(key, "fanout", true, false, true, null);
+      channel.queueBind(Way.queue(key), key, "");
+      assertRefused(() -> way.publish(guest, key, key, "no", Map.of()), "internal exchange");
+      assertQueueHas();
+    }
+
+    void exclusiveQueueTakesOnlyPublishes() throws Exception {
+      channel.queueDeclare(Way.queue(key), false, true, false, null);
+      assertRefused(() -> way.bind(guest, key), "exclusive access to locked queue");
+      put("unrouted");
+      channel.queueBind(Way.queue(key), TOPIC, key);
+      publish("guest", key, "yes");
+      assertRefused(() -> way.receive(guest, key), "exclusive access to locked queue");
+      assertQueueHas("yes");
+    }
+
+    void largeMessageIsRefused() throws Exception {
+      declare(Map.of());
+      String largest = "x".repeat(16 * 1024);
+      publish("guest", key, largest);
+      assertRefused(() -> publish("guest", key, largest + "x"), "size");
+      assertQueueHas(largest);
+    }
+
+    void lowerLengthLimitCounts() throws Exception {
+      declare(Map.of());
+      putPolicy("policies", Map.of("max-length", 5, "overflow", "reject-publish"));
+      putPolicy("operator-policies", Map.of("max-length", 1));
+      publish("guest", key, "first");
+      assertRefused(() -> publish("guest", key, "second"), "");
+      assertQueueHas("first");
+    }
+
+    void numberCountsOnceAndIsHidden() throws Exception {
+      declare(Map.of());
+      Map<String, Object> numbered = Map.of("x-producer", "p", "x-sequence", 1L, "x-other", "o");
+      way.publish(guest, TOPIC, key, "once", numbered);
+      way.publish(guest, TOPIC, key, "once", numbered);
+      Map<String, Object> invalid = Map.of("x-producer", "p", "x-sequence", "next");
+      assertRefused(() -> way.publish(guest, TOPIC, key, "no", invalid), "invalid header");
+      assertThat(get().getProps().getHeaders()).containsOnlyKeys("x-other");
+      assertQueueHas();
+    }
+
+    void delayedMessageIsOvertaken() throws Exception {
+      declare(Map.of());
+      way.publish(guest, TOPIC, key, "in an hour", Map.of("x-delay", 3_600_000L));
+      way.publish(guest, TOPIC, key, "soon", Map.of("x-delay", 1L));
+      GetResponse first = get();
+      assertThat(first.getBody()).asString(UTF_8).isEqualTo("soon");
+      assertThat(first.getProps().getHeaders().get("x-delay")).hasToString("-1");
+      assertQueueHas();
+    }
+
+    void anyMessageIsTransformed() throws Exception {
+      declare(REMOVE_CARD);
+      publish("guest", key, ORDER);
+      assertQueueHas("{\"id\":\"kept\"}");
+    }
+
+    /** The admin APIs show what is stored. */
+    void consumersGetTransformation() throws Exception {
+      declare(REMOVE_CARD);
+      put(ORDER);
+      String received = way.receive(guest, key);
+      assertThat(received).contains("kept");
+      assertThat(received.contains("secret")).isEqualTo(!PROTOCOLS.contains(way));
+    }
+
+    // ---- steps
+
+    private static Login as(String user) {
+      return new Login(guest.node(), user);
+    }
+
+    private void declare(Map<String, Object> arguments) throws Exception {
+      channel.queueDeclare(Way.queue(key), true, false, false, arguments);
+      channel.queueBind(Way.queue(key), TOPIC, key);
+    }
+
+    private void putPolicy(String kind, Map<String, Object> definition) throws Exception {
+      guest.http(
+          "PUT",
+          kind + "/%2F/" + key,
+          Map.of("pattern", "/" + key + "$", "apply-to", "queues", "definition", definition));
+    }
+
+    private void publish(String user, String routingKey, String body) throws Exception {
+      way.publish(as(user), TOPIC, routingKey, body, Map.of());
+    }
+
+    private void put(String body) throws Exception {
+      channel.confirmSelect();
+      // QoS 1 for MQTT: a subscriber that has just left must not take the message with it
+      channel.basicPublish(TOPIC, key, MessageProperties.PERSISTENT_BASIC, body.getBytes(UTF_8));
+      channel.waitForConfirmsOrDie(60_000);
+    }
+
+    private GetResponse get() throws Exception {
+      GetResponse response;
+      while ((response = channel.basicGet(Way.queue(key), true)) == null) {
+        Thread.sleep(5);
+      }
+      return response;
+    }
+
+    private void assertQueueHas(String... bodies) throws Exception {
+      for (String body : bodies) {
+        assertThat(get().getBody()).asString(UTF_8).isEqualTo(body);
+      }
+      assertThat(channel.basicGet(Way.queue(key), true)).as("a further message").isNull();
+    }
+
+    /** MQTT 3.1.1 cannot tell why. */
+    private void assertRefused(ThrowingCallable operation, String why) {
+      assertThatThrownBy(operation)
+          .isInstanceOf(Exception.class)
+          .isNotInstanceOf(TimeoutException.class)
+          .hasStackTraceContaining(way == Way.MQTT ? "" : why);
+    }
+  }
+}
