@@ -220,7 +220,7 @@ public final class GenerateProtocol {
         "import io.quorate.amqp.protocol.Method;\nimport io.quorate.amqp.protocol.MethodType;\n");
     out.append(
         "import io.quorate.amqp.protocol.WireReader;\n"
-            + "import io.quorate.amqp.protocol.WireWriter;\n");
+            + "import io.quorate.frontend.wire.WireWriter;\n");
     if (table) {
       out.append("import java.util.Map;\nimport org.jspecify.annotations.Nullable;\n");
     }

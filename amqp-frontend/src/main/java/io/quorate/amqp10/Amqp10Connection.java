@@ -1,6 +1,5 @@
 package io.quorate.amqp10;
 
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.amqp10.protocol.Begin;
 import io.quorate.amqp10.protocol.Close;
 import io.quorate.amqp10.protocol.Condition;
@@ -25,6 +24,7 @@ import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.core.ServerProperties;
 import io.quorate.frontend.message.HeaderValues;
+import io.quorate.frontend.wire.WireWriter;
 import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;

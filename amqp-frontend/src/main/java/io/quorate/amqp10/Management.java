@@ -1,7 +1,6 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
@@ -17,6 +16,7 @@ import io.quorate.frontend.core.ConnectionUser;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.HeaderValues;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;

@@ -1,14 +1,14 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.amqp10.protocol.Frames;
 import io.quorate.amqp10.protocol.Transfer;
 import io.quorate.frontend.core.AckBatch;
 import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.UnackedDeliveries;
 import io.quorate.frontend.message.Amqp10Format;
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.frontend.wire.WireWriter;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import java.nio.ByteBuffer;

@@ -1,7 +1,6 @@
 package io.quorate.mqtt;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientLogin;
@@ -12,6 +11,7 @@ import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
+import io.quorate.frontend.wire.WireWriter;
 import io.quorate.mqtt.protocol.Acknowledgement;
 import io.quorate.mqtt.protocol.Connect;
 import io.quorate.mqtt.protocol.Disconnect;

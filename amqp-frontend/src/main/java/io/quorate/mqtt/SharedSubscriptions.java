@@ -1,8 +1,8 @@
 package io.quorate.mqtt;
 
-import io.quorate.amqp.protocol.OctetText;
 import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.wire.OctetText;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExclusiveAccess;

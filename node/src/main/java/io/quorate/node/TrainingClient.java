@@ -1,6 +1,5 @@
 package io.quorate.node;
 
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.FrameDecoder;
 import io.quorate.amqp.protocol.FrameHandler;
 import io.quorate.amqp.protocol.FrameWriter;
@@ -25,6 +24,7 @@ import io.quorate.amqp.protocol.method.ConnectionStartOk;
 import io.quorate.amqp.protocol.method.ConnectionTune;
 import io.quorate.amqp.protocol.method.ConnectionTuneOk;
 import io.quorate.amqp.protocol.method.QueueDeclare;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -14,7 +14,7 @@ import com.rabbitmq.client.amqp.Message;
 import com.rabbitmq.client.amqp.Publisher;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
 import io.quorate.admin.cli.Quorate;
-import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.mqtt.protocol.PacketWriter;
 import io.quorate.mqtt.protocol.Properties;
 import java.io.DataInputStream;

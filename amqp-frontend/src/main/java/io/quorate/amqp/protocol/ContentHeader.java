@@ -1,5 +1,6 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.ByteArrayWriter;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.WireWriter;
 import java.math.BigDecimal;
 import java.util.Date;
 import java.util.List;

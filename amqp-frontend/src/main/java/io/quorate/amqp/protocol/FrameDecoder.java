@@ -7,6 +7,7 @@ import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_HEARTBEAT;
 import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_METHOD;
 import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_MIN_SIZE;
 
+import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

@@ -2,6 +2,7 @@ package io.quorate.amqp.protocol;
 
 import static io.quorate.amqp.protocol.FrameDecoder.FRAME_OVERHEAD;
 
+import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
 
 /**

@@ -1,5 +1,7 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.WireWriter;
+
 /**
  * A method of the protocol; immutable but for the arrays and tables it holds, which their readers
  * leave alone.

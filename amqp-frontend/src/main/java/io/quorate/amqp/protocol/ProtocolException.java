@@ -1,5 +1,7 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.OctetText;
+
 /**
  * An error that closes a channel or a connection with a reply code and a text. It has no stack
  * trace: errors of peers are ordinary events.

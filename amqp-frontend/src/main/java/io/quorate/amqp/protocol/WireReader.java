@@ -1,5 +1,6 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.OctetText;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

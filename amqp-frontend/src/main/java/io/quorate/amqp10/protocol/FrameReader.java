@@ -1,6 +1,6 @@
 package io.quorate.amqp10.protocol;
 
-import io.quorate.amqp.protocol.InputBuffer;
+import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 
 /**

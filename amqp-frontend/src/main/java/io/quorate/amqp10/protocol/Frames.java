@@ -1,6 +1,6 @@
 package io.quorate.amqp10.protocol;
 
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.WireWriter;
 
 /** Writes protocol headers and frames (specification 2.2, 2.3). */
 public final class Frames {

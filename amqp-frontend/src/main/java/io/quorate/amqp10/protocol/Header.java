@@ -1,6 +1,6 @@
 package io.quorate.amqp10.protocol;
 
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.WireWriter;
 
 /**
  * The section {@code header} of a message (specification 3.2.1).

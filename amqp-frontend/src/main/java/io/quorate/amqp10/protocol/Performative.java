@@ -1,6 +1,6 @@
 package io.quorate.amqp10.protocol;
 
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.WireWriter;
 import org.jspecify.annotations.Nullable;
 
 /**

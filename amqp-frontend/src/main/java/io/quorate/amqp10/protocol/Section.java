@@ -1,6 +1,6 @@
 package io.quorate.amqp10.protocol;
 
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.WireWriter;
 
 /** The sections of a message, by their descriptors, which rise in their order (3.2). */
 public final class Section {

@@ -1,7 +1,7 @@
 package io.quorate.amqp10.protocol;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.WireWriter;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,6 @@
 package io.quorate.frontend.core;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicPublish;
@@ -10,6 +9,7 @@ import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.transform.Transformation;
 import io.quorate.frontend.transform.Transformations;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;

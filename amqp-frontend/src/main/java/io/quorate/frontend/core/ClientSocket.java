@@ -1,6 +1,6 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.WireWriter;
 import io.quorate.raftqueue.api.QueueStats;
 import java.util.concurrent.Executor;
 

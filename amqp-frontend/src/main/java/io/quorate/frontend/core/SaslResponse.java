@@ -1,8 +1,8 @@
 package io.quorate.frontend.core;
 
-import io.quorate.amqp.protocol.OctetText;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.WireReader;
+import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.quorate.frontend.message;
 
-import io.quorate.amqp.protocol.OctetText;
+import io.quorate.frontend.wire.OctetText;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,6 @@ package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ByteArrayWriter;
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Header;
 import io.quorate.amqp10.protocol.Performative;
@@ -12,6 +10,8 @@ import io.quorate.amqp10.protocol.Section;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Unsigned;
 import io.quorate.amqp10.protocol.ValueWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.frontend.wire.WireWriter;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import java.util.ArrayList;

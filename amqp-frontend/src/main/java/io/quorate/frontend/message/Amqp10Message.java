@@ -1,7 +1,6 @@
 package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Header;
@@ -11,6 +10,7 @@ import io.quorate.amqp10.protocol.Section;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.ValueReader;
 import io.quorate.amqp10.protocol.ValueWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;

@@ -1,14 +1,14 @@
 package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.FieldWriter;
-import io.quorate.amqp.protocol.OctetText;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.Opaque;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Unsigned;
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.frontend.wire.OctetText;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -6,11 +6,11 @@ import io.quorate.amqp.connection.Transport;
 import io.quorate.amqp.protocol.FrameDecoder;
 import io.quorate.amqp.protocol.FrameWriter;
 import io.quorate.amqp.protocol.ProtocolException;
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.Peer;
+import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
 
 /** AMQP 0-9-1, and clients that have not said yet what they speak. */

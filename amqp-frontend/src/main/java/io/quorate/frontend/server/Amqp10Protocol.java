@@ -1,6 +1,5 @@
 package io.quorate.frontend.server;
 
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.amqp10.Amqp10Connection;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.FrameReader;
@@ -10,6 +9,7 @@ import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientSocket;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.Peer;
+import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
 
 /** AMQP 1.0. */

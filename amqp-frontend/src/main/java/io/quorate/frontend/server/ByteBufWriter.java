@@ -2,8 +2,8 @@ package io.quorate.frontend.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.quorate.amqp.protocol.OctetText;
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.OctetText;
+import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
 
 /** Writes into a Netty buffer. */

@@ -1,7 +1,7 @@
 package io.quorate.frontend.server;
 
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.frontend.core.ClientEndpoint;
+import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
 
 /** A protocol on a client's socket: a decoder and a connection. For the socket's event loop. */

@@ -1,9 +1,9 @@
 package io.quorate.frontend.server;
 
-import io.quorate.amqp.protocol.WireWriter;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientSocket;
 import io.quorate.frontend.core.Peer;
+import io.quorate.frontend.wire.WireWriter;
 import io.quorate.mqtt.MqttConnection;
 import io.quorate.mqtt.MqttNode;
 import io.quorate.mqtt.MqttSettings;

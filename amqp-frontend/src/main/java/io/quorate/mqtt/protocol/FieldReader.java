@@ -1,7 +1,7 @@
 package io.quorate.mqtt.protocol;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.OctetText;
+import io.quorate.frontend.wire.OctetText;
 import java.nio.ByteBuffer;
 
 /**

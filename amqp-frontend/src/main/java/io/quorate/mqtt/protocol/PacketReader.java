@@ -1,6 +1,6 @@
 package io.quorate.mqtt.protocol;
 
-import io.quorate.amqp.protocol.InputBuffer;
+import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

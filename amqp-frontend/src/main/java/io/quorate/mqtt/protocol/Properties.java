@@ -1,8 +1,8 @@
 package io.quorate.mqtt.protocol;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
-import io.quorate.amqp.protocol.WireWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.frontend.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

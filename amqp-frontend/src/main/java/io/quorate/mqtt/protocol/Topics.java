@@ -1,6 +1,6 @@
 package io.quorate.mqtt.protocol;
 
-import io.quorate.amqp.protocol.OctetText;
+import io.quorate.frontend.wire.OctetText;
 
 /**
  * Names of topics, and filters for them (specification 4.7). A name is also the routing key of the

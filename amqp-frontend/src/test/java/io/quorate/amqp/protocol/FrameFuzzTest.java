@@ -3,6 +3,8 @@ package io.quorate.amqp.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.frontend.wire.OctetText;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -2,6 +2,7 @@ package io.quorate.amqp.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.frontend.wire.OctetText;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import net.jqwik.api.ForAll;

@@ -1,5 +1,7 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;

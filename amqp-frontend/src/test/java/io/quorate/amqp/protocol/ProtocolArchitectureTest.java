@@ -14,12 +14,13 @@ class ProtocolArchitectureTest {
     JavaClasses protocol =
         new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
-            .importPackages("io.quorate.amqp.protocol");
+            .importPackages("io.quorate.amqp.protocol", "io.quorate.frontend.wire");
     classes()
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             "io.quorate.amqp.protocol..",
+            "io.quorate.frontend.wire",
             "java.lang..",
             "java.math..",
             "java.nio..",

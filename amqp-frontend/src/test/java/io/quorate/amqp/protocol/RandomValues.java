@@ -1,5 +1,6 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.OctetText;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.sun.management.ThreadMXBean;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.frontend.message.Amqp10Message;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

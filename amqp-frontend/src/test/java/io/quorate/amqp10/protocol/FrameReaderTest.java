@@ -3,7 +3,7 @@ package io.quorate.amqp10.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;

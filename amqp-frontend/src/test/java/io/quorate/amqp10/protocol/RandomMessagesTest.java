@@ -3,12 +3,12 @@ package io.quorate.amqp10.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.frontend.message.Amqp10Format;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.DeathHeaders;
 import io.quorate.frontend.message.MqttFormat;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.DeadLetterFormat.Death;

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.ContentHeader;
-import io.quorate.amqp.protocol.OctetText;
 import io.quorate.amqp10.protocol.Header;
 import io.quorate.amqp10.protocol.Opaque;
 import io.quorate.amqp10.protocol.Properties;
@@ -14,6 +12,8 @@ import io.quorate.amqp10.protocol.Section;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Unsigned;
 import io.quorate.amqp10.protocol.ValueWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.frontend.wire.OctetText;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.PublishOptions;

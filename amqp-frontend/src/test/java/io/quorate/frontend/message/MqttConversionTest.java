@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp10.protocol.Symbol;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.Properties;

@@ -2,7 +2,7 @@ package io.quorate.frontend.server;
 
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.Method;
-import io.quorate.amqp.protocol.OctetText;
+import io.quorate.frontend.wire.OctetText;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,5 @@
 package io.quorate.frontend.server;
 
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Begin;
 import io.quorate.amqp10.protocol.FrameReader;
@@ -9,6 +8,7 @@ import io.quorate.amqp10.protocol.Open;
 import io.quorate.amqp10.protocol.Performative;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.amqp10.protocol.ValueReader;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;

@@ -1,7 +1,7 @@
 package io.quorate.frontend.server;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.mqtt.protocol.FieldReader;
 import io.quorate.mqtt.protocol.PacketReader;
 import io.quorate.mqtt.protocol.PacketType;

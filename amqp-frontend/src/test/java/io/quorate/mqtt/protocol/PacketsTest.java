@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.mqtt.protocol.Properties.Pair;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;

@@ -1,7 +1,6 @@
 package io.quorate.benchmarks;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.ByteArrayWriter;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.FrameDecoder;
 import io.quorate.amqp.protocol.FrameHandler;
@@ -11,6 +10,7 @@ import io.quorate.amqp.protocol.MethodCodec;
 import io.quorate.amqp.protocol.ProtocolConstants;
 import io.quorate.amqp.protocol.method.BasicDeliver;
 import io.quorate.amqp.protocol.method.BasicPublish;
+import io.quorate.frontend.wire.ByteArrayWriter;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.quorate.amqp.protocol;
+package io.quorate.frontend.wire;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
