@@ -16,11 +16,7 @@ import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientLogin;
 import io.quorate.frontend.core.ClientSocket;
-import io.quorate.frontend.core.ConnectionQueues;
-import io.quorate.frontend.core.ConnectionUser;
-import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
-import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.core.ServerProperties;
 import io.quorate.frontend.message.HeaderValues;
@@ -86,31 +82,12 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
     this.endpoint = new ClientEndpoint(context, socket, peer, this);
   }
 
+  @Override
   public ClientEndpoint endpoint() {
     return endpoint;
   }
 
   // ---- for sessions
-
-  FrontendContext context() {
-    return endpoint.context();
-  }
-
-  EventQueue events() {
-    return endpoint.events();
-  }
-
-  InboundFlowControl flowControl() {
-    return endpoint.flowControl();
-  }
-
-  ConnectionQueues queues() {
-    return endpoint.queues();
-  }
-
-  ConnectionUser owner() {
-    return endpoint.owner();
-  }
 
   ClientSocket socket() {
     return socket;

@@ -45,7 +45,7 @@ final class CoordinatorLink extends CommandLink {
   CoordinatorLink(Session session, Attach attach) {
     super(session, attach);
     this.context = session.connection().context();
-    this.publishing = new Publishing(session.connection().endpoint(), true);
+    this.publishing = new Publishing(session.connection(), true);
   }
 
   @Override

@@ -93,7 +93,7 @@ final class PublisherLink extends Link {
     this.broker = context.broker();
     this.flowControl = session.connection().flowControl();
     this.events = session.events();
-    this.publishing = new Publishing(session.connection().endpoint(), true);
+    this.publishing = new Publishing(session.connection(), true);
     this.maxCredit = context.settings().get(AmqpSettings.LINK_CREDIT);
     this.maxMessageBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
     this.maxSectionBytes = context.settings().size(AmqpSettings.FRAME_MAX);

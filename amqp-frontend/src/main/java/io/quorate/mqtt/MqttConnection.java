@@ -5,11 +5,6 @@ import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientLogin;
 import io.quorate.frontend.core.ClientSocket;
-import io.quorate.frontend.core.ConnectionQueues;
-import io.quorate.frontend.core.ConnectionUser;
-import io.quorate.frontend.core.EventQueue;
-import io.quorate.frontend.core.FrontendContext;
-import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.wire.WireWriter;
 import io.quorate.mqtt.protocol.Acknowledgement;
@@ -80,6 +75,7 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     this.endpoint = new ClientEndpoint(node.context(), socket, peer, this);
   }
 
+  @Override
   public ClientEndpoint endpoint() {
     return endpoint;
   }
@@ -90,28 +86,8 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     return node;
   }
 
-  FrontendContext context() {
-    return endpoint.context();
-  }
-
   ClientSocket socket() {
     return socket;
-  }
-
-  EventQueue events() {
-    return endpoint.events();
-  }
-
-  InboundFlowControl flowControl() {
-    return endpoint.flowControl();
-  }
-
-  ConnectionQueues queues() {
-    return endpoint.queues();
-  }
-
-  ConnectionUser owner() {
-    return endpoint.owner();
   }
 
   boolean isVersion5() {

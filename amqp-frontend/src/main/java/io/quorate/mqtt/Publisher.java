@@ -55,7 +55,7 @@ final class Publisher {
     this.connection = connection;
     this.context = connection.context();
     this.flowControl = connection.flowControl();
-    this.publishing = new Publishing(connection.endpoint(), false);
+    this.publishing = new Publishing(connection, false);
     this.handshakes = handshakes;
     this.maxPayloadBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
     this.maxPropertyBytes = context.settings().size(AmqpSettings.FRAME_MAX) / 2;

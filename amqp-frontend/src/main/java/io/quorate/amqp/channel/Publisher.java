@@ -57,7 +57,7 @@ final class Publisher {
       Transaction transaction,
       DirectReplyTo directReplyTo) {
     FrontendContext context = connection.context();
-    this.publishing = new Publishing(connection.endpoint(), false);
+    this.publishing = new Publishing(connection, false);
     this.metrics = context.metrics();
     this.flowControl = connection.flowControl();
     this.output = output;

@@ -17,10 +17,7 @@ import io.quorate.amqp.protocol.method.ConnectionUnblocked;
 import io.quorate.amqp.protocol.method.ConnectionUpdateSecret;
 import io.quorate.amqp.protocol.method.ConnectionUpdateSecretOk;
 import io.quorate.frontend.core.ClientEndpoint;
-import io.quorate.frontend.core.ConnectionQueues;
-import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
-import io.quorate.frontend.core.InboundFlowControl;
 import io.quorate.frontend.core.Peer;
 import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
@@ -68,30 +65,15 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
     this.handshake = new Handshake(this, endpoint);
   }
 
+  @Override
   public ClientEndpoint endpoint() {
     return endpoint;
   }
 
   // ---- for channels
 
-  public FrontendContext context() {
-    return endpoint.context();
-  }
-
   public Transport transport() {
     return transport;
-  }
-
-  public EventQueue events() {
-    return endpoint.events();
-  }
-
-  public InboundFlowControl flowControl() {
-    return endpoint.flowControl();
-  }
-
-  public ConnectionQueues queues() {
-    return endpoint.queues();
   }
 
   public String user() {

@@ -44,6 +44,28 @@ public final class ClientEndpoint {
    */
   public interface Protocol {
 
+    ClientEndpoint endpoint();
+
+    default FrontendContext context() {
+      return endpoint().context;
+    }
+
+    default EventQueue events() {
+      return endpoint().events;
+    }
+
+    default InboundFlowControl flowControl() {
+      return endpoint().flowControl;
+    }
+
+    default ConnectionQueues queues() {
+      return endpoint().queues;
+    }
+
+    default ConnectionUser owner() {
+      return endpoint().owner;
+    }
+
     /** The broker has answered: reads the input that had to wait. */
     void resumeInput();
 
@@ -114,18 +136,6 @@ public final class ClientEndpoint {
 
   public Peer peer() {
     return peer;
-  }
-
-  public EventQueue events() {
-    return events;
-  }
-
-  public InboundFlowControl flowControl() {
-    return flowControl;
-  }
-
-  public ConnectionQueues queues() {
-    return queues;
   }
 
   public ConnectionUser owner() {

@@ -162,13 +162,20 @@ public final class ConnectionUser {
     long ofVhost = limit(host == null ? null : host.limits(), VhostDefinition.MAX_CONNECTIONS);
     long ofUser = limit(user == null ? null : user.limits(), UserDefinition.MAX_CONNECTIONS);
     if (!count("connections to vhost " + vhost, ofVhost)) {
-      return Refusals.tooManyConnectionsOfVhost(vhost, name, ofVhost);
+      return overLimit(
+          "access to vhost '%s' refused for user '%s': connection limit (%d) is reached",
+          vhost, name, ofVhost);
     }
     if (!count("connections of user " + name, ofUser)) {
-      return Refusals.tooManyConnectionsOfUser(name, ofUser);
+      return overLimit(
+          "connection refused for user '%s': user connection limit (%d) is reached", name, ofUser);
     }
     isOpen = true;
     return null;
+  }
+
+  private static RefusedException overLimit(String text, Object... values) {
+    return Refusals.refusal(RefusedException.Reason.NOT_ALLOWED, text, values);
   }
 
   private static long limit(@Nullable Map<String, Long> limits, String limit) {
@@ -189,12 +196,16 @@ public final class ConnectionUser {
     long limit =
         limit(definition == null ? null : definition.limits(), UserDefinition.MAX_CHANNELS);
     if (!context.usage().add(channelsOfUser(), limit)) {
-      throw Refusals.tooManyChannelsOfUser(name, limit);
+      throw overLimit(
+          "number of channels opened for user '%s' has reached the maximum allowed user limit of %d",
+          name, limit);
     }
     int ofNode = context.settings().get(AmqpSettings.MAX_CHANNELS);
     if (!context.usage().add(CHANNELS, ofNode)) {
       context.usage().remove(channelsOfUser());
-      throw Refusals.tooManyChannels(ofNode);
+      throw overLimit(
+          "number of channels opened on this node has reached the maximum allowed limit of %d",
+          ofNode);
     }
     context.metrics().channelOpened();
   }

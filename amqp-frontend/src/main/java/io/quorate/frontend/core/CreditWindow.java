@@ -1,6 +1,5 @@
 package io.quorate.frontend.core;
 
-import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.settings.SettingValues;
 
 /**
@@ -40,18 +39,6 @@ public final class CreditWindow {
   /** Delivered bytes were written to the socket. */
   void written(long bytes) {
     writtenBytes += bytes;
-  }
-
-  /**
-   * Grants a consumer credit if enough of it is used, and reports written bytes.
-   *
-   * @param room see {@link #grant(long)}
-   */
-  void grant(ConsumerHandle consumer, long room) {
-    int credit = grant(room);
-    if (credit > 0 || shouldReportWritten()) {
-      consumer.grant(credit, takeWritten());
-    }
   }
 
   /**

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Publishing {
 
   private final ClientEndpoint endpoint;
+  private final EventQueue events;
   private final ConnectionUser user;
   private final FrontendContext context;
   private final Broker broker;
@@ -37,13 +38,14 @@ public final class Publishing {
    * @param hasCredit whether the protocol holds its publishers back by credit while the broker is
    *     full. Otherwise the connection is not read then
    */
-  public Publishing(ClientEndpoint endpoint, boolean hasCredit) {
-    this.endpoint = endpoint;
+  public Publishing(ClientEndpoint.Protocol connection, boolean hasCredit) {
+    this.endpoint = connection.endpoint();
+    this.events = connection.events();
     this.user = endpoint.owner();
     this.context = endpoint.context();
     this.broker = context.broker();
     this.metrics = context.metrics();
-    this.flowControl = endpoint.flowControl();
+    this.flowControl = connection.flowControl();
     this.router = new Router(broker, user.vhost(), context.nanoClock());
     this.hasCredit = hasCredit;
   }
@@ -117,7 +119,7 @@ public final class Publishing {
     @Override
     public final void done(Outcome result) {
       outcome = result;
-      publishing.endpoint.events().post(this);
+      publishing.events.post(this);
     }
 
     @Override
@@ -199,9 +201,7 @@ public final class Publishing {
     Commit commit = new Commit(routed, transaction.releases());
     CompletableFuture<Void> committed = broker.commit(commit);
     flowControl.charge(commit);
-    endpoint
-        .events()
-        .post(
+    events.post(
             committed,
             (done, error) -> {
               flowControl.onPublishAnswered(inFlight);

@@ -1,6 +1,5 @@
 package io.quorate.frontend.core;
 
-import static io.quorate.raftqueue.api.RefusedException.Reason.ACCESS_REFUSED;
 import static io.quorate.raftqueue.api.RefusedException.Reason.CONNECTION_FORCED;
 import static io.quorate.raftqueue.api.RefusedException.Reason.NOT_ALLOWED;
 import static io.quorate.raftqueue.api.RefusedException.Reason.PRECONDITION_FAILED;
@@ -40,11 +39,6 @@ public final class Refusals {
         PRECONDITION_FAILED, "message size %d is larger than configured max size %d", size, max);
   }
 
-  static RefusedException internalExchange(String name, String vhost) {
-    return refusal(
-        ACCESS_REFUSED, "cannot publish to internal exchange '%s' in vhost '%s'", name, vhost);
-  }
-
   static RefusedException noVhost(String vhost) {
     return refusal(NOT_ALLOWED, "vhost %s not found", vhost);
   }
@@ -64,37 +58,5 @@ public final class Refusals {
    */
   static RefusedException deleted(String kind, String name) {
     return refusal(CONNECTION_FORCED, "%s '%s' is deleted", kind, name);
-  }
-
-  static RefusedException tooManyConnectionsOfVhost(String vhost, String user, long limit) {
-    return refusal(
-        NOT_ALLOWED,
-        "access to vhost '%s' refused for user '%s': connection limit (%d) is reached",
-        vhost,
-        user,
-        limit);
-  }
-
-  static RefusedException tooManyConnectionsOfUser(String user, long limit) {
-    return refusal(
-        NOT_ALLOWED,
-        "connection refused for user '%s': user connection limit (%d) is reached",
-        user,
-        limit);
-  }
-
-  static RefusedException tooManyChannels(int limit) {
-    return refusal(
-        NOT_ALLOWED,
-        "number of channels opened on this node has reached the maximum allowed limit of %d",
-        limit);
-  }
-
-  static RefusedException tooManyChannelsOfUser(String user, long limit) {
-    return refusal(
-        NOT_ALLOWED,
-        "number of channels opened for user '%s' has reached the maximum allowed user limit of %d",
-        user,
-        limit);
   }
 }

@@ -69,7 +69,11 @@ final class Router {
     }
     ExchangeDefinition exchange = broker.catalog().exchange(vhost, name);
     if (exchange != null && exchange.internal()) {
-      throw Refusals.internalExchange(name, vhost);
+      throw Refusals.refusal(
+          RefusedException.Reason.ACCESS_REFUSED,
+          "cannot publish to internal exchange '%s' in vhost '%s'",
+          name,
+          vhost);
     }
     return exchange != null;
   }

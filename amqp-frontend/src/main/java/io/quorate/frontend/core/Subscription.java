@@ -128,12 +128,15 @@ public class Subscription {
   // ---- deliveries
 
   /**
-   * Grants the queue credit.
+   * Grants the queue credit if enough of it is used, and reports written bytes.
    *
    * @param room messages that the client can take, those in flight included
    */
   public final void grant(long room) {
-    window.grant(handle(), room);
+    int credit = window.grant(room);
+    if (credit > 0 || window.shouldReportWritten()) {
+      handle().grant(credit, window.takeWritten());
+    }
   }
 
   /** As {@link #grant}, but also for less than half a window. */
