@@ -51,7 +51,7 @@ import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.access.VhostOperations;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
 
 /** Handles the methods of a channel, or passes them to the part they belong to. */
 final class MethodDispatcher {
@@ -198,21 +198,23 @@ final class MethodDispatcher {
             methods.await(operations().successor(queue, error), next -> consume(method, next)));
   }
 
-  private record Got(QueueDefinition queue, GetResult result) {}
-
   private void get(BasicGet method) {
-    VhostOperations operations = operations();
-    methods.find(
-        operations.readableQueue(names.queueName(method.queue())),
-        found ->
-            methods.await(
-                operations.ask(found, queue -> get(queue, method.noAck())),
-                got -> replyToGet(method, got.queue(), got.result()),
-                late -> requeueLate(method, late.queue().ref(), late.result())));
+    String name = names.queueName(method.queue());
+    methods.find(operations().readableQueue(name), queue -> get(method, queue));
   }
 
-  private CompletableFuture<Got> get(QueueDefinition queue, boolean noAck) {
-    return Subscription.getOne(broker, queue, noAck).thenApply(result -> new Got(queue, result));
+  /** Asks the successor of a deleted queue only while the channel is open: a get takes a message. */
+  private void get(BasicGet method, QueueDefinition queue) {
+    methods.awaitOutcome(
+        Subscription.getOne(broker, queue, method.noAck()),
+        (result, error) -> {
+          if (error == null) {
+            replyToGet(method, queue, Objects.requireNonNull(result));
+          } else {
+            methods.await(operations().successor(queue, error), next -> get(method, next));
+          }
+        },
+        late -> requeueLate(method, queue.ref(), late));
   }
 
   private void replyToGet(BasicGet method, QueueDefinition queue, GetResult result) {

@@ -119,25 +119,6 @@ final class MethodQueue {
 
   /** Continues the current method with the broker's answer; a refusal closes the channel. */
   <T> void await(CompletableFuture<T> answer, Consumer<? super T> then) {
-    await(answer, then, late -> {});
-  }
-
-  /** As {@link #await}, but goes on at once if this node knows the answer. */
-  <T> void find(CompletableFuture<T> lookup, Consumer<? super T> then) {
-    if (lookup.isDone()) {
-      then.accept(lookup.join());
-    } else {
-      await(lookup, then);
-    }
-  }
-
-  /**
-   * As the other {@code await}.
-   *
-   * @param onLate receives the answer if the channel is closed by then
-   */
-  <T> void await(
-      CompletableFuture<T> answer, Consumer<? super T> then, Consumer<? super T> onLate) {
     if (answer.isCompletedExceptionally()) {
       answer.join(); // throws: the client gets this error before the answer to a later frame
     }
@@ -149,7 +130,16 @@ final class MethodQueue {
           }
           then.accept(Objects.requireNonNull(value));
         },
-        onLate);
+        late -> {});
+  }
+
+  /** As {@link #await}, but goes on at once if this node knows the answer. */
+  <T> void find(CompletableFuture<T> lookup, Consumer<? super T> then) {
+    if (lookup.isDone()) {
+      then.accept(lookup.join());
+    } else {
+      await(lookup, then);
+    }
   }
 
   /** {@link #await} for an answer without a value. */
@@ -157,7 +147,11 @@ final class MethodQueue {
     await(answer.thenApply(nothing -> Boolean.TRUE), done -> then.run());
   }
 
-  /** {@link #await} that passes a refusal to {@code then} too. */
+  /**
+   * {@link #await} that passes a refusal to {@code then} too.
+   *
+   * @param onLate receives the answer if the channel is closed by then
+   */
   <T> void awaitOutcome(
       CompletableFuture<T> answer,
       BiConsumer<? super @Nullable T, ? super @Nullable Throwable> then,

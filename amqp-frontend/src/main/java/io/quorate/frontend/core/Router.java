@@ -28,6 +28,9 @@ final class Router {
   private boolean wasRefreshed;
   private long refreshedNanos;
 
+  /** An AMQP 1.0 link goes on after a missing exchange: not each message may cost a refresh. */
+  private boolean wasExchangeMissing;
+
   Router(Broker broker, String vhost, LongSupplier nanoClock) {
     this.broker = broker;
     this.vhost = vhost;
@@ -51,11 +54,15 @@ final class Router {
       requireSender(access, user, message);
       queues = find(message);
     }
-    if (!isRefreshed) {
-      return queues == null || (queues.isEmpty() && !isEmptyRouteCertain()) ? null : queues;
+    if (isRefreshed) {
+      refreshedNanos = nanoClock.getAsLong();
+      wasRefreshed = true;
+      wasExchangeMissing = queues == null;
+    } else if (queues == null
+        ? !wasExchangeMissing || !isEmptyRouteCertain()
+        : queues.isEmpty() && !isEmptyRouteCertain()) {
+      return null;
     }
-    refreshedNanos = nanoClock.getAsLong();
-    wasRefreshed = true;
     if (queues == null) {
       throw RefusedException.noExchange(message.routingExchange(), vhost);
     }

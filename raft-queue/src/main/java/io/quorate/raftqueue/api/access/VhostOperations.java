@@ -112,7 +112,9 @@ public final class VhostOperations {
 
   /** As {@link #declareQueue}, with a name that the broker has chosen: it may be a reserved one. */
   public CompletableFuture<Declared> declareServerNamedQueue(NewQueue queue) {
-    access.declareQueue(queue.name(), queue.arguments());
+    // a pattern must not be found in the random part by chance
+    String prefix = queue.name().substring(0, queue.name().indexOf('-') + 1);
+    access.declareQueue(prefix + "A".repeat(22), queue.arguments());
     return declare(queue);
   }
 
@@ -198,7 +200,7 @@ public final class VhostOperations {
   }
 
   /** Asks the leader of a queue, and again for each {@link #successor}. */
-  public <T> CompletableFuture<T> ask(
+  private <T> CompletableFuture<T> ask(
       QueueDefinition queue, Function<QueueDefinition, CompletableFuture<T>> request) {
     return request
         .apply(queue)
