@@ -274,7 +274,11 @@ public final class GenerateProtocol {
       }
       bit = 0;
       out.append("    ").append(f.reserved() ? "" : f.javaType() + " " + f.javaName() + " = ");
-      out.append("in.at(\"").append(f.name()).append("\").").append(f.readCallOfMethod()).append(";\n");
+      out.append("in.at(\"")
+          .append(f.name())
+          .append("\").")
+          .append(f.readCallOfMethod())
+          .append(";\n");
     }
     List<String> names = m.components().stream().map(Field::javaName).toList();
     out.append("    return new ").append(m.javaName()).append('(').append(String.join(", ", names));

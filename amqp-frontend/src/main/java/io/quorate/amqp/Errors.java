@@ -22,8 +22,8 @@ import io.quorate.frontend.core.Refusals;
 import io.quorate.raftqueue.api.RefusedException;
 
 /**
- * The errors of AMQP 0-9-1: their reply codes, what they close, and their texts. The texts
- * are RabbitMQ's where it has one, since users and their tools know them.
+ * The errors of AMQP 0-9-1: their reply codes, what they close, and their texts. The texts are
+ * RabbitMQ's where it has one, since users and their tools know them.
  *
  * <p>The refusals that all protocols share have their texts already, see {@link #fromBroker}.
  */

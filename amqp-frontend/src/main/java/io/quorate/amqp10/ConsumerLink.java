@@ -369,12 +369,14 @@ final class ConsumerLink extends Link {
   private void ackBeforeSending(Delivery delivery) {
     ConsumerHandle consumer = subscription().handle();
     CompletableFuture<Outcome> acked = new CompletableFuture<>();
-    context.broker().ack(
-        consumer.queue(),
-        consumer.id(),
-        new long[] {delivery.getPosition()},
-        true,
-        acked::complete);
+    context
+        .broker()
+        .ack(
+            consumer.queue(),
+            consumer.id(),
+            new long[] {delivery.getPosition()},
+            true,
+            acked::complete);
     session.outgoing().holdUntil(() -> acked.getNow(Outcome.UNKNOWN) != Outcome.UNKNOWN);
     events.post(
         acked,

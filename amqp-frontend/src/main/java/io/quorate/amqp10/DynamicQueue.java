@@ -93,6 +93,10 @@ final class DynamicQueue {
     QueueDefinition declared = queue;
     return declared == null
         ? CompletableFuture.completedFuture(0L)
-        : link.session.connection().context().protocolQueues().delete(declared, DeleteCondition.NONE);
+        : link.session
+            .connection()
+            .context()
+            .protocolQueues()
+            .delete(declared, DeleteCondition.NONE);
   }
 }

@@ -262,7 +262,9 @@ final class PublisherLink extends Link {
     }
     if (message.exceeds(maxMessageBytes)) {
       throw EndpointException.link(
-          Condition.MESSAGE_SIZE_EXCEEDED, "body size: expected %d octets at most", maxMessageBytes);
+          Condition.MESSAGE_SIZE_EXCEEDED,
+          "body size: expected %d octets at most",
+          maxMessageBytes);
     }
     return message;
   }

@@ -125,7 +125,8 @@ final class SubscriptionQueue {
    * JMS lets a subscription replace one of the same name to another topic, or with another
    * selector, unless it is in use.
    */
-  private CompletableFuture<Long> deleteOther(BindingDefinition wanted, VhostOperations operations) {
+  private CompletableFuture<Long> deleteOther(
+      BindingDefinition wanted, VhostOperations operations) {
     QueueDefinition known = broker.catalog().queue(owner.vhost(), name);
     return known == null || broker.catalog().bindings(known).stream().allMatch(wanted::equals)
         ? CompletableFuture.completedFuture(0L)

@@ -113,7 +113,8 @@ final class Publisher {
     @Override
     protected boolean takeOver(Message sent, PublishOptions options, List<QueueRef> queues) {
       return message.qos() == 2
-          && handshakes.publish(message.packetId(), new Commit.Publish(sent, options, queues), this);
+          && handshakes.publish(
+              message.packetId(), new Commit.Publish(sent, options, queues), this);
     }
 
     @Override

@@ -101,7 +101,8 @@ final class Will {
                                 delayed,
                                 page.messages().get(0).getDelivery().getMessage()));
     return published
-        .thenCompose(done -> connection.context().protocolQueues().delete(delayed, DeleteCondition.NONE))
+        .thenCompose(
+            done -> connection.context().protocolQueues().delete(delayed, DeleteCondition.NONE))
         .thenApply(ready -> true);
   }
 
@@ -122,7 +123,10 @@ final class Will {
                 metrics.dropped(DropReason.UNROUTABLE);
               } else {
                 Message published = MqttFormat.publishWill(will, System.currentTimeMillis());
-                connection.context().protocolQueues().store(published, routed, metrics::publishedUnconfirmed);
+                connection
+                    .context()
+                    .protocolQueues()
+                    .store(published, routed, metrics::publishedUnconfirmed);
               }
               return true;
             });

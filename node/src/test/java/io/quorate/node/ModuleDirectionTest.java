@@ -26,6 +26,10 @@ class ModuleDirectionTest {
     RAFT_QUEUE, "io.quorate.log..", "io.quorate.link.."
   };
 
+  private static final String[] FRONTEND = {
+    "io.quorate.frontend..", "io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt.."
+  };
+
   private static final String[] OLD_DATA = {"io.quorate.raftqueue.legacy..", "io.quorate.legacy.."};
 
   /** Each area declares its settings in a class such as {@code ShardSettings}. */
@@ -35,7 +39,7 @@ class ModuleDirectionTest {
   static final ArchRule frontendDependsOnTheApiOfRaftQueueAlone =
       noClasses()
           .that()
-          .resideInAPackage("io.quorate.amqp..")
+          .resideInAnyPackage(FRONTEND)
           .should()
           .dependOnClassesThat(
               resideInAnyPackage(RAFT_QUEUE_AND_FORMATS)
@@ -57,7 +61,7 @@ class ModuleDirectionTest {
   static final ArchRule frontendDoesNotDependOnAdminOrNode =
       noClasses()
           .that()
-          .resideInAPackage("io.quorate.amqp..")
+          .resideInAnyPackage(FRONTEND)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.quorate.admin..", "io.quorate.node..")
@@ -69,8 +73,8 @@ class ModuleDirectionTest {
           .that()
           .resideInAPackage("io.quorate.admin..")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("io.quorate.amqp..", "io.quorate.node..")
+          .dependOnClassesThat(
+              resideInAnyPackage(FRONTEND).or(resideInAnyPackage("io.quorate.node..")))
           .because("the node connects them");
 
   @ArchTest
@@ -79,8 +83,9 @@ class ModuleDirectionTest {
           .that()
           .resideInAPackage(RAFT_QUEUE)
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("io.quorate.amqp..", "io.quorate.admin..", "io.quorate.node..")
+          .dependOnClassesThat(
+              resideInAnyPackage(FRONTEND)
+                  .or(resideInAnyPackage("io.quorate.admin..", "io.quorate.node..")))
           .because("raft-queue is the lowest module");
 
   @ArchTest
@@ -90,7 +95,8 @@ class ModuleDirectionTest {
           .resideInAnyPackage("io.quorate.node.*..")
           .should()
           .dependOnClassesThat(
-              resideInAnyPackage(RAFT_QUEUE, "io.quorate.amqp..", "io.quorate.admin..")
+              resideInAnyPackage(RAFT_QUEUE, "io.quorate.admin..")
+                  .or(resideInAnyPackage(FRONTEND))
                   .and(resideOutsideOfPackages(RAFT_QUEUE_API))
                   .and(not(SETTINGS)))
           .because("one package connects the modules");

@@ -1,6 +1,5 @@
 package io.quorate.node;
 
-import com.rabbitmq.client.MessageProperties;
 import static io.quorate.node.Way.TOPIC;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import com.rabbitmq.client.MessageProperties;
 import io.quorate.node.Way.Login;
 import java.nio.file.Path;
 import java.util.EnumSet;

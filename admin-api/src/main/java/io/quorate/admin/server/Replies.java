@@ -155,9 +155,9 @@ public final class Replies {
     return switch (reason) {
       case NOT_FOUND -> Status.NOT_FOUND;
       case PRECONDITION_FAILED, PROTECTED, RESOURCE_LOCKED -> Status.FAILED_PRECONDITION;
-      case ACCESS_REFUSED -> Status.PERMISSION_DENIED;
+      case ACCESS_REFUSED, NOT_ALLOWED -> Status.PERMISSION_DENIED;
       case COMMAND_INVALID -> Status.INVALID_ARGUMENT;
-      case UNAVAILABLE -> Status.UNAVAILABLE;
+      case UNAVAILABLE, CONNECTION_FORCED, RESOURCE_EXHAUSTED -> Status.UNAVAILABLE;
     };
   }
 

@@ -203,7 +203,9 @@ final class MethodDispatcher {
     methods.find(operations().readableQueue(name), queue -> get(method, queue));
   }
 
-  /** Asks the successor of a deleted queue only while the channel is open: a get takes a message. */
+  /**
+   * Asks the successor of a deleted queue only while the channel is open: a get takes a message.
+   */
   private void get(BasicGet method, QueueDefinition queue) {
     methods.awaitOutcome(
         Subscription.getOne(broker, queue, method.noAck()),

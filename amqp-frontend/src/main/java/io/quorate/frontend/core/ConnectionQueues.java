@@ -70,8 +70,8 @@ public final class ConnectionQueues {
   }
 
   /**
-   * Deletes the exclusive queues, with retries until the broker has done it. The future completes after the
-   * first attempt, successful or not.
+   * Deletes the exclusive queues, with retries until the broker has done it. The future completes
+   * after the first attempt, successful or not.
    */
   CompletableFuture<?> deleteExclusive() {
     CompletableFuture<?> declared = declarations;

@@ -202,13 +202,13 @@ public final class Publishing {
     CompletableFuture<Void> committed = broker.commit(commit);
     flowControl.charge(commit);
     events.post(
-            committed,
-            (done, error) -> {
-              flowControl.onPublishAnswered(inFlight);
-              if (!routed.isEmpty()) {
-                countAnswer(startNanos);
-              }
-            });
+        committed,
+        (done, error) -> {
+          flowControl.onPublishAnswered(inFlight);
+          if (!routed.isEmpty()) {
+            countAnswer(startNanos);
+          }
+        });
     return committed;
   }
 }

@@ -175,7 +175,9 @@ public class Subscription {
     }
   }
 
-  /** Requeues messages that were not sent, and clears the collection. With auto-ack they are lost. */
+  /**
+   * Requeues messages that were not sent, and clears the collection. With auto-ack they are lost.
+   */
   public final void giveBack(Collection<Delivery> unsent, AckSender sender) {
     if (isAutoAck) {
       context.metrics().dropped(DropReason.CONSUMER_GONE, unsent.size());

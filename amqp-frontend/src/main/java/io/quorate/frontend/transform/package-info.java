@@ -1,6 +1,6 @@
 /**
- * Transformations of messages for their consumers. {@link io.quorate.frontend.transform.Transformation}
- * knows names and values only, not AMQP's encoding.
+ * Transformations of messages for their consumers. {@link
+ * io.quorate.frontend.transform.Transformation} knows names and values only, not AMQP's encoding.
  */
 @NullMarked
 package io.quorate.frontend.transform;

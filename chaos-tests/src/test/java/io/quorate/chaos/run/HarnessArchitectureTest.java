@@ -64,7 +64,11 @@ class HarnessArchitectureTest {
       noClasses()
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("io.quorate.raftqueue..", "io.quorate.amqp..", "io.quorate.node..")
+          .resideInAnyPackage(
+              "io.quorate.raftqueue..",
+              "io.quorate.frontend..",
+              "io.quorate.amqp..",
+              "io.quorate.node..")
           .because("the harness sees what a user sees")
           .allowEmptyShould(true);
 }
