@@ -422,6 +422,8 @@ public final class GenerateProtocol {
     }
     return filled(
         "BasicProperties.java",
+        "import java.util.Map;",
+        "import io.quorate.frontend.wire.WireWriter;\nimport java.util.Map;",
         "@COMPONENTS@",
         String.join(",\n", components),
         "@ALL_FLAGS@",

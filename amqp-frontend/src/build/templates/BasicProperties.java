@@ -1,6 +1,5 @@
 package io.quorate.amqp.protocol;
 
-import io.quorate.frontend.wire.WireWriter;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
