@@ -87,7 +87,7 @@ public final class BackupRestore {
   }
 
   private void run() throws IOException {
-    Path data = ClusterMember.raftDirectory(config);
+    Path data = config.raftDirectory();
     Path marker = config.dataDir().resolve(RESTORED);
     if (!isEmpty(data)) {
       if (!Files.exists(marker)

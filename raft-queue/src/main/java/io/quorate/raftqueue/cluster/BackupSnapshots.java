@@ -41,7 +41,6 @@ final class BackupSnapshots {
   private static final int CHUNK_BYTES = 512 << 10;
 
   private static final long BARRIER_TIMEOUT_MS = 20_000;
-  static final long SNAPSHOT_TIMEOUT_MS = 120_000;
 
   /**
    * @param reader on whose behalf the snapshot exists
@@ -96,7 +95,7 @@ final class BackupSnapshots {
         .await(group)
         .orTimeout(BARRIER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .thenComposeAsync(current -> write(replica, files), io)
-        .orTimeout(SNAPSHOT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        .orTimeout(NodeRpc.SNAPSHOT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .thenApplyAsync(index -> describe(id, replica.status().term(), index), io)
         .whenComplete(
             (reply, failure) -> {

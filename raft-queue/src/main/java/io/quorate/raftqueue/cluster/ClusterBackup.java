@@ -123,7 +123,7 @@ final class ClusterBackup implements Backup {
     Integer node = candidates.poll();
     if (node == null) {
       return RefusedException.future(
-          Reason.UNAVAILABLE, MembershipTask.name(group) + ": no replica can be reached");
+          Reason.UNAVAILABLE, Members.groupName(group) + ": no replica can be reached");
     }
     return (node == self ? local.create(group, this) : rpc.createSnapshot(node, group))
         .thenAccept(snapshot -> add(group, node, snapshot))
@@ -154,7 +154,7 @@ final class ClusterBackup implements Backup {
         Reason.UNAVAILABLE,
         "no backup of %s from node %d: %s; try again"
             .formatted(
-                MembershipTask.name(group),
+                Members.groupName(group),
                 node,
                 Objects.requireNonNullElse(
                     RefusedException.cause(failure).getMessage(), "no reply in time")));
@@ -164,7 +164,7 @@ final class ClusterBackup implements Backup {
     int group = current.group().getGroup();
     long snapshot = current.snapshot().getSnapshot();
     SnapshotFile read = current.snapshot().getFiles(file);
-    String name = MembershipTask.name(group).replace(' ', '-') + "/" + read.getName();
+    String name = Members.groupName(group).replace(' ', '-') + "/" + read.getName();
     return (current.node() == self
             ? local.read(snapshot, file, offset)
             : rpc.readSnapshot(current.node(), snapshot, file, offset))

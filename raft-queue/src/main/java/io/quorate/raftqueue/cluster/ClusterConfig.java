@@ -62,6 +62,11 @@ public record ClusterConfig(
     return nodes.stream().filter(node -> node.id() == nodeId).findFirst().orElseThrow();
   }
 
+  /** The directory with the Raft groups of this node. */
+  Path raftDirectory() {
+    return dataDir.resolve("raft");
+  }
+
   /** Whether this node joins a cluster that exists. Otherwise it founds one with the others. */
   boolean joins() {
     return !settings.get(ClusterSettings.JOIN).isEmpty();

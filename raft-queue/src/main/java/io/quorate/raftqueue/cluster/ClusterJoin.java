@@ -98,7 +98,7 @@ public record ClusterJoin(String cluster, String directory, int node, String hos
 
   /** A member of release 0.1.0 lets a node join at the address of another member. */
   private void warnIfAddressIsShared(Membership membership, int self) {
-    Membership.Node other = MembershipTask.findOtherAt(membership, self, host, port);
+    Membership.Node other = NodeAdmission.findOtherAt(membership, self, host, port);
     if (other != null) {
       LOG.warn(
           "node {} has the address of this node, so nodes of release 0.1.0 show it as running. If"

@@ -1,25 +1,13 @@
 package io.quorate.raftqueue.cluster;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Metrics;
-import io.quorate.link.v1.CatalogRequest;
-import io.quorate.link.v1.FromNode;
-import io.quorate.link.v1.JoinReply;
-import io.quorate.link.v1.JoinRequest;
-import io.quorate.link.v1.LeaderNotice;
-import io.quorate.link.v1.Ping;
-import io.quorate.link.v1.Removed;
-import io.quorate.link.v1.ToNode;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.RemovedException;
@@ -30,9 +18,7 @@ import io.quorate.raftqueue.catalog.replica.ReadBarrier;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.LimitSettings;
-import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
-import io.quorate.raftqueue.link.InboundLink;
 import io.quorate.raftqueue.link.LinkIdentity;
 import io.quorate.raftqueue.link.LinkListener;
 import io.quorate.raftqueue.link.LinkServer;
@@ -41,16 +27,11 @@ import io.quorate.raftqueue.link.Router;
 import io.quorate.raftqueue.link.route.Relay;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
-import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.shard.ShardSettings;
-import io.quorate.raftqueue.shard.UnreplicatedGroup;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -64,77 +45,69 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A node's part in the cluster: its replicas of Raft groups, its links, and its clients of all
- * shards. Creates these parts and passes events between them. Thread-safe once it is open.
+ * shards. Creates, connects and closes these parts. Thread-safe once it is open.
+ *
+ * <p>{@link NodeStart} starts the parts, and {@link LinkDispatcher} and {@link CatalogEvents} pass
+ * events to them. These three read the fields of this class, because the parts that produce the
+ * events must exist before the parts that receive them.
  */
 public final class ClusterMember implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterMember.class);
-
-  private final ClusterConfig config;
-  private final StoredLevel level;
+  final ClusterConfig config;
+  final StoredLevel level;
   private final @Nullable ClusterKey key;
-  private final long incarnation;
-  private final PublisherFlowControl flowControl;
-  private final DiskAlarm diskAlarm;
-  private final DiskSpace diskSpace = new DiskSpace();
-  private final Problems problems = new Problems(System::nanoTime);
-  private final ScheduledExecutorService background;
+  final long incarnation;
+  final PublisherFlowControl flowControl;
+  final DiskAlarm diskAlarm;
+  final DiskSpace diskSpace = new DiskSpace();
+  final Problems problems = new Problems(System::nanoTime);
+  final ScheduledExecutorService background;
 
   // Nodes
-  private final LeaderDirectory leaders = new LeaderDirectory();
-  private final ClusterClock clock = new ClusterClock(System::currentTimeMillis, System::nanoTime);
-  private final NodeLinks links;
+  final LeaderDirectory leaders = new LeaderDirectory();
+  final ClusterClock clock = new ClusterClock(System::currentTimeMillis, System::nanoTime);
+  final NodeLinks links;
   private final LinkIdentity identity;
-  private final LinkListener linkEvents = new LinkEvents();
+  private final LinkListener linkEvents = new LinkDispatcher(this);
   private final LinkServer linkServer;
-  private final Router router;
-  private final NodeRpc rpc;
-  private final ReplicaRequests replicaRequests;
-  private final RatisNode raft;
-  private final LostNodes lost;
+  final Router router;
+  final NodeRpc rpc;
+  final ReplicaRequests replicaRequests;
+  final RatisNode raft;
+  final LostNodes lost;
 
   /** The Raft groups with a replica on this node, by number. */
-  private final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
+  final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
+
+  final LocalGroups localGroups;
 
   // The catalog
-  private final LocalCatalog catalog;
-  private final Members members;
-  private final PropagationTracker propagation;
-  private final CatalogReplica catalogReplica;
-  private final CatalogMessenger catalogMessenger;
+  final CatalogEvents catalogEvents = new CatalogEvents(this);
+  final LocalCatalog catalog;
+  final Members members;
+  final PropagationTracker propagation;
+  final CatalogReplica catalogReplica;
+  final CatalogMessenger catalogMessenger;
 
   // Shards
-  private final ShardReplicas replicas;
+  final ShardReplicas replicas;
   private final ReplicaReadiness readiness;
-  private final QueueQuarantine quarantine;
-  private final LedgerMetrics ledgers = new LedgerMetrics();
-  private final Map<Integer, ShardClient> clients = new ConcurrentHashMap<>();
+  final QueueQuarantine quarantine;
+  final Map<Integer, ShardClient> clients = new ConcurrentHashMap<>();
   private final Session session;
   private final AtomicLong consumerIds = new AtomicLong();
-  private final AtomicLong deletedQueues = new AtomicLong();
 
   private final ClusterView status;
   private final ClusterBroker broker;
-  private final MembershipTask membership;
-  private final MaintenanceTasks maintenance;
-  private final FitnessMonitor fitness;
-  private final CompletableFuture<Void> announced = new CompletableFuture<>();
+  final MembershipTask membership;
+  final NodeAdmission admission;
+  final MaintenanceTasks maintenance;
+  final FitnessMonitor fitness;
+  final NodeStart start = new NodeStart(this);
   private final CompletableFuture<Void> failed = new CompletableFuture<>();
-  private volatile MeterRegistry meters = Metrics.globalRegistry;
-
-  /** Version of the membership for which there are clients. */
-  private volatile long membershipVersion;
-
-  /**
-   * Whether the replicas on disk have started. Until then the membership must start none: a single
-   * node leads the catalog before it has started its shards.
-   */
-  private volatile boolean groupsStarted;
 
   private volatile boolean closed;
 
@@ -169,9 +142,9 @@ public final class ClusterMember implements AutoCloseable {
       DeadLetterFormat deadLetters,
       LongSupplier usableBytes)
       throws IOException {
-    ClusterMember member = new ClusterMember(config, deadLetters, usableBytes);
+    ClusterMember member = new ClusterMember(config, registry, deadLetters, usableBytes);
     try {
-      member.start(registry);
+      member.start.run(registry);
     } catch (IOException | RuntimeException e) {
       member.close();
       throw e;
@@ -188,7 +161,11 @@ public final class ClusterMember implements AutoCloseable {
     return config.nodes().size() == 1 && !config.joins() ? ClusterKey.random() : null;
   }
 
-  private ClusterMember(ClusterConfig given, DeadLetterFormat deadLetters, LongSupplier usableBytes)
+  private ClusterMember(
+      ClusterConfig given,
+      MeterRegistry meters,
+      DeadLetterFormat deadLetters,
+      LongSupplier usableBytes)
       throws IOException {
     this.level = StoredLevel.read(given.dataDir(), Release.THIS); // before anything is written
     this.lost = new LostNodes(given, groups.keySet());
@@ -207,7 +184,8 @@ public final class ClusterMember implements AutoCloseable {
     this.rpc = new NodeRpc(links);
 
     this.catalog =
-        new LocalCatalog(this::queueDeleted, ClusterSettings.catalogBytes(config.settings()));
+        new LocalCatalog(
+            catalogEvents::onQueueDeleted, ClusterSettings.catalogBytes(config.settings()));
     this.members = new Members(config, catalog);
     this.propagation =
         new PropagationTracker(
@@ -219,7 +197,7 @@ public final class ClusterMember implements AutoCloseable {
             catalog,
             config.nodeId(),
             incarnation,
-            new CatalogCallbacks(),
+            catalogEvents,
             propagation,
             background,
             config.settings().get(ShardSettings.SNAPSHOT_BYTES));
@@ -253,9 +231,10 @@ public final class ClusterMember implements AutoCloseable {
     problems.add(router);
     this.raft =
         RatisNode.create(
-            ratisConfig(),
+            LocalGroups.ratisConfig(config, members, key),
             List.of(linkServer.service()),
             Map.of(LinkServer.MAGIC, linkServer::accept, Relay.MAGIC, router.relay()::accept));
+    this.localGroups = new LocalGroups(config, raft, groups, replicas, meters, this::fail);
     BackupSnapshots snapshots =
         new BackupSnapshots(config, groups, readBarrier, raft, replicas.snapshotWriter());
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
@@ -317,7 +296,11 @@ public final class ClusterMember implements AutoCloseable {
             status,
             diskSpace,
             lost,
-            new MembershipParts());
+            rpc,
+            localGroups,
+            this::follow,
+            this::onRemoved);
+    this.admission = new NodeAdmission(config.nodeId(), members, catalogReplica, status, lost);
     this.maintenance =
         new MaintenanceTasks(
             config,
@@ -340,7 +323,7 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /** Creates the clients of all shards and nodes that have none yet. */
-  private void createClients() {
+  void createClients() {
     Membership current = members.current();
     current.shards().keySet().forEach(this::createClient);
     current.nodes().keySet().forEach(node -> createClient(QueueRef.localShard(node)));
@@ -355,105 +338,17 @@ public final class ClusterMember implements AutoCloseable {
     }
   }
 
-  /**
-   * The nodes that this node knows at its start. The configuration may name founders that were
-   * removed; for the others the later address counts.
-   */
-  private List<RatisConfig.Peer> peers() {
-    List<RatisConfig.Peer> peers = new ArrayList<>();
-    config.nodes().forEach(n -> peers.add(new RatisConfig.Peer(n.id(), n.host(), n.raftPort())));
-    members.current().present().stream()
-        .filter(node -> node.id() != config.nodeId())
-        .forEach(node -> peers.add(new RatisConfig.Peer(node.id(), node.host(), node.raftPort())));
-    return peers;
-  }
-
-  /** The directory with the groups of a node. */
-  static Path raftDirectory(ClusterConfig config) {
-    return config.dataDir().resolve("raft");
-  }
-
-  private RatisConfig ratisConfig() {
-    return new RatisConfig(
-        config.cluster(),
-        linkEvents::clusterId,
-        config.nodeId(),
-        config.bindHost(),
-        peers(),
-        raftDirectory(config),
-        key,
-        new RatisConfig.Limits(
-            config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN),
-            config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MAX),
-            config.settings().size(ClusterSettings.APPEND_BYTES),
-            config.settings().size(ClusterSettings.SNAPSHOT_RATE)));
-  }
-
-  private void start(MeterRegistry registry) throws IOException {
-    meters = registry;
-    RaftGroup catalogGroup = raft.addGroup(RaftGroup.CATALOG, catalogReplica);
-    groups.put(RaftGroup.CATALOG, catalogGroup);
-    catalogReplica.join(catalogGroup);
-    if (lost.areNamed()) {
-      listen();
-      background.execute(() -> recover(catalogGroup));
+  private void follow(Membership.Node node) {
+    if (node.state() == Membership.State.REMOVED) {
+      links.removePeer(node.id());
     } else {
-      startGroups(catalogGroup);
-      listen();
-      startServing();
+      connect(node.id(), node.host(), node.raftPort());
     }
-  }
-
-  /** Starts when the groups that have lost their majority are recovered. */
-  private void recover(RaftGroup catalogGroup) {
-    try {
-      lost.recover(raft, links, rpc);
-      startGroups(catalogGroup);
-      startServing();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // this node closes
-    } catch (IOException | RuntimeException e) {
-      fail(e);
-    }
-  }
-
-  private void startGroups(RaftGroup catalogGroup) throws IOException {
-    Membership founders = config.founders();
-    boolean founds = !config.joins() && !raft.isStored(RaftGroup.CATALOG);
-    raft.startGroup(
-        catalogGroup, config.joins() ? List.of() : List.copyOf(founders.nodes().keySet()));
-    Map<RaftGroup, List<Integer>> shards = new LinkedHashMap<>();
-    for (int shard = 0; shard < ClusterSettings.MAX_SHARDS; shard++) {
-      if (founds ? founders.shardsOf(config.nodeId()).contains(shard) : raft.isStored(shard)) {
-        // Without effect if the log has the members, which it may not after a crash in the first
-        // second.
-        shards.put(addShard(shard), founders.groups().getOrDefault(shard, List.of()));
-      }
-    } // MembershipTask starts the others, when the catalog is known.
-    raft.startGroups(shards);
-  }
-
-  /** Opens the port, and connects to the other nodes. */
-  private void listen() throws IOException {
-    ClusterMetrics.register(
-        meters, config.nodeId(), flowControl, diskAlarm, replicas, links, deletedQueues);
-    maintenance.checkDisk(); // before the first publish
-    raft.start();
-    members.current().present().forEach(node -> connect(node.id(), node.host(), node.raftPort()));
-  }
-
-  private void startServing() {
-    startLocalShard();
-    announceStart();
-    maintenance.start(background);
-    fitness.start();
-    quarantine.start();
-    groupsStarted = true;
-    background.execute(membership::run); // this node may have to found the cluster
+    createClients();
   }
 
   /** Connects to a node, unless this node is connected to that address. */
-  private void connect(int node, String host, int port) {
+  void connect(int node, String host, int port) {
     PeerLink existing = links.peer(node);
     if (node == config.nodeId()
         || lost.contains(node)
@@ -472,332 +367,13 @@ public final class ClusterMember implements AutoCloseable {
     raft.setRoute(node, route);
   }
 
-  /** Creates the replica of a shard. Returns its group, which is not started yet. */
-  private RaftGroup addShard(int shard) {
-    ShardReplica replica = replicas.create(shard, config.settings());
-    ledgers.add(shard, replica, meters);
-    RaftGroup group = raft.addGroup(shard, replica);
-    groups.put(shard, group);
-    replica.join(new MeteredGroup(group, meters));
-    return group;
-  }
-
-  /** The parts that follow the membership of the cluster. */
-  private final class MembershipParts implements MembershipTask.Parts {
-
-    @Override
-    public void connect(Membership.Node node) {
-      if (node.state() == Membership.State.REMOVED) {
-        links.removePeer(node.id());
-      } else {
-        ClusterMember.this.connect(node.id(), node.host(), node.raftPort());
-      }
-      createClients();
-    }
-
-    @Override
-    public void addReplica(int shard, List<Integer> founders) {
-      LOG.info("shard {}: this node gets a replica", shard);
-      try {
-        raft.startGroup(addShard(shard), founders);
-      } catch (IOException e) {
-        fail(e);
-      }
-    }
-
-    @Override
-    public void removeReplica(int shard) {
-      RaftGroup removed = groups.remove(shard);
-      if (removed != null) {
-        LOG.info("shard {}: the replica of this node is deleted", shard);
-        try {
-          raft.removeGroup(removed);
-        } catch (IOException e) {
-          fail(e);
-        }
-        replicas.remove(shard);
-        ledgers.remove(shard, meters);
-      }
-    }
-
-    @Override
-    public CompletableFuture<@Nullable Membership> withoutLostNodes(Membership current) {
-      return lost.removeFrom(current, rpc);
-    }
-
-    @Override
-    public void onRemoved() {
-      ClusterMember.this.onRemoved();
-    }
-  }
-
-  /**
-   * Whether a node was removed, and the catalog does not count it any more. It may have been away
-   * and not know that.
-   */
-  private boolean isRemoved(int node) {
-    Membership.Node known = catalog.membership().nodes().get(node);
-    RaftGroup group = groups.get(RaftGroup.CATALOG);
-    List<Integer> voters = group == null ? List.of() : group.status().members();
-    return known != null
-        && known.state() == Membership.State.REMOVED
-        && !voters.isEmpty() // else they are changing, and may need that node
-        && !voters.contains(node);
-  }
-
-  private void startLocalShard() {
-    int shard = QueueRef.localShard(config.nodeId());
-    ShardReplica replica =
-        replicas.create(shard, config.settings().with(ShardSettings.ACK_DELAY_US, 0));
-    ledgers.add(shard, replica, meters);
-    replica.join(new UnreplicatedGroup(shard, config.nodeId(), incarnation, replica));
-    replica.onLeaderReady(incarnation);
-  }
-
-  /** Announces this start in the catalog: queues of the node's earlier process are deleted. */
-  private void announceStart() {
-    catalogReplica
-        .changeCatalog(new CatalogChange.NodeStarted(config.nodeId(), incarnation))
-        .whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                announced.complete(null);
-              } else if (RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE)) {
-                announceStart(); // a snapshot contains the request, and not its result
-              } else {
-                fail(failure);
-              }
-            });
-  }
-
-  private void onRemoved() {
+  void onRemoved() {
     fail(new RemovedException(config.nodeId()));
   }
 
-  private void fail(Throwable cause) {
+  void fail(Throwable cause) {
     if (!closed) {
       failed.completeExceptionally(cause);
-    }
-  }
-
-  // ---- events of the catalog
-
-  private void queueDeleted(QueueDefinition queue) {
-    if (links.ledGroups().contains(queue.ref().shard())) {
-      deletedQueues.incrementAndGet();
-    }
-    ShardReplica replica = replicas.get(queue.ref().shard());
-    if (replica != null) {
-      replica.definitionDeleted(queue.ref().id());
-    }
-  }
-
-  private void storeLevel(int changed) {
-    try {
-      level.raise(changed);
-    } catch (IOException e) {
-      fail(e);
-    }
-  }
-
-  private final class CatalogCallbacks implements CatalogReplica.Callbacks {
-    @Override
-    public void sendToLeader(CatalogRequest request) {
-      catalogMessenger.sendRequest(request);
-    }
-
-    @Override
-    public void onApplied(long index) {
-      Membership current = catalog.membership();
-      if (membershipVersion != current.version()) {
-        membershipVersion = current.version();
-        storeLevel(current.level());
-        createClients();
-      }
-      catalogMessenger.onApplied(index);
-      replicas.forEach(ShardReplica::catalogChanged);
-    }
-
-    @Override
-    public void onRestored() {
-      replicas.forEach(ShardReplica::deleteUndefinedQueues);
-    }
-
-    @Override
-    public void onLeading(long epoch) {
-      LOG.info("catalog: this node leads");
-      links.announceLeading(RaftGroup.CATALOG, epoch);
-      if (groupsStarted) {
-        background.execute(membership::run); // it may have to found the cluster
-      }
-    }
-
-    @Override
-    public void onNotLeading(long epoch) {
-      LOG.info("catalog: this node no longer leads");
-      links.announceNotLeading(RaftGroup.CATALOG, epoch);
-    }
-
-    @Override
-    public void onLogFailed(Throwable cause) {
-      fail(cause);
-    }
-  }
-
-  // ---- events of the links
-
-  private final class LinkEvents implements LinkListener {
-
-    @Override
-    public void inboundOpened(InboundLink link) {
-      if (lost.contains(link.node()) || isRemoved(link.node())) {
-        link.send(FromNode.newBuilder().setRemoved(Removed.getDefaultInstance()).build());
-        return;
-      }
-      links.addInbound(link);
-    }
-
-    @Override
-    public void inboundHasRoom(InboundLink link) {
-      replicas.forEach(ShardReplica::wake);
-    }
-
-    @Override
-    public void inboundClosed(InboundLink link) {
-      links.removeInbound(link);
-      replicaRequests.onClosed(link);
-      replicas.forEach(replica -> replica.routeClosed(link));
-      if (!links.isConnected(link.node())) {
-        flowControl.setAlarms(link.node(), NodeAlarms.NONE);
-      }
-      propagation.onReachabilityChanged();
-    }
-
-    @Override
-    public void received(InboundLink link, ToNode message) {
-      if (lost.contains(link.node())) {
-        return; // it may have deliveries from before the recovery
-      }
-      switch (message.getKindCase()) {
-        case TO_SHARD -> {
-          ShardReplica replica = replicas.get(message.getToShard().getShard());
-          if (replica != null) {
-            replica.receive(message.getToShard(), link);
-          }
-        }
-        case CATALOG_CHANGE -> catalogMessenger.onRequest(link, message.getCatalogChange());
-        case CATALOG_APPLIED ->
-            propagation.setApplied(link.node(), message.getCatalogApplied().getIndex());
-        case LOCATION -> membership.setLocation(link.node(), message.getLocation());
-        case QUARANTINE -> quarantine.onRequest(link, message.getQuarantine());
-        case RECOVERY_QUERY ->
-            link.send(
-                FromNode.newBuilder()
-                    .setRecovery(lost.reply(message.getRecoveryQuery().getId()))
-                    .build());
-        case REPLICA_QUERY,
-            TRANSFER,
-            MESSAGES_QUERY,
-            SNAPSHOT,
-            SNAPSHOT_READ,
-            SNAPSHOT_RELEASE,
-            ADMIN ->
-            replicaRequests.onRequest(link, message);
-        case HELLO, PING, KIND_NOT_SET -> {}
-      }
-    }
-
-    @Override
-    public CompletableFuture<JoinReply> join(JoinRequest request) {
-      return membership.join(request);
-    }
-
-    @Override
-    public void outboundOpened(PeerLink link) {
-      raft.reachable(link.node(), true);
-      link.send(ToNode.newBuilder().setLocation(MembershipTask.location(config)).build());
-      catalogMessenger.reportApplied();
-    }
-
-    @Override
-    public void outboundClosed(PeerLink link) {
-      raft.reachable(link.node(), false);
-      rpc.onClosed(link.node());
-      leaders.removeNode(link.node());
-      flowControl.setAlarms(link.node(), NodeAlarms.NONE);
-    }
-
-    @Override
-    public void received(PeerLink link, FromNode message) {
-      switch (message.getKindCase()) {
-        case FROM_SHARD -> {
-          ShardClient client = clients.get(message.getFromShard().getShard());
-          if (client != null) {
-            client.receive(message.getFromShard());
-          }
-        }
-        case LEADER -> {
-          LeaderNotice notice = message.getLeader();
-          if (notice.getLeads()) {
-            leaders.setLeader(notice.getGroup(), link.node(), notice.getEpoch());
-          } else {
-            leaders.removeLeader(notice.getGroup(), link.node(), notice.getEpoch());
-          }
-        }
-        case REMOVED -> onRemoved();
-        case CATALOG_CHANGE -> catalogReplica.handleReply(message.getCatalogChange());
-        case REPLICA, TRANSFER, MESSAGES, RECOVERY, SNAPSHOT, SNAPSHOT_DATA, ADMIN, QUARANTINE ->
-            rpc.onReply(message);
-        case HELLO, PONG, KIND_NOT_SET -> {}
-      }
-    }
-
-    @Override
-    public int level() {
-      return level.current();
-    }
-
-    @Override
-    public String clusterId() {
-      return members.current().clusterId();
-    }
-
-    @Override
-    public void releaseRefused(ReleaseException reason) {
-      fail(reason);
-    }
-
-    @Override
-    public Ping ping() {
-      Ping.Builder ping =
-          flowControl.alarms(config.nodeId()).toPing().toBuilder()
-              .addAllProblems(problems.report())
-              .putAllSilentMs(router.heardNodes())
-              .setClockMs(System.currentTimeMillis())
-              .setFitness(fitness.report(config.nodeId()).toMessage())
-              .setFreeDiskBytes(diskAlarm.bytesUntilAlarm());
-      for (int group : links.ledGroups()) {
-        ShardReplica replica = replicas.get(group);
-        if (replica != null) {
-          ping.putShardBytes(group, replica.stats().messageBytes());
-        }
-      }
-      Ping sent = ping.build();
-      diskSpace.read(config.nodeId(), sent);
-      return sent;
-    }
-
-    @Override
-    public void pinged(int node, Ping ping) {
-      flowControl.setAlarms(node, NodeAlarms.fromPing(ping));
-      diskSpace.read(node, ping);
-      fitness.onPing(node, ping);
-      problems.read(node, ping);
-    }
-
-    @Override
-    public void clockRead(int node, long clockMs, long ageNanos) {
-      clock.observe(node, clockMs, ageNanos);
     }
   }
 
@@ -860,8 +436,7 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   private boolean isReady(IntPredicate isSettled) {
-    return announced.isDone()
-        && !announced.isCompletedExceptionally()
+    return start.isAnnounced()
         && catalog.membership().version() > 0
         && members.current().groups().keySet().stream()
             .allMatch(
@@ -884,7 +459,7 @@ public final class ClusterMember implements AutoCloseable {
     return "node %d (%s), leaders %s, groups %s"
         .formatted(
             config.nodeId(),
-            announced.isDone() ? "announced" : "not announced yet",
+            start.isAnnounced() ? "announced" : "not announced yet",
             leaders,
             status.groups());
   }

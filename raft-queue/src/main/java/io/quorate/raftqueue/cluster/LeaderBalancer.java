@@ -178,7 +178,7 @@ final class LeaderBalancer {
   }
 
   private void transfer(int shard, int preferred) {
-    LOG.info("{}: transferring leadership to node {}", MembershipTask.name(shard), preferred);
+    LOG.info("{}: transferring leadership to node {}", Members.groupName(shard), preferred);
     status
         .transferLeadership(shard, preferred)
         .thenRun(() -> requiredTicks.remove(shard))
@@ -188,7 +188,7 @@ final class LeaderBalancer {
                   shard, 2 * MIN_TICKS, (ticks, first) -> Math.min(2 * ticks, MAX_TICKS));
               LOG.info(
                   "{}: leadership transfer failed: {}",
-                  MembershipTask.name(shard),
+                  Members.groupName(shard),
                   failure.getMessage());
               return null;
             });

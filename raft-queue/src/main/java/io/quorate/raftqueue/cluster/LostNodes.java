@@ -227,7 +227,7 @@ final class LostNodes {
       raft.continueAlone(group);
       LOG.warn(
           "{}: continues with the replica of this node, written until {}. {}",
-          MembershipTask.name(group),
+          Members.groupName(group),
           Instant.ofEpochMilli(own.writtenMs()),
           own.isInEveryMajority(nodes)
               ? "It has all confirmed operations"
@@ -236,7 +236,7 @@ final class LostNodes {
       LOG.warn(
           "{}: node {} has the last entry. The replica of this node is replaced; its files are in"
               + " {}",
-          MembershipTask.name(group),
+          Members.groupName(group),
           last,
           raft.setAside(group));
     }

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,11 @@ final class Members {
     this.founders = config.founders();
     this.catalog = catalog;
     this.stored = read(dataDir);
+  }
+
+  /** A Raft group as logs and errors name it. */
+  static String groupName(int group) {
+    return group == RaftGroup.CATALOG ? "catalog" : "shard " + group;
   }
 
   private static Membership read(Path dataDir) throws IOException {

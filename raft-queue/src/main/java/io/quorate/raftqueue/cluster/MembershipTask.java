@@ -1,18 +1,12 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.link.v1.JoinReply;
-import io.quorate.link.v1.JoinRequest;
 import io.quorate.link.v1.Location;
 import io.quorate.raftqueue.api.CatalogChange.PutMembership;
 import io.quorate.raftqueue.api.ClusterId;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.State;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.ReleaseException;
-import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
@@ -24,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,32 +39,6 @@ final class MembershipTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(MembershipTask.class);
 
-  /** The node's own parts. */
-  interface Parts {
-
-    /**
-     * Connects to a node at its present address, unless it is this one. Closes the connection to
-     * one that was removed.
-     */
-    void connect(Membership.Node node);
-
-    /**
-     * Starts a replica.
-     *
-     * @param founders see {@link io.quorate.raftqueue.raft.RaftNode#startGroup}
-     */
-    void addReplica(int shard, List<Integer> founders);
-
-    /** Closes a replica and deletes its files. */
-    void removeReplica(int shard);
-
-    /** See {@link LostNodes#removeFrom}. */
-    CompletableFuture<@Nullable Membership> withoutLostNodes(Membership current);
-
-    /** This node was removed and must stop. */
-    void onRemoved();
-  }
-
   private final ClusterConfig config;
   private final Members members;
   private final Map<Integer, RaftGroup> groups;
@@ -77,7 +46,10 @@ final class MembershipTask {
   private final ClusterStatus status;
   private final DiskSpace diskSpace;
   private final LostNodes lostNodes;
-  private final Parts parts;
+  private final NodeRpc rpc;
+  private final LocalGroups localGroups;
+  private final Consumer<Membership.Node> connect;
+  private final Runnable onRemoved;
   private final LevelTimer levelTimer;
 
   /** Groups whose Raft members this node is changing. */
@@ -97,6 +69,8 @@ final class MembershipTask {
 
   /**
    * @param groups the groups with a replica on this node, by number
+   * @param connect connects to a node at its present address, or disconnects a removed node
+   * @param onRemoved learns that this node was removed and must stop
    */
   MembershipTask(
       ClusterConfig config,
@@ -106,7 +80,10 @@ final class MembershipTask {
       ClusterStatus status,
       DiskSpace diskSpace,
       LostNodes lostNodes,
-      Parts parts) {
+      NodeRpc rpc,
+      LocalGroups localGroups,
+      Consumer<Membership.Node> connect,
+      Runnable onRemoved) {
     this.config = config;
     this.members = members;
     this.groups = groups;
@@ -114,7 +91,10 @@ final class MembershipTask {
     this.status = status;
     this.diskSpace = diskSpace;
     this.lostNodes = lostNodes;
-    this.parts = parts;
+    this.rpc = rpc;
+    this.localGroups = localGroups;
+    this.connect = connect;
+    this.onRemoved = onRemoved;
     this.levelTimer = new LevelTimer(config.settings().get(ClusterSettings.UPGRADE_AFTER));
     setLocation(config.nodeId(), location(config));
   }
@@ -174,110 +154,9 @@ final class MembershipTask {
             });
   }
 
-  // ---- as any member
-
   /** Another node has told where it is now. */
   void setLocation(int node, Location location) {
     locations.put(node, location);
-  }
-
-  /** Makes another node a member. See {@link io.quorate.raftqueue.link.LinkListener#join}. */
-  CompletableFuture<JoinReply> join(JoinRequest request) {
-    Membership current = members.current();
-    Membership.Node known =
-        current.nodes().values().stream()
-            .filter(node -> node.directory().equals(request.getDirectory()))
-            .findFirst()
-            .orElse(null);
-    if (current.version() == 0 || request.getDirectory().isEmpty()) {
-      return RefusedException.future(Reason.UNAVAILABLE, "the cluster is not founded yet");
-    }
-    Release release =
-        new Release(request.getRelease(), request.getMinLevel(), request.getMaxLevel());
-    if (!release.supports(current.level())) {
-      String needed =
-          "release %s, which node %d runs".formatted(Release.THIS.version(), config.nodeId());
-      return RefusedException.future(
-          Reason.PRECONDITION_FAILED,
-          String.valueOf(new ReleaseException(release, current.level(), needed).getMessage()));
-    }
-    if (known != null) {
-      return known.state() == State.REMOVED
-          ? RefusedException.future(
-              Reason.PRECONDITION_FAILED,
-              "node %d was removed: expected an empty data directory".formatted(known.id()))
-          : CompletableFuture.completedFuture(reply(known.id(), current));
-    }
-    int number = request.getNode() == 0 ? current.nodes().lastKey() + 1 : request.getNode();
-    if (current.nodes().containsKey(number)) {
-      return RefusedException.future(
-          Reason.PRECONDITION_FAILED,
-          "node.id %d belongs to another node, or did: expected a new number, or none"
-              .formatted(number));
-    }
-    Membership.Node occupant =
-        findOtherAt(current, number, request.getHost(), request.getRaftPort());
-    if (occupant != null) {
-      // Not final: the node asks again, and joins as soon as the member is removed or has moved.
-      return RefusedException.future(Reason.UNAVAILABLE, explainOccupied(occupant));
-    }
-    Membership next =
-        current.with(
-            new Membership.Node(
-                number,
-                request.getHost(),
-                request.getRaftPort(),
-                request.getZone(),
-                request.getDirectory(),
-                State.ACTIVE));
-    LOG.info("node {} joins at {}:{}", number, request.getHost(), request.getRaftPort());
-    return catalog
-        .changeCatalog(new PutMembership(next))
-        .handle(
-            (done, failure) -> {
-              if (failure != null) {
-                // Another change of the membership may have come first.
-                throw new RefusedException(
-                    Reason.UNAVAILABLE, String.valueOf(failure.getMessage()));
-              }
-              return reply(number, next);
-            });
-  }
-
-  /**
-   * Returns a node of the cluster other than {@code self} that has an address; null if none has.
-   */
-  static Membership.@Nullable Node findOtherAt(
-      Membership current, int self, String host, int port) {
-    return current.present().stream()
-        .filter(node -> node.id() != self)
-        .filter(node -> node.host().equalsIgnoreCase(host) && node.raftPort() == port)
-        .findFirst()
-        .orElse(null);
-  }
-
-  /** Tells the operator what to do about a new node at the address of a member. */
-  private String explainOccupied(Membership.Node member) {
-    String advice;
-    if (member.state() == State.LEAVING || lostNodes.contains(member.id())) {
-      advice = "That node is being removed, and the new node can join afterwards";
-    } else if (status.isReachable(member.id())) {
-      advice = "That node is running, so give the new node another cluster.address";
-    } else {
-      advice =
-          ("If that node has lost its data, run 'quorate node remove %d', and the new node can join"
-                  + " afterwards. Otherwise start that node with its data directory")
-              .formatted(member.id());
-    }
-    return "the address %s:%d belongs to node %d. %s"
-        .formatted(member.host(), member.raftPort(), member.id(), advice);
-  }
-
-  private static JoinReply reply(int node, Membership membership) {
-    return JoinReply.newBuilder()
-        .setNode(node)
-        .setMembership(CatalogCodec.encode(membership))
-        .build();
   }
 
   // ---- as a node
@@ -287,12 +166,10 @@ final class MembershipTask {
     if (current.version() == 0 || self == null) {
       return;
     }
-    for (Membership.Node node : current.nodes().values()) {
-      parts.connect(node);
-    }
+    current.nodes().values().forEach(connect);
     if (self.state() == State.REMOVED) {
       // Until the catalog has removed this node, its majority may need it.
-      ifNoMember(RaftGroup.CATALOG, parts::onRemoved);
+      ifNoMember(RaftGroup.CATALOG, onRemoved);
     }
     current
         .shards()
@@ -303,9 +180,9 @@ final class MembershipTask {
               boolean isUnused = unused.remove(shard);
               if (isWanted && !exists) {
                 boolean founds = current.founding().contains(shard);
-                parts.addReplica(shard, founds ? replicas : List.of());
+                localGroups.startShard(shard, founds ? replicas : List.of());
               } else if (!isWanted && isUnused) {
-                parts.removeReplica(shard);
+                localGroups.removeShard(shard);
               } else if (!isWanted && exists) {
                 ifNoMember(shard, () -> unused.add(shard));
               }
@@ -376,21 +253,18 @@ final class MembershipTask {
   private void changeVoters(RaftGroup raft, List<Integer> from, List<Integer> to) {
     int group = raft.id();
     changing.add(group);
-    LOG.info("{}: changing the replicas from nodes {} to {}", name(group), from, to);
+    LOG.info("{}: changing the replicas from nodes {} to {}", Members.groupName(group), from, to);
     raft.changeMembers(from, to)
         .whenComplete(
             (done, failure) -> {
               changing.remove(group);
               if (failure == null) {
-                LOG.info("{}: the replicas are on nodes {}", name(group), to);
+                LOG.info("{}: the replicas are on nodes {}", Members.groupName(group), to);
               } else {
-                LOG.info("{}: replicas not changed: {}", name(group), failure.getMessage());
+                LOG.info(
+                    "{}: replicas not changed: {}", Members.groupName(group), failure.getMessage());
               }
             });
-  }
-
-  static String name(int group) {
-    return group == RaftGroup.CATALOG ? "catalog" : "shard " + group;
   }
 
   // ---- as the leader of the catalog
@@ -423,8 +297,8 @@ final class MembershipTask {
     }
     planning = true;
     if (lostNodes.areIn(current)) {
-      parts
-          .withoutLostNodes(current)
+      lostNodes
+          .removeFrom(current, rpc)
           .whenComplete(
               (next, failure) -> {
                 planning = false;

@@ -43,6 +43,7 @@ final class NodeRpc {
   private static final long TRANSFER_TIMEOUT_MS = 10_000;
   private static final long QUARANTINE_TIMEOUT_MS = 4_000;
   private static final long READ_TIMEOUT_MS = 60_000;
+  static final long SNAPSHOT_TIMEOUT_MS = 120_000;
 
   private record Request(int other, CompletableFuture<FromNode> reply) {}
 
@@ -162,7 +163,7 @@ final class NodeRpc {
                 ToNode.newBuilder()
                     .setSnapshot(SnapshotRequest.newBuilder().setId(id).setGroup(group))
                     .build(),
-            BackupSnapshots.SNAPSHOT_TIMEOUT_MS)
+            SNAPSHOT_TIMEOUT_MS)
         .thenApply(
             message -> {
               requireSuccess(message.getSnapshot().getFailure());

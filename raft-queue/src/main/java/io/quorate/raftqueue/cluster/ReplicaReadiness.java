@@ -80,7 +80,7 @@ final class ReplicaReadiness implements Problem.Source {
   private String describe(int group, Standing standing) {
     return "%s: the replica on node %d %s"
         .formatted(
-            MembershipTask.name(group),
+            Members.groupName(group),
             node,
             standing == Standing.BEHIND
                 ? "has not caught up with the leader yet"

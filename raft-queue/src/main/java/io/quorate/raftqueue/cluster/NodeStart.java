@@ -1,0 +1,102 @@
+package io.quorate.raftqueue.cluster;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.raft.RaftGroup;
+import java.io.IOException;
+
+/** Starts the parts of a node in their order, after a recovery if nodes are named as lost. */
+final class NodeStart {
+
+  private final ClusterMember member;
+  private volatile boolean hasStartedGroups;
+  private volatile boolean isAnnounced;
+
+  NodeStart(ClusterMember member) {
+    this.member = member;
+  }
+
+  void run(MeterRegistry meters) throws IOException {
+    RaftGroup catalogGroup = member.localGroups.addCatalog(member.catalogReplica);
+    if (member.lost.areNamed()) {
+      listen(meters);
+      member.background.execute(() -> recover(catalogGroup));
+    } else {
+      member.localGroups.startGroups(catalogGroup);
+      listen(meters);
+      startServing();
+    }
+  }
+
+  /**
+   * Whether the replicas on disk have started. Until then the membership must start none: a single
+   * node leads the catalog before it has started its shards.
+   */
+  boolean hasStartedGroups() {
+    return hasStartedGroups;
+  }
+
+  /** Whether the catalog has this start. */
+  boolean isAnnounced() {
+    return isAnnounced;
+  }
+
+  /** Starts when the groups that have lost their majority are recovered. */
+  private void recover(RaftGroup catalogGroup) {
+    try {
+      member.lost.recover(member.raft, member.links, member.rpc);
+      member.localGroups.startGroups(catalogGroup);
+      startServing();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // this node closes
+    } catch (IOException | RuntimeException e) {
+      member.fail(e);
+    }
+  }
+
+  /** Opens the port, and connects to the other nodes. */
+  private void listen(MeterRegistry meters) throws IOException {
+    ClusterMetrics.register(
+        meters,
+        member.config.nodeId(),
+        member.flowControl,
+        member.diskAlarm,
+        member.replicas,
+        member.links,
+        member.catalogEvents.deletedQueues);
+    member.maintenance.checkDisk(); // before the first publish
+    member.raft.start();
+    for (Membership.Node node : member.members.current().present()) {
+      member.connect(node.id(), node.host(), node.raftPort());
+    }
+  }
+
+  private void startServing() {
+    member.localGroups.startLocalShard(member.incarnation);
+    announceStart();
+    member.maintenance.start(member.background);
+    member.fitness.start();
+    member.quarantine.start();
+    hasStartedGroups = true;
+    member.background.execute(member.membership::run); // this node may have to found the cluster
+  }
+
+  /** Announces this start in the catalog: queues of the node's earlier process are deleted. */
+  private void announceStart() {
+    member
+        .catalogReplica
+        .changeCatalog(new CatalogChange.NodeStarted(member.config.nodeId(), member.incarnation))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure == null) {
+                isAnnounced = true;
+              } else if (RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE)) {
+                announceStart(); // a snapshot contains the request, and not its result
+              } else {
+                member.fail(failure);
+              }
+            });
+  }
+}
