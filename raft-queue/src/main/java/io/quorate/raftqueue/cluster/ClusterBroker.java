@@ -220,38 +220,38 @@ final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<PeekResult> peek(QueueRef queue, PeekOptions options) {
     PeekOptions limited = options.withMaxMessages(Math.min(options.maxMessages(), peekMessages));
-    return request(queue, client -> client.peek(queue, limited, peekBytes));
+    return request(queue, client -> client.requests().peek(queue, limited, peekBytes));
   }
 
   @Override
   public CompletableFuture<QueueStats> stats(QueueRef queue) {
-    return request(queue, client -> client.stats(queue));
+    return request(queue, client -> client.requests().stats(queue));
   }
 
   @Override
   public CompletableFuture<Map<Long, QueueStats>> stats(int shard, List<Long> queues) {
-    return request(new QueueRef(0, shard), client -> client.stats(shard, queues));
+    return request(new QueueRef(0, shard), client -> client.requests().stats(shard, queues));
   }
 
   @Override
   public CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue) {
-    return request(queue, client -> client.consumerStats(queue));
+    return request(queue, client -> client.requests().consumerStats(queue));
   }
 
   @Override
   public CompletableFuture<Map<Long, QueueStats>> busiest(int shard, int count) {
     QueueRef all = new QueueRef(0, shard);
-    return request(all, client -> client.busiest(all, count));
+    return request(all, client -> client.requests().busiest(all, count));
   }
 
   @Override
   public CompletableFuture<QueueStats> redeclare(QueueRef queue) {
-    return request(queue, client -> client.redeclare(queue));
+    return request(queue, client -> client.requests().redeclare(queue));
   }
 
   @Override
   public CompletableFuture<Long> delete(QueueRef queue, DeleteCondition condition) {
-    return request(queue, client -> client.delete(queue, condition))
+    return request(queue, client -> client.requests().delete(queue, condition))
         .thenApply(QueueStats::ready)
         .exceptionallyCompose(
             failure -> {
@@ -269,7 +269,7 @@ final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Long> purge(QueueRef queue) {
-    return request(queue, client -> client.purge(queue));
+    return request(queue, client -> client.requests().purge(queue));
   }
 
   private <T> CompletableFuture<T> request(

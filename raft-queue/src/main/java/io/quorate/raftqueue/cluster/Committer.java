@@ -194,6 +194,7 @@ final class Committer {
             .map(
                 demand ->
                     client(demand.getKey().shard())
+                        .requests()
                         .requireRoom(
                             demand.getKey(),
                             demand.getValue().size(),
@@ -246,7 +247,7 @@ final class Committer {
         transaction.getOutgoingList().stream()
             .map(Outgoing::getQueueId)
             .distinct()
-            .map(outbox -> client(home).awaitForwarded(new QueueRef(outbox, home)))
+            .map(outbox -> client(home).requests().awaitForwarded(new QueueRef(outbox, home)))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(outboxes).exceptionally(noReply -> null);
   }

@@ -222,18 +222,24 @@ final class ShardScript {
               .send(cancel(transaction(number(words, "id", 1))), outcome("cancel-transaction"));
       case "get" -> get(first, words.get(1), words.contains("auto-ack"));
       case "poll" -> poll(first, Long.parseLong(words.get(1)), Long.parseLong(words.get(2)));
-      case "stats" -> reply("stats", frontend(first).client.stats(QUEUE), ShardScript::describe);
+      case "stats" ->
+          reply("stats", frontend(first).client.requests().stats(QUEUE), ShardScript::describe);
       case "busiest" ->
           reply(
               "busiest",
               frontend(first)
                   .client
+                  .requests()
                   .busiest(new QueueRef(0, SimRaft.SHARD), Integer.parseInt(words.get(1))),
               found -> new TreeSet<>(found.keySet()).tailSet(1L).toString());
       case "pass" -> shard.pass(Long.parseLong(first));
       case "redeclare" ->
-          reply("redeclare", frontend(first).client.redeclare(QUEUE), ShardScript::describe);
-      case "purge" -> reply("purge", frontend(first).client.purge(QUEUE), Object::toString);
+          reply(
+              "redeclare",
+              frontend(first).client.requests().redeclare(QUEUE),
+              ShardScript::describe);
+      case "purge" ->
+          reply("purge", frontend(first).client.requests().purge(QUEUE), Object::toString);
       case "delete" -> delete(first, words);
       default -> throw new IllegalArgumentException("unknown command");
     }
@@ -461,7 +467,8 @@ final class ShardScript {
             words.contains("if-unused"),
             words.contains("if-empty"),
             words.contains("if-had-consumer"));
-    reply("delete", frontend(node).client.delete(QUEUE, condition), ShardScript::describe);
+    reply(
+        "delete", frontend(node).client.requests().delete(QUEUE, condition), ShardScript::describe);
   }
 
   // ---- descriptions

@@ -153,6 +153,7 @@ final class SimTransaction {
               } else if (outcome == Outcome.ACCEPTED) {
                 process
                     .client()
+                    .requests()
                     .awaitForwarded(OUTBOX)
                     .thenRun(() -> sim.runCallback(() -> confirmed.done(outcome)));
               }

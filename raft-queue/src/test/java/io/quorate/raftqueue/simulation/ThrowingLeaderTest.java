@@ -324,8 +324,8 @@ class ThrowingLeaderTest {
   @Test
   void aRequestThatAlwaysThrowsIsRefusedAndTheNextOneIsServed() {
     Shard shard = new Shard();
-    CompletableFuture<Long> bad = shard.stepped.frontend(1).client.purge(ref(BAD));
-    CompletableFuture<Long> good = shard.stepped.frontend(1).client.purge(ref(1));
+    CompletableFuture<Long> bad = shard.stepped.frontend(1).client.requests().purge(ref(BAD));
+    CompletableFuture<Long> good = shard.stepped.frontend(1).client.requests().purge(ref(1));
     shard.settle();
     assertThat(bad).isDone();
     assertThatThrownBy(bad::join).hasMessageContaining("because of a defect");

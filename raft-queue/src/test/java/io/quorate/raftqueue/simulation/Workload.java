@@ -92,10 +92,11 @@ final class Workload {
       purge(process, queue);
     } else if (requests && choice < 840) {
       if (time.oneIn(2)) {
-        request(process, "stats", process.client().stats(ref(time.oneIn(2) ? queue : 0)));
+        request(
+            process, "stats", process.client().requests().stats(ref(time.oneIn(2) ? queue : 0)));
       } else {
         sim.redeclare(queue);
-        request(process, "redeclare", process.client().redeclare(ref(queue)));
+        request(process, "redeclare", process.client().requests().redeclare(ref(queue)));
       }
     } else if (requests && choice < 846) {
       sim.declareQueue();
@@ -111,13 +112,19 @@ final class Workload {
       request(
           process,
           "delete",
-          process.client().delete(ref(queue), new DeleteCondition(!ifEmpty, ifEmpty, false)));
+          process
+              .client()
+              .requests()
+              .delete(ref(queue), new DeleteCondition(!ifEmpty, ifEmpty, false)));
     } else if (requests && choice < 890) {
       PeekOptions options =
           time.oneIn(2)
               ? new PeekOptions(PeekOptions.FRONT, false, time.between(1, 20), 100)
               : new PeekOptions(PeekOptions.END, true, time.between(1, 20), 100);
-      request(process, "peek", process.client().peek(ref(queue), options, time.between(1, 1_000)));
+      request(
+          process,
+          "peek",
+          process.client().requests().peek(ref(queue), options, time.between(1, 1_000)));
     }
   }
 
@@ -218,7 +225,7 @@ final class Workload {
 
   private void purge(SimProcess process, long queue) {
     sim.log("q" + queue, "node %s purges queue %d", process, queue);
-    CompletableFuture<Long> reply = process.client().purge(ref(queue));
+    CompletableFuture<Long> reply = process.client().requests().purge(ref(queue));
     sim.oracle().purges().purgeRequested(process, queue, reply);
     request(process, "purge of " + queue, reply);
   }
@@ -387,8 +394,9 @@ final class Workload {
   }
 
   private void checkAtRest(long queue) {
-    CompletableFuture<QueueStats> stats = sim.process(1).client().stats(ref(queue));
-    CompletableFuture<PeekResult> peek = sim.process(1).client().peek(ref(queue), ALL, 1L << 40);
+    CompletableFuture<QueueStats> stats = sim.process(1).client().requests().stats(ref(queue));
+    CompletableFuture<PeekResult> peek =
+        sim.process(1).client().requests().peek(ref(queue), ALL, 1L << 40);
     time.pass(100_000);
     for (int tries = 0; tries < 20 && !peek.isDone(); tries++) {
       time.pass(100_000); // many pages of a slow disk

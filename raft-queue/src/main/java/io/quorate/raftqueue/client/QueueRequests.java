@@ -1,0 +1,189 @@
+package io.quorate.raftqueue.client;
+
+import io.quorate.link.v1.DeleteRequest;
+import io.quorate.link.v1.Empty;
+import io.quorate.link.v1.PeekRequest;
+import io.quorate.link.v1.Reply;
+import io.quorate.link.v1.Request;
+import io.quorate.link.v1.Room;
+import io.quorate.link.v1.StatsReply;
+import io.quorate.link.v1.StatsRequest;
+import io.quorate.link.v1.Traffic;
+import io.quorate.log.v1.Drop;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.PeekResult;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueStats;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+
+/**
+ * The requests to a shard that need no state in the {@link ShardClient}, and what their replies
+ * mean. Each request runs after the operations before it. Thread-safe.
+ */
+public final class QueueRequests {
+
+  private final BiFunction<QueueRef, Request.Builder, CompletableFuture<Reply>> sender;
+
+  QueueRequests(BiFunction<QueueRef, Request.Builder, CompletableFuture<Reply>> sender) {
+    this.sender = sender;
+  }
+
+  public CompletableFuture<QueueStats> stats(QueueRef queue) {
+    return requestStats(queue, Request.newBuilder().setStats(StatsRequest.getDefaultInstance()));
+  }
+
+  /** As {@link io.quorate.raftqueue.api.Broker#stats(int, List)}. */
+  public CompletableFuture<Map<Long, QueueStats>> stats(int shard, List<Long> queues) {
+    return sender
+        .apply(
+            new QueueRef(0, shard),
+            Request.newBuilder().setStats(StatsRequest.newBuilder().addAllQueueIds(queues)))
+        .thenApply(reply -> queues(reply.getStats()));
+  }
+
+  /** As {@link io.quorate.raftqueue.api.Broker#consumerStats}. */
+  public CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue) {
+    return sender
+        .apply(
+            queue, Request.newBuilder().setStats(StatsRequest.newBuilder().setWithConsumers(true)))
+        .thenApply(
+            reply ->
+                reply.getStats().getConsumersWithMessagesList().stream()
+                    .map(
+                        one ->
+                            new QueueStats.OfConsumer(
+                                one.getNode(),
+                                one.getConsumer(),
+                                one.getUnacked(),
+                                one.getOldestMs()))
+                    .toList());
+  }
+
+  /** As {@link io.quorate.raftqueue.api.Broker#redeclare}. */
+  public CompletableFuture<QueueStats> redeclare(QueueRef queue) {
+    return requestStats(queue, Request.newBuilder().setRedeclare(Empty.getDefaultInstance()));
+  }
+
+  /** Decides the deletion of a queue; completes with its figures at that moment. */
+  public CompletableFuture<QueueStats> delete(QueueRef queue, DeleteCondition condition) {
+    return requestStats(
+        queue,
+        Request.newBuilder()
+            .setDelete(
+                DeleteRequest.newBuilder()
+                    .setIfUnused(condition.ifUnused())
+                    .setIfEmpty(condition.ifEmpty())
+                    .setIfHadConsumer(condition.ifHadConsumer())));
+  }
+
+  /**
+   * As {@link io.quorate.raftqueue.api.Broker#busiest}.
+   *
+   * @param all of the shard: the queue with the id 0
+   */
+  public CompletableFuture<Map<Long, QueueStats>> busiest(QueueRef all, int count) {
+    return sender
+        .apply(all, Request.newBuilder().setStats(StatsRequest.newBuilder().setBusiest(count)))
+        .thenApply(
+            reply -> {
+              Map<Long, QueueStats> stats = new HashMap<>(queues(reply.getStats()));
+              stats.put(all.id(), of(reply.getStats()));
+              return stats;
+            });
+  }
+
+  private static Map<Long, QueueStats> queues(StatsReply stats) {
+    return stats.getQueuesList().stream()
+        .collect(Collectors.toMap(one -> one.getQueueId(), one -> of(one.getStats())));
+  }
+
+  private CompletableFuture<QueueStats> requestStats(QueueRef queue, Request.Builder request) {
+    return sender.apply(queue, request).thenApply(reply -> of(reply.getStats()));
+  }
+
+  private static QueueStats of(StatsReply stats) {
+    return new QueueStats(
+        stats.getReady(),
+        stats.getUnacked(),
+        stats.getDelayed(),
+        stats.getDeadLetters(),
+        stats.getConsumers(),
+        stats.getBytes(),
+        stats.getReceived(),
+        new QueueStats.Dropped(
+            stats.getExpired(),
+            stats.getOverLength(),
+            stats.getOverDeliveryLimit(),
+            stats.getRefused(),
+            stats.getDeadLettered(),
+            dropped(stats.getDroppedList())),
+        traffic(stats.getPublished()),
+        traffic(stats.getDelivered()),
+        traffic(stats.getAcked()),
+        stats.getRequeued(),
+        stats.getIdleMs(),
+        stats.getRefusing());
+  }
+
+  private static QueueStats.Dropped.Rates dropped(List<Double> byReason) {
+    return byReason.isEmpty()
+        ? QueueStats.Dropped.Rates.NONE
+        : new QueueStats.Dropped.Rates(
+            byReason.get(Drop.Reason.EXPIRED_VALUE),
+            byReason.get(Drop.Reason.LENGTH_VALUE),
+            byReason.get(Drop.Reason.DELIVERY_LIMIT_VALUE),
+            byReason.get(Drop.Reason.REJECTED_VALUE));
+  }
+
+  private static QueueStats.Traffic traffic(Traffic traffic) {
+    return new QueueStats.Traffic(traffic.getTotal(), traffic.getPerSecond());
+  }
+
+  /**
+   * As {@link io.quorate.raftqueue.api.Broker#peek}.
+   *
+   * @param maxBytes of all messages; the last one may exceed it
+   */
+  public CompletableFuture<PeekResult> peek(QueueRef queue, PeekOptions options, long maxBytes) {
+    PeekRequest.Builder peek =
+        PeekRequest.newBuilder()
+            .setPosition(options.position())
+            .setBackwards(options.backwards())
+            .setMaxMessages(options.maxMessages())
+            .setMaxBytes(maxBytes)
+            .setMaxBodyBytes(options.maxBodyBytes());
+    return sender
+        .apply(queue, Request.newBuilder().setPeek(peek))
+        .thenApply(
+            reply -> new PeekResult(reply.getPeek().getMessagesList(), reply.getPeek().getNext()));
+  }
+
+  /**
+   * Whether limits of a queue have room for messages; fails with PRECONDITION_FAILED if not.
+   *
+   * @param bytes of bodies and properties
+   */
+  public CompletableFuture<Void> requireRoom(QueueRef queue, long messages, long bytes) {
+    Room.Builder room = Room.newBuilder().setMessages(messages).setBytes(bytes);
+    return sender.apply(queue, Request.newBuilder().setRoom(room)).thenApply(reply -> null);
+  }
+
+  /** Completes when another shard has what this one has for it now. */
+  public CompletableFuture<Void> awaitForwarded(QueueRef outbox) {
+    return sender
+        .apply(outbox, Request.newBuilder().setForwarded(Empty.getDefaultInstance()))
+        .thenApply(reply -> null);
+  }
+
+  public CompletableFuture<Long> purge(QueueRef queue) {
+    return sender
+        .apply(queue, Request.newBuilder().setPurge(Empty.getDefaultInstance()))
+        .thenApply(Reply::getPurged);
+  }
+}
