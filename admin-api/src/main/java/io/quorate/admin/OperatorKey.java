@@ -1,6 +1,6 @@
 package io.quorate.admin;
 
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,7 +51,7 @@ public final class OperatorKey {
     if (!Files.exists(file) || Files.size(file) == 0) {
       byte[] random = new byte[BYTES];
       new SecureRandom().nextBytes(random);
-      DurableFile.write(
+      DurableFiles.write(
           file,
           HexFormat.of().formatHex(random) + "\n",
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));

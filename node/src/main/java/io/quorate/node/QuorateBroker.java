@@ -7,8 +7,8 @@ import io.quorate.node.config.ConfigurationException;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.FreePort;
-import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -215,7 +215,7 @@ public final class QuorateBroker implements AutoCloseable {
 
   private static void delete(Path directory) {
     try {
-      DiskPages.deleteDirectory(directory);
+      DurableFiles.delete(directory);
     } catch (IOException e) {
       LOG.warn("cannot delete the data of a broker: {}", e.toString());
     }

@@ -1,6 +1,6 @@
 package io.quorate.node.lifecycle;
 
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -138,7 +138,7 @@ public final class DataDirectory implements AutoCloseable {
   private static void write(Path file, Properties identity) throws IOException {
     StringBuilder text = new StringBuilder();
     new TreeMap<>(identity).forEach((name, value) -> text.append(name + "=" + value + "\n"));
-    DurableFile.write(file, text.toString());
+    DurableFiles.write(file, text.toString());
   }
 
   /** The number of the node; 0 if it has none yet. */

@@ -7,12 +7,11 @@ import io.quorate.log.v1.BackupManifest;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.raftqueue.api.CatalogChange.PutMembership;
 import io.quorate.raftqueue.api.ClusterId;
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.queue.Producers;
-import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
 import io.quorate.raftqueue.raft.ratis.RatisConfig;
@@ -22,12 +21,10 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -104,7 +101,7 @@ public final class BackupRestore {
     checkFiles(manifest);
     LOG.info(
         "restoring the backup of cluster '{}' of {}", manifest.getCluster(), manifest.getTime());
-    DiskPages.deleteDirectory(temporary);
+    DurableFiles.delete(temporary);
     Path groups = Files.createDirectories(temporary.resolve("raft"));
     ClusterConfig.Node self = config.self();
     GroupFounder founder =
@@ -122,11 +119,11 @@ public final class BackupRestore {
       for (BackupGroup group : manifest.getGroupsList()) {
         restore(group, manifest, founder);
       }
-      DurableFile.write(marker, manifest.getId());
+      DurableFiles.write(marker, manifest.getId());
       Files.move(groups, data, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-      force(config.dataDir(), StandardOpenOption.READ);
+      DurableFiles.forceDirectory(config.dataDir());
     } finally {
-      DiskPages.deleteDirectory(temporary);
+      DurableFiles.delete(temporary);
     }
     LOG.info("restored {} groups", manifest.getGroupsCount());
   }
@@ -225,7 +222,7 @@ public final class BackupRestore {
         OutputStream out = new BufferedOutputStream(Files.newOutputStream(changed))) {
       ShardSnapshot.copy(in, out, this::amend);
     }
-    force(changed, StandardOpenOption.WRITE);
+    DurableFiles.forceFile(changed);
     Files.move(changed, state, StandardCopyOption.REPLACE_EXISTING);
   }
 
@@ -251,13 +248,7 @@ public final class BackupRestore {
     if ((int) checksum.getValue() != file.getChecksum()) {
       throw new IOException("the file " + path + " is damaged: wrong checksum");
     }
-    force(target, StandardOpenOption.WRITE);
-  }
-
-  private static void force(Path path, StandardOpenOption mode) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, mode)) {
-      channel.force(true);
-    }
+    DurableFiles.forceFile(target);
   }
 
   /**

@@ -3,8 +3,8 @@ package io.quorate.raftqueue.cluster;
 import com.google.protobuf.ByteString;
 import io.quorate.link.v1.SnapshotFile;
 import io.quorate.link.v1.SnapshotReply;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.catalog.replica.ReadBarrier;
-import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
 import java.io.IOException;
@@ -72,7 +72,7 @@ final class BackupSnapshots {
     this.readBarrier = readBarrier;
     this.raft = raft;
     this.io = io;
-    DiskPages.deleteDirectory(directory);
+    DurableFiles.delete(directory);
   }
 
   /**
@@ -192,7 +192,7 @@ final class BackupSnapshots {
       io.execute(
           () -> {
             try {
-              DiskPages.deleteDirectory(files);
+              DurableFiles.delete(files);
             } catch (IOException e) {
               LOG.warn("cannot delete {}: {}", files, e.toString());
             }

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ final class Incarnation {
     Path file = dataDir.resolve(FILE);
     long last = Files.exists(file) ? read(file) : 0;
     long next = now > last ? now : last + MAX_SESSIONS;
-    DurableFile.write(file, Long.toString(next));
+    DurableFiles.write(file, Long.toString(next));
     return next;
   }
 

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
 import io.quorate.link.v1.RecoveryReply;
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.State;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -128,7 +128,7 @@ final class LostNodes {
       awaitSilence(links);
       Set<Integer> all = new TreeSet<>(nodes);
       all.addAll(named);
-      DurableFile.write(file, text(all));
+      DurableFiles.write(file, text(all));
       nodes = Collections.unmodifiableSet(all);
     }
     raft.refuse(nodes);

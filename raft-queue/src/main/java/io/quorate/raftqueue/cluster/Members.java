@@ -3,7 +3,7 @@ package io.quorate.raftqueue.cluster;
 import com.google.protobuf.TextFormat;
 import io.quorate.log.v1.StoredMembership;
 import io.quorate.raftqueue.api.ClusterId;
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.catalog.CatalogCodec;
@@ -54,7 +54,7 @@ final class Members {
 
   /** Writes the file of the last membership, durably. */
   static void write(Path dataDir, Membership membership) throws IOException {
-    DurableFile.write(
+    DurableFiles.write(
         dataDir.resolve(FILE), TextFormat.printer().printToString(CatalogCodec.encode(membership)));
   }
 

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
 import io.quorate.log.v1.Quarantine;
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -81,7 +81,7 @@ final class QuarantineFiles {
       text.append(order.quarantine().getIndex()).append(' ').append(order.term()).append('\n');
     }
     try {
-      DurableFile.write(file(shard), text.toString());
+      DurableFiles.write(file(shard), text.toString());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster;
 
 import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Problem;
 import io.quorate.raftqueue.api.QueueRef;
@@ -114,7 +115,7 @@ final class ShardReplicas implements ReplicaServices {
 
   /** Deletes the page files of an earlier process; before any replica is created. */
   static void deletePages(ClusterConfig config) throws IOException {
-    DiskPages.deleteDirectory(config.dataDir().resolve(PAGES));
+    DurableFiles.delete(config.dataDir().resolve(PAGES));
   }
 
   ShardReplica create(int shard, SettingValues settings) {

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class StoredLevel {
    */
   synchronized void raise(int changed) throws IOException {
     if (changed > level) {
-      DurableFile.write(file, changed + " " + Release.THIS.version() + "\n");
+      DurableFiles.write(file, changed + " " + Release.THIS.version() + "\n");
       level = changed;
     }
   }

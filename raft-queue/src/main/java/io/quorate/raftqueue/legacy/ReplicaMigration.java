@@ -2,6 +2,7 @@ package io.quorate.raftqueue.legacy;
 
 import com.google.protobuf.ByteString;
 import io.quorate.legacy.v1.RaftEntry;
+import io.quorate.raftqueue.api.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -78,7 +79,7 @@ final class ReplicaMigration {
   /** All snapshots, the newest first. */
   private List<Snapshot> snapshots() throws IOException {
     List<Snapshot> all = new ArrayList<>();
-    for (Path file : FileTrees.list(from.resolve(SNAPSHOTS))) {
+    for (Path file : DurableFiles.list(from.resolve(SNAPSHOTS))) {
       Matcher name = SNAPSHOT.matcher(file.getFileName().toString());
       if (name.matches()) {
         all.add(new Snapshot(file, Long.parseLong(name.group(1))));
@@ -98,7 +99,7 @@ final class ReplicaMigration {
     Files.writeString(file.resolveSibling(name + DIGEST), digest(file) + " *" + name + "\n");
 
     String pages = name.replace("snapshot.", "files.");
-    for (Path page : FileTrees.list(old.resolveSibling(pages))) {
+    for (Path page : DurableFiles.list(old.resolveSibling(pages))) {
       Path link = Files.createDirectories(file.resolveSibling(pages)).resolve(page.getFileName());
       try {
         // Page files can fill most of the disk, and nothing writes to those of a snapshot.
@@ -112,7 +113,7 @@ final class ReplicaMigration {
   /** Leaves out the entries that the snapshot has. A replica that lacks them gets the snapshot. */
   private void migrateLog(long firstIndex) throws IOException {
     List<LogSegment> segments = new ArrayList<>();
-    for (Path file : FileTrees.list(from.resolve(LOG))) {
+    for (Path file : DurableFiles.list(from.resolve(LOG))) {
       LogSegment segment = LogSegment.of(file);
       if (segment == null) {
         Files.copy(file, to.resolve(LOG).resolve(file.getFileName())); // the vote and the members

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.legacy;
 
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.cluster.ClusterConfig;
 import io.quorate.raftqueue.cluster.ClusterSettings;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
@@ -84,7 +84,7 @@ public final class StoreMigration {
 
   /** Release 0.1.0 did not see the old data. It may have confirmed messages since then. */
   private void requireNoNewData() throws IOException {
-    if (!FileTrees.list(target.resolve(RAFT)).isEmpty()) {
+    if (!DurableFiles.list(target.resolve(RAFT)).isEmpty()) {
       throw new IOException(
           ("a later release has started without that data and has its own data in %s. The two cannot"
                   + " be merged. To migrate the old data, stop all nodes, run \"%s\" for each of them,"
@@ -111,7 +111,7 @@ public final class StoreMigration {
 
   /** Returns the directories of the old replicas by the numbers of their groups. */
   private SortedMap<Integer, Path> findReplicas() throws IOException {
-    for (Path path : FileTrees.list(store)) {
+    for (Path path : DurableFiles.list(store)) {
       if (!STORE_CONTENTS.contains(path.getFileName().toString())) {
         throw new IOException("that build did not write " + path);
       }
@@ -122,11 +122,11 @@ public final class StoreMigration {
       groups.put(UUID.nameUUIDFromBytes(name).toString(), group);
     }
     SortedMap<Integer, Path> replicas = new TreeMap<>();
-    for (Path path : FileTrees.list(store.resolve(RAFT))) {
+    for (Path path : DurableFiles.list(store.resolve(RAFT))) {
       Integer group = groups.get(path.getFileName().toString());
       if (group != null) {
         replicas.put(group, path);
-      } else if (!Files.isDirectory(path) || !FileTrees.list(path).isEmpty()) {
+      } else if (!Files.isDirectory(path) || !DurableFiles.list(path).isEmpty()) {
         throw new IOException(
             "%s is no replica of the cluster '%s'".formatted(path, config.cluster()));
       }
@@ -155,7 +155,7 @@ public final class StoreMigration {
   private void migrate(SortedMap<Integer, Path> replicas) throws IOException {
     LOG.info("migrating {}, the data of a build before release 0.1.0", store);
     Path temporary = target.resolveSibling(target.getFileName() + ".new");
-    FileTrees.deleteTree(temporary);
+    DurableFiles.delete(temporary);
     try {
       Path groups = Files.createDirectories(temporary.resolve(RAFT));
       for (Map.Entry<Integer, Path> replica : replicas.entrySet()) {
@@ -166,11 +166,11 @@ public final class StoreMigration {
       }
       Files.createFile(groups.resolve(RatisConfig.MIGRATED_FILE));
       Files.createFile(temporary.resolve(UNFINISHED));
-      FileTrees.forceTree(temporary);
-      FileTrees.deleteTree(target); // It has no replica.
+      DurableFiles.forceTree(temporary);
+      DurableFiles.delete(target); // It has no replica.
       move(temporary, target);
     } finally {
-      FileTrees.deleteTree(temporary);
+      DurableFiles.delete(temporary);
     }
   }
 
@@ -193,15 +193,15 @@ public final class StoreMigration {
       move(store, kept);
       LOG.info("the migration has succeeded; {} is no longer used and can be deleted", kept);
     }
-    DurableFile.write(
+    DurableFiles.write(
         store, "The data was migrated. This file keeps the old build from starting empty here.\n");
     Files.delete(target.resolve(UNFINISHED));
-    FileTrees.force(target);
+    DurableFiles.forceDirectory(target);
   }
 
   private static void move(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-    FileTrees.force(to.resolveSibling("."));
+    DurableFiles.forceDirectory(to.resolveSibling("."));
   }
 
   private static String reason(IOException e) {

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ public record GroupFounder(Path dataDirectory, String cluster, RatisConfig.Peer 
             .setConfigurationEntry(members)
             .build()
             .toByteArray());
-    DurableFile.write(log.resolve(VoteFiles.VOTE), "term=" + term + "\nvotedFor=\n");
+    DurableFiles.write(log.resolve(VoteFiles.VOTE), "term=" + term + "\nvotedFor=\n");
     DurableFiles.forceTree(log);
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.DurableFile;
+import io.quorate.raftqueue.api.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ final class LostLogGuard {
             "{}: the replica is empty, and votes when it has entry {}",
             file.getParent(),
             leaderIndex);
-        DurableFile.write(file, Long.toString(leaderIndex));
+        DurableFiles.write(file, Long.toString(leaderIndex));
         target = leaderIndex;
       } else if (leaderIndex >= 0) {
         // Each leader has all committed entries, and may never have the others.

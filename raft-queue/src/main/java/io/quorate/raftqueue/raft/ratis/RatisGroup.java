@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;

@@ -6,12 +6,10 @@ import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import io.quorate.raftqueue.queue.storage.Pages.PageFile;
 import io.quorate.raftqueue.queue.storage.Pages.PageRead;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -91,20 +89,6 @@ public final class DiskPages implements Pages {
     this.disk = new PageDirectory(directory, snapshotFiles, maxFileBytes, force);
     this.io = io;
     this.owner = owner;
-  }
-
-  /** Deletes the directory of an earlier process with all its files. */
-  public static void deleteDirectory(Path directory) throws IOException {
-    if (!Files.exists(directory)) {
-      return;
-    }
-    try (var paths = Files.walk(directory)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(path);
-      }
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
   }
 
   private void submit(Runnable task) {
