@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>The broker stops with {@link #close}, or with the JVM. It logs through SLF4J and changes
- * neither system properties nor the log configuration. Thread-safe.
+ * neither system properties, nor the log configuration, nor the handler of uncaught exceptions.
+ * Thread-safe.
  */
 public final class QuorateBroker implements AutoCloseable {
 

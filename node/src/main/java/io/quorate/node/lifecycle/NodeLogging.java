@@ -8,12 +8,14 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
  * Configures the log of a process that is a node: names logback's configuration file, sets the
- * properties that it reads, and redirects java.util.logging. Must be called before the first logger
- * is created. A node in another program ({@code QuorateBroker}) uses the log of that program.
+ * properties that it reads, and redirects java.util.logging and uncaught exceptions. Must be called
+ * before the first logger is created. A node in another program ({@code QuorateBroker}) uses the
+ * log of that program.
  */
 public final class NodeLogging {
 
@@ -47,6 +49,10 @@ public final class NodeLogging {
     }
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, cause) ->
+            LoggerFactory.getLogger("Node")
+                .error("thread {} has thrown an uncaught exception", thread.getName(), cause));
   }
 
   /** Logback would go on without the file. It needs the directory too, to roll the file over. */

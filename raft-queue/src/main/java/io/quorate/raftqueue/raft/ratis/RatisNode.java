@@ -10,14 +10,11 @@ import io.quorate.raftqueue.raft.StoredReplica;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
-import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.CodeSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +35,6 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.util.ExitUtils;
-import org.apache.ratis.util.PureJavaCrc32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,19 +81,6 @@ public final class RatisNode implements RaftNode {
     this.electionTimer = new ElectionTimer(config.limits(), patience, candidates);
   }
 
-  /** See decision 0024. */
-  private static void warnAboutSlowChecksums() {
-    if (!jarOf(PureJavaCrc32C.class).equals(jarOf(RatisNode.class))) {
-      LOG.warn(
-          "slow log checksums: expected raft-queue's jar before Ratis's jars in the class path");
-    }
-  }
-
-  private static Optional<URL> jarOf(Class<?> type) {
-    return Optional.ofNullable(type.getProtectionDomain().getCodeSource())
-        .map(CodeSource::getLocation);
-  }
-
   /**
    * Creates a node. The port opens with {@link #start}.
    *
@@ -111,9 +94,7 @@ public final class RatisNode implements RaftNode {
       List<ServerServiceDefinition> services,
       Map<String, Supplier<ChannelHandler>> protocols)
       throws IOException {
-    warnAboutSlowChecksums();
-    // By default Ratis exits the process when the port is in use.
-    ExitUtils.disableSystemExit();
+    RatisLibrary.prepare();
     Files.createDirectories(config.dataDirectory());
     for (Path path : DurableFiles.list(config.dataDirectory())) {
       if (path.getFileName().toString().startsWith(REMOVED_PREFIX)) {

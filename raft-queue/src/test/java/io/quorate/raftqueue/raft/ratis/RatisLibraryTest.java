@@ -1,0 +1,66 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
+
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.ratis.server.impl.ServerImplUtils;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.ExitUtils;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+
+class RatisLibraryTest {
+
+  @Test
+  void findsEveryReplacedClassThatComesFromRatis() throws Exception {
+    assertThat(RatisLibrary.findOriginals()).isEmpty();
+
+    assertThat(callWithRatisFirst("findOriginals"))
+        .asInstanceOf(LIST)
+        .containsExactlyInAnyOrderElementsOf(replacedClasses());
+  }
+
+  @Test
+  void keepsTheHandlerOfUncaughtExceptions() throws Exception {
+    Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
+
+    callWithRatisFirst("prepare");
+
+    assertThat(Thread.getDefaultUncaughtExceptionHandler()).isSameAs(before);
+  }
+
+  private static List<String> replacedClasses() throws IOException {
+    try (Stream<Path> files = Files.walk(Path.of("src/main/java/org/apache/ratis"))) {
+      return files
+          .filter(Files::isRegularFile)
+          .map(file -> file.getFileName().toString().replace(".java", ""))
+          .toList();
+    }
+  }
+
+  /** A new class loader initializes the classes of Ratis again. */
+  private static Object callWithRatisFirst(String name) throws Exception {
+    URL[] jars =
+        Stream.of(
+                ExitUtils.class,
+                ServerImplUtils.class,
+                ByteString.class,
+                Logger.class,
+                RatisLibrary.class)
+            .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+            .toArray(URL[]::new);
+    try (URLClassLoader loader = new URLClassLoader(jars, ClassLoader.getPlatformClassLoader())) {
+      Method method = loader.loadClass(RatisLibrary.class.getName()).getDeclaredMethod(name);
+      method.setAccessible(true);
+      return method.invoke(null);
+    }
+  }
+}
