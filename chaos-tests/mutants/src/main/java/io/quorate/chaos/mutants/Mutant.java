@@ -24,7 +24,7 @@ enum Mutant {
 
   UNSAFE_FLUSH(
       "the Raft log is written, but not forced to disk",
-      "org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel",
+      "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream",
       MemberSubstitution.relaxed()
           .method(named("force").and(takesArguments(boolean.class)))
           .stub()
