@@ -101,6 +101,11 @@ public final class ClusterKey {
     }
   }
 
+  /** Returns the certificates that this node accepts, its own first. */
+  public List<X509Certificate> certificates() {
+    return content().certificates;
+  }
+
   public X509ExtendedKeyManager keyManager() {
     Content own = content();
     KeyEntryManager.Entry entry =

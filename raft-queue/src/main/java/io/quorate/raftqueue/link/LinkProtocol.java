@@ -8,17 +8,13 @@ import io.quorate.link.v1.ToNode;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.link.route.NodeTls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import javax.net.ssl.SSLException;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,20 +38,7 @@ final class LinkProtocol {
   /** A channel to the Raft port of another node. */
   static NettyChannelBuilder channel(String host, int port, @Nullable ClusterKey key) {
     NettyChannelBuilder builder = NettyChannelBuilder.forAddress(host, port);
-    return key == null ? builder.usePlaintext() : builder.sslContext(tls(key));
-  }
-
-  static SslContext tls(ClusterKey key) {
-    try {
-      return GrpcSslContexts.configure(
-              SslContextBuilder.forClient()
-                  .keyManager(key.keyManager())
-                  .trustManager(key.trustManager()),
-              SslProvider.JDK)
-          .build();
-    } catch (SSLException e) {
-      throw new IllegalStateException("this Java has no TLS for gRPC", e);
-    }
+    return key == null ? builder.usePlaintext() : builder.sslContext(NodeTls.client(key));
   }
 
   /**

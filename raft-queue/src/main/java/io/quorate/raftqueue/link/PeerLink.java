@@ -7,6 +7,7 @@ import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
+import io.quorate.raftqueue.link.route.NodeTls;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -97,7 +98,7 @@ public final class PeerLink implements AutoCloseable {
         node,
         host,
         port,
-        key == null ? null : LinkProtocol.tls(key),
+        key == null ? null : NodeTls.client(key),
         identity,
         listener,
         settings,

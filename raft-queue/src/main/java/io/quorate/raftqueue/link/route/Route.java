@@ -4,11 +4,14 @@ import io.quorate.raftqueue.api.ClusterKey;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.ByteChannel;
+import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import javax.net.ssl.SSLSocket;
 import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
@@ -21,8 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The way to another node. A caller connects to {@link #address} and calls one of the {@code enter}
- * methods. Then the connection behaves like a direct one, and the caller adds its own TLS.
- * Thread-safe.
+ * methods. Then the connection behaves like a direct one. Thread-safe.
  */
 public final class Route {
 
@@ -77,7 +79,7 @@ public final class Route {
   }
 
   /**
-   * Prepares a channel that has no handlers yet and is not connected.
+   * Prepares a channel that has no handlers yet and is not connected. The caller adds its own TLS.
    *
    * @param tls shows the cluster key to a relay; null in a cluster without one
    */
@@ -91,27 +93,39 @@ public final class Route {
   }
 
   /**
-   * Returns the socket to use in place of one that has just connected. Close the given one.
+   * Returns the channel to use in place of a blocking one that has just connected, with TLS to the
+   * relay and to the target. The caller closes the given channel if this fails.
    *
-   * @param key shown to a relay; null in a cluster without one, and the given socket is returned
+   * @param key null in a cluster without one
    */
-  public Socket enter(Socket socket, @Nullable ClusterKey key) throws IOException {
-    if (!isRelayed()) {
-      return socket;
+  public ByteChannel enter(SocketChannel socket, @Nullable ClusterKey key) throws IOException {
+    // The first handshake of a busy node takes seconds.
+    CompletableFuture<Void> entered = new CompletableFuture<>();
+    entered
+        .orTimeout(HANDSHAKE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        .exceptionally(
+            late -> {
+              close(socket);
+              return null;
+            });
+    try {
+      ByteChannel channel = encrypt(socket, key);
+      if (!isRelayed()) {
+        return channel;
+      }
+      ByteBuffer request = ByteBuffer.wrap(Relay.request(target));
+      while (request.hasRemaining()) {
+        channel.write(request);
+      }
+      return encrypt(channel, key);
+    } finally {
+      entered.complete(null);
     }
-    Socket entered = key == null ? socket : encrypt(socket, key);
-    entered.getOutputStream().write(Relay.request(target));
-    return entered;
   }
 
-  /** Adds TLS to a socket. The first handshake of a busy node takes seconds. */
-  public SSLSocket encrypt(Socket socket, ClusterKey key) throws IOException {
-    SSLSocket tls =
-        (SSLSocket) key.context().getSocketFactory().createSocket(socket, host, port, false);
-    tls.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
-    tls.startHandshake();
-    tls.setSoTimeout(0);
-    return tls;
+  private static ByteChannel encrypt(ByteChannel channel, @Nullable ClusterKey key)
+      throws IOException {
+    return key == null ? channel : TlsChannel.connect(channel, NodeTls.client(key));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.link.route.NodeTls;
 import io.quorate.raftqueue.link.route.Route;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,9 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import org.apache.ratis.grpc.GrpcTlsConfig;
-import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
@@ -32,8 +30,6 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
-import org.apache.ratis.util.MemoizedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,8 +59,7 @@ final class VoteChannels implements AutoCloseable {
   private final PeerAddresses addresses;
   private final RaftIdentity identity;
 
-  /** Made for the first connection, since a node without others never needs one. */
-  private final @Nullable Supplier<SslContext> tls;
+  private final @Nullable ClusterKey key;
 
   // Guarded by this.
   private final Map<RaftPeerId, Connection> connections = new HashMap<>();
@@ -76,17 +71,7 @@ final class VoteChannels implements AutoCloseable {
   VoteChannels(PeerAddresses addresses, RaftIdentity identity, @Nullable ClusterKey key) {
     this.addresses = addresses;
     this.identity = identity;
-    this.tls = key == null ? null : MemoizedSupplier.valueOf(() -> tls(key));
-  }
-
-  private static SslContext tls(ClusterKey key) {
-    return GrpcUtil.buildSslContextForClient(
-        GrpcTlsConfig.newBuilder()
-            .setKeyManager(key.keyManager())
-            .setTrustManager(key.trustManager())
-            .setMutualTls(true)
-            .setSslProvider(SslProvider.JDK)
-            .build());
+    this.key = key;
   }
 
   /** Asks for a vote or a pre-vote. See {@link #call}. */
@@ -196,7 +181,7 @@ final class VoteChannels implements AutoCloseable {
   private Connection reopen(RaftPeerId peer, Route route, long nowNanos) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(route.address()).proxyDetector(any -> null).disableRetry();
-    SslContext context = tls == null ? null : tls.get();
+    SslContext context = key == null ? null : NodeTls.client(key);
     if (route.isRelayed()) {
       InternalNettyChannelBuilder.useNioTransport(builder);
       builder.channelFactory(

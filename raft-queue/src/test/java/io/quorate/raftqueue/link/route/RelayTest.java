@@ -60,8 +60,17 @@ class RelayTest {
   private Socket connect(int node, ClusterKey key) throws IOException {
     Socket socket = opened(new Socket());
     socket.connect(toRelay.resolve());
-    Socket entered = toRelay.onTo(node).enter(socket, key);
+    Socket entered = enter(socket, node, key);
     entered.setSoTimeout(TIMEOUT_MS);
+    return entered;
+  }
+
+  private static Socket enter(Socket socket, int node, ClusterKey key) throws IOException {
+    Socket entered =
+        key == null
+            ? socket
+            : key.context().getSocketFactory().createSocket(socket, null, socket.getPort(), false);
+    entered.getOutputStream().write(Relay.request(node));
     return entered;
   }
 
@@ -140,7 +149,7 @@ class RelayTest {
   void itsConnectionsAreLimited() throws Exception {
     Socket first = opened(new Socket());
     first.connect(toRelay.resolve());
-    toRelay.onTo(2).enter(first, KEY);
+    enter(first, 2, KEY);
     Socket firstCallee = accept();
     connect(2, KEY);
     accept();

@@ -7,7 +7,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
@@ -99,13 +98,8 @@ public final class LeaderStream implements AutoCloseable {
     try {
       route.attach(channel::isOpen, channel);
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      Socket socket = channel.socket();
-      socket.connect(route.resolve(), CONNECT_TIMEOUT_MS);
-      Socket entered = route.enter(socket, key);
-      stream =
-          new LeaderStream(
-              key == null ? channel : new TlsChannel(socket, route.encrypt(entered, key)),
-              listener);
+      channel.socket().connect(route.resolve(), CONNECT_TIMEOUT_MS);
+      stream = new LeaderStream(route.enter(channel, key), listener);
       writeFully(stream.connection, StandardCharsets.ISO_8859_1.encode(magic));
     } catch (IOException | RuntimeException e) {
       channel.close();

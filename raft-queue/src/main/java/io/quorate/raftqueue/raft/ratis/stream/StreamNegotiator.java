@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis.stream;
 
 import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.link.route.NodeTls;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -8,18 +9,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLException;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
-import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.group.ChannelGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.group.DefaultChannelGroup;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.GlobalEventExecutor;
 import org.apache.ratis.util.MemoizedSupplier;
@@ -60,26 +56,13 @@ public final class StreamNegotiator
         () -> new FollowerStream(service, maxFrameBytes, snapshotExecutor, streams);
     this.protocols.put(StreamProtocol.MAGIC, follower);
     this.protocols.put(StreamProtocol.MAGIC_2, follower);
-    this.tls = key == null ? null : MemoizedSupplier.valueOf(() -> tls(key));
+    this.tls = key == null ? null : MemoizedSupplier.valueOf(() -> NodeTls.server(key));
   }
 
   /** From now on closes the streams that a leader of release 0.1.0 or earlier opens. */
   public void refuseOldBuilds() {
     AtomicBoolean isReported = new AtomicBoolean();
     protocols.put(StreamProtocol.MAGIC, () -> new OldStream(isReported));
-  }
-
-  private static SslContext tls(ClusterKey key) {
-    try {
-      return GrpcSslContexts.configure(
-              SslContextBuilder.forServer(key.keyManager())
-                  .trustManager(key.trustManager())
-                  .clientAuth(ClientAuth.REQUIRE),
-              SslProvider.JDK)
-          .build();
-    } catch (SSLException e) {
-      throw new IllegalStateException("this Java has no TLS for gRPC", e);
-    }
   }
 
   @Override
