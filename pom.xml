@@ -148,11 +148,6 @@
         <version>${ratis.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-metrics-default</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
         <groupId>dev.cel</groupId>
         <artifactId>compiler</artifactId>
         <version>${cel.version}</version>
