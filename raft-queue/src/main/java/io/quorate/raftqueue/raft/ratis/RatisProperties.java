@@ -16,10 +16,7 @@ final class RatisProperties {
 
   private static final int MIB = 1 << 20;
 
-  /**
-   * Maximum size of a log entry in bytes, including {@link #ENTRY_OVERHEAD_BYTES}. Each group has a
-   * direct write buffer of this size.
-   */
+  /** Maximum size of a log entry in bytes, including {@link #ENTRY_OVERHEAD_BYTES}. */
   static final int MAX_ENTRY_BYTES = 18 * MIB;
 
   /** Maximum number of bytes that Ratis and Protobuf add to a proposed entry. */

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
+import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.apache.ratis.util.PureJavaCrc32C;
 
 /**
@@ -29,14 +30,18 @@ public class SegmentedRaftLogOutputStream implements Closeable {
   private static final long END = 0;
 
   private static final int CHECKSUM_BYTES = 4;
+  private static final int MIN_BUFFER_BYTES = 16 << 10;
+  private static final int MAX_BUFFER_BYTES = 1 << 20;
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(1 << 20).asReadOnlyBuffer();
 
   private final String name;
   private final FileChannel file;
   private final long maxBytes;
   private final long extensionBytes;
-  private final ByteBuffer buffer;
   private final PureJavaCrc32C checksum = new PureJavaCrc32C();
+
+  /** Grows with the entries. Its last bytes are kept free for {@link #END}. */
+  private ByteBuffer buffer = ByteBuffer.allocateDirect(MIN_BUFFER_BYTES);
 
   /** Size of the file. Writes within it need no changes of the file system's own data. */
   private long size;
@@ -51,15 +56,16 @@ public class SegmentedRaftLogOutputStream implements Closeable {
    * @param append whether the segment exists and gets further entries
    * @param maxBytes size of a full segment
    * @param extensionBytes bytes by which the file grows when it is full
-   * @param buffer larger than any entry; empty, and used by this stream until it is closed
+   * @param unused as large as the largest entry, for each group. Its memory is returned at once:
+   *     Ratis only reads its position, and may free it again
    */
   public SegmentedRaftLogOutputStream(
-      File segment, boolean append, long maxBytes, long extensionBytes, ByteBuffer buffer)
+      File segment, boolean append, long maxBytes, long extensionBytes, ByteBuffer unused)
       throws IOException {
     this.name = segment.getName();
     this.maxBytes = maxBytes;
     this.extensionBytes = extensionBytes;
-    this.buffer = buffer;
+    PlatformDependent.freeDirectBuffer(unused);
     Path path = segment.toPath();
     Path spare = append ? null : SpareSegments.find(path);
     file =
@@ -86,22 +92,43 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     int entryBytes = entry.getSerializedSize();
     int checkedBytes = CodedOutputStream.computeUInt32SizeNoTag(entryBytes) + entryBytes;
     int total = checkedBytes + CHECKSUM_BYTES + Long.BYTES;
-    if (total > buffer.capacity()) {
-      throw new IOException(
-          "entry too large: expected at most " + buffer.capacity() + " bytes, got " + total);
-    }
     if (total > buffer.remaining()) {
       writeBuffer();
+      growBuffer(total);
     }
-    int start = buffer.position();
-    CodedOutputStream out = CodedOutputStream.newInstance(buffer);
-    out.writeUInt32NoTag(entryBytes);
+    if (total <= buffer.remaining()) {
+      encode(entry, checkedBytes, buffer);
+      return;
+    }
+    ByteBuffer large = ByteBuffer.allocate(total);
+    encode(entry, checkedBytes, large);
+    large.flip();
+    extendTo(position + total); // a full disk fails before a part of the entry is written
+    while (large.hasRemaining()) {
+      writeBuffer();
+      int count = Math.min(large.remaining(), buffer.remaining() - Long.BYTES);
+      buffer.put(large.array(), large.position(), count);
+      large.position(large.position() + count);
+    }
+  }
+
+  private void growBuffer(int entryBytes) {
+    if (buffer.capacity() < MAX_BUFFER_BYTES) {
+      int bytes = Math.max(2 * entryBytes, 2 * buffer.capacity());
+      buffer = ByteBuffer.allocateDirect(Math.min(MAX_BUFFER_BYTES, bytes));
+    }
+  }
+
+  private void encode(LogEntryProto entry, int checkedBytes, ByteBuffer target) throws IOException {
+    int start = target.position();
+    CodedOutputStream out = CodedOutputStream.newInstance(target);
+    out.writeUInt32NoTag(entry.getSerializedSize());
     entry.writeTo(out);
     out.flush();
     checksum.reset();
-    checksum.update(buffer.duplicate().position(start).limit(start + checkedBytes));
-    buffer.position(start + checkedBytes);
-    buffer.putInt((int) checksum.getValue());
+    checksum.update(target.duplicate().position(start).limit(start + checkedBytes));
+    target.position(start + checkedBytes);
+    target.putInt((int) checksum.getValue());
   }
 
   private void writeBuffer() throws IOException {
@@ -116,7 +143,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
       forced = false;
       writeFully(buffer, position);
     } finally {
-      // After a failure nothing may be written any more: Ratis frees the memory before it closes.
+      // After a failure nothing may be written any more.
       buffer.clear();
     }
     position = end;
