@@ -55,8 +55,8 @@ public interface RaftGroup {
 
   /**
    * Completes when this replica has applied all entries that were committed before the call. Works
-   * on every replica. Fails with {@link NotProposedException} if there is no leader or it does not
-   * answer within 3 s; the caller may retry.
+   * on every replica. Fails with {@link NotProposedException} if there is no leader with a lease,
+   * or it does not answer within 3 s; the caller may retry.
    */
   CompletableFuture<Void> readBarrier();
 

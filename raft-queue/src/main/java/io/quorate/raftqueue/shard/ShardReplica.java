@@ -251,6 +251,8 @@ public final class ShardReplica implements ReplicatedState {
           LeadingReplica leader = leadership.leader();
           if (leader != null) {
             leader.leader().suspendDelivery(true);
+            leader.requestFlush(); // now: during a transfer the group takes no proposals
+            leader.endBurst();
           }
           done.complete(null);
         });
@@ -305,7 +307,9 @@ public final class ShardReplica implements ReplicatedState {
     BatchPipeline proposer = proposal == null ? null : proposal.pipeline();
     ShardLeadership.Start start = context instanceof ShardLeadership.Start own ? own : null;
     CompletableFuture<Void> done = new CompletableFuture<>();
-    loop.awaitRoom();
+    if (context == null) { // the window bounds a leader's own entries, and its caller must not wait
+      loop.awaitRoom();
+    }
     loop.execute(() -> applyOnLoop(term, index, batch, proposer, start, done));
     return done;
   }

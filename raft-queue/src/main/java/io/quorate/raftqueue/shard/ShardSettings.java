@@ -65,7 +65,7 @@ public final class ShardSettings {
       GROUP.declare(
           "shard.ack-delay-us",
           ValueTypes.integer(0, 100_000, "microseconds"),
-          "2000",
+          "50000",
           "How long an ack may wait so that it can be replicated together with the next "
               + "operation. The wait does not delay deliveries. 0 disables the wait.");
 

@@ -74,7 +74,9 @@ public final class Saturation {
   private double averageLoad() {
     long now = nanoTime.getAsLong();
     long before = sampledAt.get();
-    if (now - before >= SAMPLE_NANOS && sampledAt.compareAndSet(before, now)) {
+    // A sample reads several files, which is much of the work of an idle node.
+    long interval = average < IDLE_LOAD / 4 ? 4 * SAMPLE_NANOS : SAMPLE_NANOS;
+    if (now - before >= interval && sampledAt.compareAndSet(before, now)) {
       double sample = load.getAsDouble();
       if (sample >= 0) {
         double weight = 1 - Math.pow(MEMORY, (now - before) / (double) SAMPLE_NANOS);

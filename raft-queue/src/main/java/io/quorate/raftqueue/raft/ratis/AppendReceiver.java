@@ -3,8 +3,6 @@ package io.quorate.raftqueue.raft.ratis;
 import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -17,12 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes the requests of leaders to the replicas of this node. Thread-safe. */
 final class AppendReceiver implements AppendService {
-
-  /**
-   * Maximum time to wait for another stream's append. The waiting thread also reads the heartbeats
-   * of other groups, so this must be shorter than an election timeout.
-   */
-  private static final long LOCK_TIMEOUT_MS = 100;
 
   private static final Pattern REQUEST_ID = Pattern.compile("[0-9a-f-]{36}");
 
@@ -48,12 +40,6 @@ final class AppendReceiver implements AppendService {
     return current;
   }
 
-  /**
-   * Appends entries to a replica's log, one request at a time.
-   *
-   * <p>After a leader has opened a new stream, another thread may still read the old one. Ratis's
-   * log throws if two threads append to it at the same time.
-   */
   @Override
   public CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
       throws IOException {
@@ -64,13 +50,20 @@ final class AppendReceiver implements AppendService {
       group.timeouts().onAppend(request.getLeaderTerm(), group.promiseFor(request));
     }
     if (group == null || request.getEntriesCount() == 0) {
-      return current.appendEntriesAsync(request);
+      return appendAndReply(current, request);
     }
-    lock(group.appendLock());
+    return group
+        .appendTurns()
+        .append(group.machine()::lastStoredIndex, () -> appendAndReply(current, request));
+  }
+
+  private static CompletableFuture<AppendEntriesReplyProto> appendAndReply(
+      RaftServer server, AppendEntriesRequestProto request) throws IOException {
+    ReplyExecutor.setCompletesAppends(true);
     try {
-      return current.appendEntriesAsync(request);
+      return server.appendEntriesAsync(request);
     } finally {
-      group.appendLock().unlock();
+      ReplyExecutor.setCompletesAppends(false);
     }
   }
 
@@ -99,18 +92,6 @@ final class AppendReceiver implements AppendService {
     return group;
   }
 
-  private static void lock(ReentrantLock appendLock) throws IOException {
-    try {
-      if (!appendLock.tryLock(LOCK_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
-        throw new IOException(
-            "append of another stream not complete after " + LOCK_TIMEOUT_MS + " ms");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    }
-  }
-
   @Override
   public @Nullable AppendEntriesReplyProto release(
       AppendEntriesRequestProto request, AppendEntriesReplyProto reply) {
@@ -120,7 +101,7 @@ final class AppendReceiver implements AppendService {
       return reply;
     }
     int promiseMs = group.promiseFor(request);
-    return group.voteGuard().mayAcknowledge(reply.getTerm(), promiseMs, System.nanoTime())
+    return group.voting().guard().mayAcknowledge(reply.getTerm(), promiseMs, System.nanoTime())
         ? Promise.state(reply, promiseMs)
         : null;
   }
@@ -138,6 +119,7 @@ final class AppendReceiver implements AppendService {
     }
     InstallSnapshotReplyProto reply = server().installSnapshot(request);
     if (group != null && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+      group.appendTurns().onSnapshot();
       group.machine().onSnapshotChunk(request.getSnapshotChunk());
     }
     return reply;

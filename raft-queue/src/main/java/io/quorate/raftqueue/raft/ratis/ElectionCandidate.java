@@ -86,6 +86,14 @@ final class ElectionCandidate {
     }
   }
 
+  /** Returns for how long {@link #checkLeader} has nothing to do, unless the role changes. */
+  long idleMs() {
+    if (division.getInfo().isLeader()) {
+      return Long.MAX_VALUE;
+    }
+    return division.getInfo().getLeaderId() == null || paused ? 0 : timeouts.untilSilenceMs();
+  }
+
   /**
    * Keeps Ratis from closing a replica that is no member, or not yet, when the leader is silent.
    */

@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.thread.DaemonThreads;
-import io.quorate.raftqueue.thread.PeriodicTask;
 import io.quorate.raftqueue.thread.Saturation;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * failure. This timer differs in three ways:
  *
  * <ul>
- *   <li>It checks every {@value #TICK_MS} ms.
+ *   <li>It checks every {@value #TICK_MS} ms once a leader is late.
  *   <li>It has no {@link Patience} if there is no connection to the leader's node.
  *   <li>Each follower has its own timeout, so that two followers do not split the votes.
  * </ul>
@@ -42,6 +42,7 @@ final class ElectionTimer implements AutoCloseable {
   private final Set<Integer> unreachableNodes = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService executor;
   private long lastTickNanos;
+  private long sleepMs = TICK_MS;
   private long pausedUntilNanos;
 
   /**
@@ -62,7 +63,32 @@ final class ElectionTimer implements AutoCloseable {
   void start() {
     lastTickNanos = System.nanoTime();
     pausedUntilNanos = lastTickNanos;
-    PeriodicTask.schedule(executor, TICK_MS, "election timer", this::tick);
+    executor.schedule(this::tickAndSleep, sleepMs, TimeUnit.MILLISECONDS);
+  }
+
+  private void tickAndSleep() {
+    try {
+      tick();
+      sleepMs = idleMs();
+    } catch (RuntimeException e) {
+      LOG.error("the election timer failed; this is a defect", e);
+      sleepMs = TICK_MS;
+    }
+    try {
+      executor.schedule(this::tickAndSleep, sleepMs, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      LOG.debug("the election timer is closed");
+    }
+  }
+
+  /** A long sleep hides part of a pause, so a node whose processors are busy does not take it. */
+  private long idleMs() {
+    long idleMs =
+        Saturation.MACHINE.isSaturated() ? 0 : TimeUnit.NANOSECONDS.toMillis(minTimeoutNanos) / 2;
+    for (ElectionCandidate candidate : candidates) {
+      idleMs = Math.min(idleMs, candidate.idleMs());
+    }
+    return Math.max(TICK_MS, idleMs);
   }
 
   /** Records whether this node has a connection to another node. Thread-safe. */
@@ -77,7 +103,7 @@ final class ElectionTimer implements AutoCloseable {
   private void tick() {
     long now = System.nanoTime();
     long nowMs = TimeUnit.NANOSECONDS.toMillis(now);
-    patience.recordDelay(TimeUnit.NANOSECONDS.toMillis(now - lastTickNanos) - TICK_MS, nowMs);
+    patience.recordDelay(TimeUnit.NANOSECONDS.toMillis(now - lastTickNanos) - sleepMs, nowMs);
     patience.recordLoad(Saturation.MACHINE.isSaturated(), nowMs);
     patience.advance(nowMs);
     if (now - lastTickNanos > minTimeoutNanos) {

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; {@link #leaseValid} takes no lock.
  */
 final class Followers {
+  /** See {@link #majorityIndex}. */
+  static final long UNSETTLED = Long.MIN_VALUE;
+
   private record Follower(RaftPeerId id, StreamLogAppender appender, FollowerLease lease) {}
 
   private final RatisGroup group;
@@ -37,7 +40,8 @@ final class Followers {
   private record Quorum(Follower[] followers, int needed) {}
 
   /** The quorums of a configuration, as long as neither it nor the followers change. */
-  private record Quorums(RaftConfiguration members, Follower[] followers, Quorum[] quorums) {}
+  private record Quorums(
+      RaftConfiguration members, Follower[] followers, Quorum[] quorums, boolean isSettled) {}
 
   private volatile Follower[] followers = {};
   private volatile @Nullable Quorums quorums;
@@ -88,24 +92,55 @@ final class Followers {
    * @param members the latest configuration in the leader's log, committed or not
    */
   boolean leaseValid(RaftConfiguration members, long nowNanos) {
-    Quorums current = quorums;
-    Follower[] known = followers;
-    if (current == null || current.members != members || current.followers != known) {
-      current =
-          new Quorums(
-              members,
-              known,
-              new Quorum[] {
-                quorum(known, members.getCurrentPeers()), quorum(known, members.getPreviousPeers())
-              });
-      quorums = current;
-    }
-    for (Quorum quorum : current.quorums) {
+    for (Quorum quorum : quorums(members).quorums) {
       if (!isGranted(quorum, nowNanos)) {
         return false;
       }
     }
     return true;
+  }
+
+  /**
+   * Returns the last entry that this leader and a majority have forced; {@link #UNSETTLED} while
+   * the members change.
+   *
+   * @param members the latest configuration in the leader's log, committed or not
+   */
+  long majorityIndex(RaftConfiguration members, long forcedIndex) {
+    Quorums current = quorums(members);
+    if (!current.isSettled) {
+      return UNSETTLED;
+    }
+    Quorum voters = current.quorums[0];
+    if (voters.needed == 0) {
+      return forcedIndex;
+    }
+    long[] matched = new long[voters.followers.length];
+    for (int i = 0; i < matched.length; i++) {
+      matched[i] = voters.followers[i].appender.getFollower().getMatchIndex();
+    }
+    Arrays.sort(matched);
+    return Math.min(forcedIndex, matched[matched.length - voters.needed]);
+  }
+
+  private Quorums quorums(RaftConfiguration members) {
+    Quorums current = quorums;
+    Follower[] known = followers;
+    if (current == null || current.members != members || current.followers != known) {
+      Quorum voters = quorum(known, members.getCurrentPeers());
+      boolean isSettled =
+          members.getPreviousPeers().isEmpty()
+              && members.getPeer(RatisGroup.peerId(config.node())) != null
+              && voters.followers.length == members.getCurrentPeers().size() - 1;
+      current =
+          new Quorums(
+              members,
+              known,
+              new Quorum[] {voters, quorum(known, members.getPreviousPeers())},
+              isSettled);
+      quorums = current;
+    }
+    return current;
   }
 
   private static Quorum quorum(Follower[] known, Collection<RaftPeer> members) {

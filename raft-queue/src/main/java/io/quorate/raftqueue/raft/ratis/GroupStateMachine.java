@@ -2,7 +2,6 @@ package io.quorate.raftqueue.raft.ratis;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.Set;
@@ -136,22 +135,30 @@ final class GroupStateMachine extends BaseStateMachine {
         .build();
   }
 
+  /** Called under the lock of the log, just before the entry gets its index. */
+  @Override
+  public TransactionContext preAppendTransaction(TransactionContext transaction) {
+    if (transaction.getStateMachineContext() instanceof ProposedEntry proposed) {
+      group.applier().onProposal(new Proposal(proposed, transaction));
+    }
+    return transaction;
+  }
+
+  private record Proposal(ProposedEntry proposed, TransactionContext transaction)
+      implements Applier.Proposal {
+    @Override
+    public @Nullable LogEntryProto logged() {
+      return transaction.getLogEntry();
+    }
+  }
+
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
-    ByteBuffer bytes = EntryBytes.of(entry.getStateMachineLogEntry().getLogData());
-    int size = bytes.remaining();
     ProposedEntry proposed =
         transaction.getStateMachineContext() instanceof ProposedEntry own ? own : null;
-    CompletableFuture<Void> applied;
-    try {
-      applied = group.apply(entry.getTerm(), entry.getIndex(), bytes, proposed);
-    } catch (RuntimeException | Error e) {
-      reportLogFailure(e);
-      throw e;
-    }
+    CompletableFuture<Void> applied = group.applier().apply(entry, proposed);
     updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-    group.addAppliedBytes(size);
     if (applied.isDone() && !applied.isCompletedExceptionally()) {
       return CompletableFuture.completedFuture(Message.EMPTY);
     }
@@ -204,7 +211,7 @@ final class GroupStateMachine extends BaseStateMachine {
       catchUp.onAppendToNewMember();
       return;
     }
-    catchUp.onAppend(request.getLeaderTerm(), index, appliedIndex(), System.nanoTime());
+    catchUp.onAppend(request.getLeaderTerm(), index, updaterIndex(), System.nanoTime());
     LostLogGuard guard = lostLog;
     if (guard != null) {
       guard.onAppend(request.getLeaderTerm(), index);
@@ -223,10 +230,11 @@ final class GroupStateMachine extends BaseStateMachine {
 
   /** See {@link CatchUp}. */
   boolean isCaughtUp() {
-    return catchUp.isCaughtUp(group.isMember(), appliedIndex(), System.nanoTime());
+    return catchUp.isCaughtUp(group.isMember(), updaterIndex(), System.nanoTime());
   }
 
-  private long appliedIndex() {
+  /** Returns the last entry that Ratis has applied. The {@link Applier} may be further. */
+  long updaterIndex() {
     return getLastAppliedTermIndex().getIndex();
   }
 
@@ -240,7 +248,7 @@ final class GroupStateMachine extends BaseStateMachine {
         && guard.admitElection(last.getTerm() > 0 ? last.getIndex() : -1, request.getPreVote());
   }
 
-  private long lastStoredIndex() {
+  long lastStoredIndex() {
     RaftLog log = division().getRaftLog();
     return Math.max(log.getFlushIndex(), log.getSnapshotIndex());
   }
@@ -286,7 +294,7 @@ final class GroupStateMachine extends BaseStateMachine {
     reportLogFailure(cause);
   }
 
-  private void reportLogFailure(Throwable cause) {
+  void reportLogFailure(Throwable cause) {
     if (!closing) {
       group.reportLogFailure(cause);
     }

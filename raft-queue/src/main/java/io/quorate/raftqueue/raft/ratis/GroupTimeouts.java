@@ -1,13 +1,9 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import java.io.IOException;
-import java.lang.reflect.Field;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
@@ -57,30 +53,9 @@ final class GroupTimeouts implements DivisionProperties {
     this.patience = patience;
   }
 
-  /**
-   * Makes a division use these timeouts, before it starts. Ratis has no setter for them.
-   *
-   * @param isAlone whether the first election keeps its own, very short timeouts
-   */
-  void install(RaftServer.Division division, boolean isAlone) throws IOException {
-    observe(division.getInfo());
-    try {
-      field(division, "divisionProperties").set(division, this);
-      ((AtomicBoolean) field(division, "firstElectionSinceStartup").get(division)).set(isAlone);
-    } catch (ReflectiveOperationException e) {
-      throw new IOException("unsupported version of Ratis: " + e, e);
-    }
-  }
-
   /** Names the source of the replica's role and leader. */
   void observe(DivisionInfo replica) {
     info = replica;
-  }
-
-  private static Field field(Object owner, String name) throws NoSuchFieldException {
-    Field field = owner.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    return field;
   }
 
   static long nowMs() {
@@ -100,6 +75,11 @@ final class GroupTimeouts implements DivisionProperties {
     leaderTerm = term;
     promiseMs = promisedMs;
     expectsHeartbeat = true;
+  }
+
+  /** Returns the time after which the leader will have been silent for the minimum timeout. */
+  long untilSilenceMs() {
+    return leaderTerm < 0 ? 0 : heardMs + minMs - clockMs.getAsLong();
   }
 
   /** The next gap between two appends has another cause than a slow cluster. */

@@ -114,13 +114,16 @@ final class RaftRpcInterceptor implements ServerInterceptor {
         && !group.machine().admitElection(request)) {
       return Status.ABORTED.withDescription("the replica does not have its log yet");
     }
+    if (group != null && message instanceof ReadIndexRequestProto && group.leadsWithoutLease()) {
+      return Status.ABORTED.withDescription("the leader has no lease");
+    }
     return groups.refuses(header)
         ? Status.ABORTED.withDescription("the sender was removed from the cluster")
         : null;
   }
 
   private static boolean mayGrantPreVote(RatisGroup group, RaftRpcRequestProto header) {
-    if (group.voteGuard().isBound(System.nanoTime())) {
+    if (group.voting().guard().isBound(System.nanoTime())) {
       return false;
     }
     group.timeouts().onPreVoteGranted(node(header.getRequestorId()), node(header.getReplyId()));
@@ -200,7 +203,8 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       return !reply.getServerReply().getSuccess()
           || (group.knowsMembers()
               && group
-                  .voteGuard()
+                  .voting()
+                  .guard()
                   .mayVote(
                       request.getCandidateTerm(), TransferFlag.isSet(request), System.nanoTime()));
     }

@@ -87,7 +87,8 @@ final class RaftRpcServices implements GrpcServices {
 
   private RequestVoteReplyProto requestVote(RatisGroup group, RequestVoteRequestProto request)
       throws IOException {
-    boolean isTransfer = group.prepareVoteRequest(request.getPreVote(), request.getCandidateTerm());
+    boolean isTransfer =
+        group.voting().prepareRequest(request.getPreVote(), request.getCandidateTerm());
     if (!group.machine().admitElection(request)) {
       throw new IOException("this replica does not have its log yet");
     }
@@ -100,7 +101,7 @@ final class RaftRpcServices implements GrpcServices {
             .thenApply(
                 reply -> {
                   boolean isRefusal = !request.getPreVote() && !reply.getServerReply().getSuccess();
-                  group.onVoteReply(GroupTimeouts.nowMs() - startMs, isRefusal);
+                  group.voting().onReply(GroupTimeouts.nowMs() - startMs, isRefusal);
                   return reply;
                 });
     try {

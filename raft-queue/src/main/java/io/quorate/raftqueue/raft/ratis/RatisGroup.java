@@ -7,8 +7,6 @@ import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -19,7 +17,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -42,8 +39,10 @@ final class RatisGroup implements RaftGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
   private static final int RESUME_DELAY_MS = 50;
   private static final int NEW_MEMBER_CHECK_MS = 1_000;
-  private static final String LEASE_HOLDS = "no election before the leader's lease has expired";
-  private static final String SITS_OUT = "this replica sits out";
+  static final String SITS_OUT = "this replica sits out";
+
+  /** The entry that the current thread is submitting. */
+  private static final ThreadLocal<@Nullable ProposedEntry> PROPOSING = new ThreadLocal<>();
 
   private final int id;
   private final RaftGroupId groupId;
@@ -54,25 +53,21 @@ final class RatisGroup implements RaftGroup {
   private final ScheduledExecutorService background;
   private final Leadership leadership;
   private final Followers followers;
-  private final VoteGuard voteGuard;
+  private final Voting voting;
+  private final Applier applier;
   private final GroupTimeouts timeouts;
   private final LeadershipHandoff handoff;
   private final GroupStateMachine machine;
   private final SnapshotTaker snapshotTaker;
 
-  /** Fair: with an unfair lock, one stream can keep another one from appending for too long. */
-  private final ReentrantLock appendLock = new ReentrantLock(true);
+  private final AppendTurns appendTurns = new AppendTurns();
 
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
 
-  /** Serializes the calls of apply, writeSnapshot and restore. */
-  private final ReentrantLock stateLock = new ReentrantLock();
-
-  private final AtomicLong appliedBytes = new AtomicLong();
   private final AtomicBoolean logFailed = new AtomicBoolean();
 
-  /** Value of {@link #appliedBytes} at the latest snapshot. */
+  /** Value of {@link Applier#passedBytes} at the latest snapshot. */
   private volatile long snapshotBytes;
 
   private volatile RaftServer.@Nullable Division division;
@@ -90,8 +85,8 @@ final class RatisGroup implements RaftGroup {
   private volatile boolean started;
   private volatile boolean closed;
 
-  /** Latest term in which this replica voted for itself. */
-  private long votedTerm = -1;
+  /** Null until the group has started, and for the catalog, whose entries take long to apply. */
+  private volatile @Nullable ShortCommit shortCommit;
 
   RatisGroup(
       int id,
@@ -113,18 +108,11 @@ final class RatisGroup implements RaftGroup {
     this.followers = new Followers(this, config, addresses);
     this.timeouts = new GroupTimeouts(limits, patience);
     this.handoff = new LeadershipHandoff(this, server);
-    this.voteGuard =
-        new VoteGuard(
-            processStartNanos()
-                + TimeUnit.MILLISECONDS.toNanos(Promise.longest(limits.electionTimeoutMinMs())));
+    this.voting = new Voting(this, limits);
     SnapshotStore snapshots = new SnapshotStore();
     this.machine = new GroupStateMachine(this, leadership, snapshots);
+    this.applier = new Applier(leadership, machine::updaterIndex, machine::reportLogFailure);
     this.snapshotTaker = new SnapshotTaker(this, server, machine, snapshots, background);
-  }
-
-  private static long processStartNanos() {
-    long uptimeMs = ManagementFactory.getRuntimeMXBean().getUptime();
-    return System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(uptimeMs);
   }
 
   static RaftPeerId peerId(int node) {
@@ -202,8 +190,12 @@ final class RatisGroup implements RaftGroup {
     return followers;
   }
 
-  VoteGuard voteGuard() {
-    return voteGuard;
+  Voting voting() {
+    return voting;
+  }
+
+  Applier applier() {
+    return applier;
   }
 
   GroupTimeouts timeouts() {
@@ -217,14 +209,6 @@ final class RatisGroup implements RaftGroup {
   /** See {@link Promise#granted}. */
   int promiseFor(AppendEntriesRequestProto request) {
     return Promise.granted(request, limits.electionTimeoutMinMs());
-  }
-
-  /** A member has replied to a vote request. Once there is a leader, that says nothing new. */
-  void onVoteReply(long waitedMs, boolean isRefusal) {
-    RaftServer.Division current = division;
-    if (current != null && current.getInfo().getLeaderId() == null) {
-      timeouts.onVoteReply(waitedMs, isRefusal, members().indexOf(nodeOf(server.getId())));
-    }
   }
 
   boolean isSittingOut() {
@@ -276,9 +260,8 @@ final class RatisGroup implements RaftGroup {
     return !isStarted() || machine.isCaughtUp() ? Standing.CAUGHT_UP : Standing.BEHIND;
   }
 
-  /** Returns the lock to hold while entries of a leader are appended to this replica's log. */
-  ReentrantLock appendLock() {
-    return appendLock;
+  AppendTurns appendTurns() {
+    return appendTurns;
   }
 
   ClientId clientId() {
@@ -292,8 +275,40 @@ final class RatisGroup implements RaftGroup {
   /**
    * The log and the state are restored: the group takes requests of other nodes until it closes.
    */
-  void setStarted() {
+  void setStarted() throws IOException {
+    RaftServer.Division current = machine.division();
+    if (id != CATALOG) {
+      shortCommit = new ShortCommit(current, leadership, followers, applier);
+    }
+    RatisInternals.wrapFlushListener(
+        current,
+        notifyRatis ->
+            () -> {
+              ReplyExecutor.setCompletesAppends(true);
+              if (!commitAtOnce()) {
+                notifyRatis.run();
+              }
+            });
     started = true;
+  }
+
+  /** See {@link ShortCommit#advance}. */
+  boolean commitAtOnce() {
+    ShortCommit current = shortCommit;
+    return current != null && current.advance();
+  }
+
+  /** Makes Ratis catch up with the entries that took the short path. */
+  void wakeUpdater() {
+    ShortCommit current = shortCommit;
+    if (current != null) {
+      current.wakeUpdater();
+    }
+  }
+
+  /** Returns the entry that the current thread is submitting to Ratis, or null. */
+  @Nullable ProposedEntry proposing() {
+    return PROPOSING.get();
   }
 
   boolean isStarted() {
@@ -301,7 +316,9 @@ final class RatisGroup implements RaftGroup {
   }
 
   void setDivision(RaftServer.Division startedDivision) throws IOException {
-    timeouts.install(startedDivision, addresses.all().size() == 1);
+    timeouts.observe(startedDivision.getInfo());
+    RatisInternals.setTimeouts(startedDivision, timeouts, addresses.all().size() == 1);
+    RatisInternals.wrapServerExecutor(startedDivision, ReplyExecutor::new);
     failedElection = new FailedElection(startedDivision);
     division = startedDivision;
   }
@@ -334,20 +351,23 @@ final class RatisGroup implements RaftGroup {
       endEpoch(epoch, reason);
       return notProposed(reason);
     }
-    RaftClientRequest request =
-        request(RaftClientRequest.writeRequestType(), ProposedEntry.of(entry, context, epoch));
-    CompletableFuture<Void> result = new CompletableFuture<>();
-    submit(current, request)
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure == null && reply.isSuccess() && !closed) {
-                result.complete(null);
-              } else {
-                String reason = failureReason(reply, failure);
-                endEpoch(epoch, reason);
-                result.completeExceptionally(new NotProposedException(reason));
-              }
-            });
+    ProposedEntry proposed = ProposedEntry.of(entry, context, epoch);
+    CompletableFuture<Void> result = proposed.applied();
+    PROPOSING.set(proposed);
+    CompletableFuture<RaftClientReply> replied =
+        submit(current, request(RaftClientRequest.writeRequestType(), proposed));
+    PROPOSING.set(null);
+    proposed.isRegistered().set(true);
+    replied.whenComplete(
+        (reply, failure) -> {
+          if (failure == null && reply.isSuccess() && !closed) {
+            result.complete(null);
+          } else if (!result.isDone()) {
+            String reason = failureReason(reply, failure);
+            endEpoch(epoch, reason);
+            result.completeExceptionally(new NotProposedException(reason));
+          }
+        });
     return result;
   }
 
@@ -443,6 +463,15 @@ final class RatisGroup implements RaftGroup {
         && followers.leaseValid(current.getRaftConf(), System.nanoTime());
   }
 
+  /**
+   * Returns whether another leader may have committed entries that this leader lacks. Ratis would
+   * pass a read barrier all the same: it asks the followers only once for each commit index.
+   */
+  boolean leadsWithoutLease() {
+    RaftServer.Division current = division;
+    return current != null && current.getInfo().isLeader() && !leaseValid();
+  }
+
   @Override
   public void announceCommit() {
     RaftServer.Division current = division;
@@ -457,6 +486,10 @@ final class RatisGroup implements RaftGroup {
     if (current == null) {
       return notProposed("group " + id + " is not started");
     }
+    if (leadsWithoutLease()) {
+      return notProposed("the leader of group " + id + " has no lease");
+    }
+    wakeUpdater();
     return confirmed(
         () ->
             submit(
@@ -533,27 +566,13 @@ final class RatisGroup implements RaftGroup {
 
   /** See {@link ReplicatedState#writeSnapshot}. Called on a background thread. */
   CompletableFuture<Long> writeSnapshot(Path file, Path attachments) {
-    stateLock.lock();
-    try {
-      return state.writeSnapshot(file, attachments);
-    } finally {
-      stateLock.unlock();
-    }
-  }
-
-  /** Returns the bytes of all entries that were applied since the process started. */
-  long appliedBytes() {
-    return appliedBytes.get();
-  }
-
-  void addAppliedBytes(int bytes) {
-    appliedBytes.addAndGet(bytes);
+    return applier.betweenEntries(() -> state.writeSnapshot(file, attachments));
   }
 
   /**
    * Records that a new snapshot is the latest.
    *
-   * @param coveredBytes value of {@link #appliedBytes} that the snapshot covers at least
+   * @param coveredBytes value of {@link Applier#passedBytes} that the snapshot covers at least
    */
   void recordSnapshot(long coveredBytes) {
     snapshotBytes = Math.max(snapshotBytes, coveredBytes);
@@ -561,7 +580,7 @@ final class RatisGroup implements RaftGroup {
 
   @Override
   public long bytesSinceSnapshot() {
-    return Math.max(0, appliedBytes.get() - snapshotBytes);
+    return Math.max(0, applier.passedBytes() - snapshotBytes);
   }
 
   @Override
@@ -593,23 +612,13 @@ final class RatisGroup implements RaftGroup {
         info.getCurrentRole().name(),
         info.getCurrentTerm(),
         current.getRaftLog().getLastCommittedIndex(),
-        machine.getLastAppliedTermIndex().getIndex(),
+        applier.appliedIndex(),
         committedMembers());
   }
 
   @Override
   public List<ClusterStatus.Copy> copies() {
     return leadership.epoch() == 0 ? List.of() : followers.copies();
-  }
-
-  CompletableFuture<Void> apply(
-      long term, long index, ByteBuffer bytes, @Nullable ProposedEntry proposed) {
-    stateLock.lock();
-    try {
-      return leadership.apply(term, index, bytes, proposed);
-    } finally {
-      stateLock.unlock();
-    }
   }
 
   /**
@@ -619,50 +628,16 @@ final class RatisGroup implements RaftGroup {
    * @param last the last entry that the snapshot covers
    */
   void restore(@Nullable GroupSnapshot snapshot, TermIndex last) throws IOException {
-    stateLock.lock();
-    try {
-      state.restore(
-          snapshot == null ? null : snapshot.file(),
-          snapshot == null ? null : snapshot.attachments(),
-          last.getTerm(),
-          last.getIndex());
-      snapshotBytes = appliedBytes.get();
-    } finally {
-      stateLock.unlock();
-    }
-  }
-
-  /**
-   * Prepares a vote request to another member. Except for pre-votes, this replica's vote for itself
-   * is made durable.
-   *
-   * @return whether the leader asked this replica to start the election
-   * @throws IOException if the {@link VoteGuard} does not permit the vote, or the vote cannot be
-   *     made durable
-   */
-  boolean prepareVoteRequest(boolean preVote, long term) throws IOException {
-    if (sitsOut) {
-      throw new IOException(SITS_OUT);
-    }
-    if (preVote) {
-      if (voteGuard.isBound(System.nanoTime())) {
-        throw new IOException(LEASE_HOLDS);
-      }
-      timeouts.beforeCandidacy(term + 1);
-      return false;
-    }
-    boolean isTransfer = handoff.isTarget(term);
-    synchronized (this) {
-      if (term > votedTerm) {
-        if (!voteGuard.mayVote(term, isTransfer, System.nanoTime())) {
-          throw new IOException(LEASE_HOLDS);
-        }
-        timeouts.onElection(term);
-        forceLogDirectory();
-        votedTerm = term;
-      }
-    }
-    return isTransfer && handoff.isTarget(term); // the request may have expired during the write
+    applier.restore(
+        last.getIndex(),
+        () -> {
+          state.restore(
+              snapshot == null ? null : snapshot.file(),
+              snapshot == null ? null : snapshot.attachments(),
+              last.getTerm(),
+              last.getIndex());
+          snapshotBytes = applier.passedBytes();
+        });
   }
 
   FailedElection failedElection() {

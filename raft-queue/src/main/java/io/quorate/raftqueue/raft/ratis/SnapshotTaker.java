@@ -1,12 +1,15 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.api.RefusedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
+import org.apache.ratis.protocol.exceptions.TimeoutIOException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +37,7 @@ final class SnapshotTaker {
   static final long MIN_USABLE_BYTES = 1L << 30;
 
   private static final long TURN_CHECK_MS = 20;
+  private static final int UPDATER_CHECK_MS = 2;
 
   private final RatisGroup group;
   private final RaftServer server;
@@ -112,7 +116,7 @@ final class SnapshotTaker {
     try {
       Path file = snapshots.newFile();
       Path attachments = snapshots.newAttachments();
-      long appliedBytes = group.appliedBytes();
+      long appliedBytes = group.applier().passedBytes();
       group
           .writeSnapshot(file, attachments)
           .whenCompleteAsync(
@@ -131,6 +135,13 @@ final class SnapshotTaker {
 
   private void publish(
       RaftServer.Division division, Path file, Path attachments, long index, long appliedBytes) {
+    if (machine.updaterIndex() < index) {
+      // The purge must not remove entries that the updater has yet to read.
+      group.wakeUpdater();
+      group.runLater(
+          () -> publish(division, file, attachments, index, appliedBytes), UPDATER_CHECK_MS);
+      return;
+    }
     try {
       GroupSnapshot latest = snapshots.getLatestSnapshot();
       if (latest != null && index <= latest.getIndex()) {
@@ -144,28 +155,46 @@ final class SnapshotTaker {
         throw new IOException("the log does not contain the snapshot's last entry " + index);
       }
       machine.setCompleted(snapshots.add(file, attachments, last));
-      server
-          .snapshotManagementAsync(
+      notifyRatis(appliedBytes, System.nanoTime());
+    } catch (IOException | RuntimeException e) {
+      finish(e);
+    }
+  }
+
+  private void notifyRatis(long appliedBytes, long firstNanos) {
+    CompletableFuture<RaftClientReply> replied;
+    try {
+      replied =
+          server.snapshotManagementAsync(
               SnapshotManagementRequest.newCreate(
                   group.clientId(),
                   server.getId(),
                   group.groupId(),
                   group.nextCall(),
                   PUBLISH_TIMEOUT_MS,
-                  1))
-          .whenComplete(
-              (reply, failure) -> {
-                if (failure == null && reply.isSuccess()) {
-                  purger.purge();
-                  group.recordSnapshot(appliedBytes);
-                  finish(null);
-                } else {
-                  finish(new IOException(RatisGroup.failureReason(reply, failure)));
-                }
-              });
-    } catch (IOException | RuntimeException e) {
-      finish(e);
+                  1));
+    } catch (RuntimeException e) {
+      replied = CompletableFuture.failedFuture(e);
     }
+    replied.whenComplete(
+        (reply, failure) -> {
+          if (failure == null && reply.isSuccess()) {
+            purger.purge();
+            group.recordSnapshot(appliedBytes);
+            finish(null);
+          } else if (isEarlierTimeout(failure, System.nanoTime() - firstNanos)) {
+            group.runLater(() -> notifyRatis(appliedBytes, firstNanos), 0);
+          } else {
+            finish(new IOException(RatisGroup.failureReason(reply, failure)));
+          }
+        });
+  }
+
+  /** Ratis never cancels the timer of a request, and that timer fails whichever request is open. */
+  static boolean isEarlierTimeout(@Nullable Throwable failure, long waitedNanos) {
+    return failure != null
+        && RefusedException.cause(failure) instanceof TimeoutIOException
+        && waitedNanos < TimeUnit.MILLISECONDS.toNanos(PUBLISH_TIMEOUT_MS);
   }
 
   private void finish(@Nullable Throwable failure) {

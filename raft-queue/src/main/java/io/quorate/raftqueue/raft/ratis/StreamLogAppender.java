@@ -14,6 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -32,8 +33,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replicates the log to one follower over a {@link LeaderStream}. The appender's thread sends
- * appends, the stream's thread handles the replies. Several appends may be in flight. When the
- * stream breaks, unacknowledged entries are sent again on the next stream.
+ * appends, except for a small entry, which its proposer sends. The stream's thread handles the
+ * replies. Several appends may be in flight. When the stream breaks, unacknowledged entries are
+ * sent again on the next stream.
  *
  * <p>Accepted appends renew the {@link FollowerLease}. Ratis's own record of the latest reply
  * ({@code getLastRespondedAppendEntriesSendTime}) cannot be used for the lease: it also counts
@@ -56,6 +58,12 @@ final class StreamLogAppender extends LogAppenderBase
   /** Maximum number of unacknowledged appends with entries. */
   private static final int MAX_APPENDS_IN_FLIGHT = 4;
 
+  /**
+   * A proposer sends its entry itself if it has at most this size, and as much is unacknowledged.
+   * Both fit into the smallest send buffer of a socket, so the proposer never waits.
+   */
+  private static final int MAX_DIRECT_BYTES = 8 << 10;
+
   /** Entries behind the commit index up to which a follower has caught up: some 16 MiB of log. */
   private static final int CAUGHT_UP_ENTRIES = 64;
 
@@ -77,6 +85,9 @@ final class StreamLogAppender extends LogAppenderBase
   /** Guards changes of the stream and of the follower's next index. */
   private final Object lock = new Object();
 
+  /** Held while a request is built and written. */
+  private final ReentrantLock sending = new ReentrantLock();
+
   private volatile @Nullable LeaderStream stream;
 
   /**
@@ -84,6 +95,9 @@ final class StreamLogAppender extends LogAppenderBase
    * because the follower may need other entries.
    */
   private volatile boolean hasReplied;
+
+  /** Whether {@link #pending} has all that may be in the socket. An inconsistency clears it. */
+  private volatile boolean isInStep;
 
   private volatile @Nullable SnapshotTransfer transfer;
 
@@ -215,6 +229,7 @@ final class StreamLogAppender extends LogAppenderBase
   }
 
   private void send(LeaderStream current) throws IOException, InterruptedException {
+    sending.lock();
     try {
       SnapshotInfo snapshot = shouldInstallSnapshot();
       if (snapshot == null) {
@@ -227,6 +242,31 @@ final class StreamLogAppender extends LogAppenderBase
       if (isRunning()) {
         logConnectionFailure(e);
       }
+    } finally {
+      sending.unlock();
+    }
+  }
+
+  /** Sends the entry that the current thread is proposing, if the follower lacks only that one. */
+  private void sendProposed() {
+    LeaderStream current = stream;
+    if (current == null || !sending.tryLock()) {
+      return;
+    }
+    try {
+      if (hasReplied
+          && isInStep
+          && !isFull()
+          && !group.isSittingOut()
+          && pending.bytes() <= MAX_DIRECT_BYTES
+          && getFollower().getNextIndex() == getRaftLog().getNextIndex() - 1) {
+        sendAppend(current, false);
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("{}: failed to send: {}", this, e.toString());
+      disconnect(current);
+    } finally {
+      sending.unlock();
     }
   }
 
@@ -254,7 +294,13 @@ final class StreamLogAppender extends LogAppenderBase
     if (pending.bytes() >= SideHeartbeats.LARGE_BYTES) {
       sideHeartbeats.prepare();
     }
-    current.send(completed(request).build());
+    AppendEntriesRequestProto.Builder completed = completed(request);
+    if (request.getEntriesCount() > 0) {
+      // Followers apply in the batches of the leader's updater, and not for each entry.
+      completed.setLeaderCommit(
+          Math.min(request.getLeaderCommit(), group.machine().updaterIndex()));
+    }
+    current.send(completed.build());
     getFollower().updateLastRpcSendTime(request.getEntriesCount() == 0);
   }
 
@@ -400,6 +446,7 @@ final class StreamLogAppender extends LogAppenderBase
     if (request != null) {
       getFollower().updateLastRespondedAppendEntriesSendTime(request.sent());
     }
+    isInStep = request != null && reply.getResult() == AppendResult.SUCCESS;
     hasReplied = true;
     renewLease(reply);
     if (!handle(from, reply, request)) {
@@ -437,7 +484,11 @@ final class StreamLogAppender extends LogAppenderBase
         getLeaderState().onFollowerCommitIndex(getFollower(), reply.getFollowerCommit());
         if (getFollower().updateMatchIndex(reply.getMatchIndex())) {
           getFollower().updateNextIndex(reply.getMatchIndex() + 1);
-          getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+          if (!group.commitAtOnce()
+              || group.handoff().isTransferring()
+              || getLeaderState().isFollowerBootstrapping(getFollower())) {
+            getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+          }
         } else if (group.handoff().isTransferring()) {
           // The target still follows, so it has lost or ignored the request to start an election.
           // This call makes Ratis send the request again.
@@ -547,6 +598,13 @@ final class StreamLogAppender extends LogAppenderBase
    */
   @Override
   public void notifyLogAppender() {
+    ProposedEntry proposed = group.proposing();
+    if (proposed != null) {
+      proposed.isRegistered().set(true); // now: the reply can overtake the proposer
+      if (proposed.bytes().size() <= MAX_DIRECT_BYTES) {
+        sendProposed();
+      }
+    }
     if (stream == null || shouldSendNow()) {
       getEventAwaitForSignal().signal();
     }

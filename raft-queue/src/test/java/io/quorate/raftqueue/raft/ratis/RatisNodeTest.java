@@ -583,7 +583,7 @@ class RatisNodeTest {
         await(() -> barrierPassed(follower));
         assertThat(follower.state().size()).isEqualTo(i + 1);
       }
-      cluster.leading().group().readBarrier().get(10, TimeUnit.SECONDS);
+      await(() -> barrierPassed(cluster.leading()));
     }
   }
 

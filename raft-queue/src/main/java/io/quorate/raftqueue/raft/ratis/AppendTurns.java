@@ -1,0 +1,84 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+
+/**
+ * Guards a follower's log against a leader that has opened a new stream. Thread-safe.
+ *
+ * <p>Another thread may still read the old stream, and Ratis's log throws if two threads append at
+ * the same time. The leader also sends its unacknowledged entries again. Ratis acknowledges an
+ * entry that it has in memory at once, although the entry may still wait for the disk.
+ */
+final class AppendTurns {
+
+  /**
+   * Maximum time to wait for another stream's append. The waiting thread also reads the heartbeats
+   * of other groups, so this must be shorter than an election timeout.
+   */
+  private static final long LOCK_TIMEOUT_MS = 100;
+
+  /** Gives Ratis a request with entries. */
+  interface Append {
+    CompletableFuture<AppendEntriesReplyProto> run() throws IOException;
+  }
+
+  /** Fair: with an unfair lock, one stream can keep another one from appending for too long. */
+  private final ReentrantLock lock = new ReentrantLock(true);
+
+  /** Completes when all appends so far are on the disk. */
+  private volatile CompletableFuture<?> writes = CompletableFuture.completedFuture(null);
+
+  /**
+   * Returns the reply, once the disk has the entries. If it fails, the leader sends them again.
+   *
+   * @param forcedIndex of the log. It is too high while a truncation waits for the disk
+   */
+  CompletableFuture<AppendEntriesReplyProto> append(LongSupplier forcedIndex, Append append)
+      throws IOException {
+    takeTurn();
+    try {
+      CompletableFuture<AppendEntriesReplyProto> replied = append.run();
+      CompletableFuture<?> earlier = writes;
+      if (!replied.isDone()) {
+        writes = earlier.isDone() ? replied : CompletableFuture.allOf(earlier, replied);
+        return replied;
+      }
+      return (earlier.isDone() ? replied : earlier.thenCompose(written -> replied))
+          .thenApply(reply -> requireForced(reply, forcedIndex.getAsLong()));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Entries from this replica's own time as the leader have no append to wait for. */
+  private static AppendEntriesReplyProto requireForced(
+      AppendEntriesReplyProto reply, long forcedIndex) {
+    if (reply.getResult() == AppendResult.SUCCESS && reply.getMatchIndex() > forcedIndex) {
+      throw new IllegalStateException("the entries still wait for the disk");
+    }
+    return reply;
+  }
+
+  /** A snapshot replaces the log, and Ratis drops the writes that wait without completing them. */
+  void onSnapshot() {
+    writes = CompletableFuture.completedFuture(null);
+  }
+
+  private void takeTurn() throws IOException {
+    try {
+      if (!lock.tryLock(LOCK_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
+        throw new IOException(
+            "append of another stream not complete after " + LOCK_TIMEOUT_MS + " ms");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.AwaitForSignal;
+
+/**
+ * All access to private fields of Ratis 3.3, which has no setters for them (decision 0058). Each
+ * replica passes here when it starts, so a version of Ratis without one of them stops the start.
+ */
+final class RatisInternals {
+
+  private RatisInternals() {}
+
+  /**
+   * Makes a division read its timeouts from another object, before it starts.
+   *
+   * @param isAlone whether the first election keeps its own, very short timeouts
+   */
+  static void setTimeouts(
+      RaftServer.Division division, DivisionProperties timeouts, boolean isAlone)
+      throws IOException {
+    replace(division, "divisionProperties", DivisionProperties.class, old -> timeouts);
+    read(division, "firstElectionSinceStartup", AtomicBoolean.class).set(isAlone);
+  }
+
+  /** Wraps the executor on which a follower completes appends, before the division starts. */
+  static void wrapServerExecutor(
+      RaftServer.Division division, UnaryOperator<ExecutorService> wrapper) throws IOException {
+    replace(division, "serverExecutor", ExecutorService.class, wrapper);
+  }
+
+  /** Wraps what the log's thread does after each force. The division must have started. */
+  static void wrapFlushListener(RaftServer.Division division, UnaryOperator<Runnable> wrapper)
+      throws IOException {
+    Object worker = read(division.getRaftLog(), "fileLogWorker", Object.class);
+    replace(worker, "submitUpdateCommitEvent", Runnable.class, wrapper);
+  }
+
+  /** Returns the signal that wakes the thread which applies entries. It also looks every 100 ms. */
+  static AwaitForSignal updaterSignal(RaftServer.Division division) throws IOException {
+    Object state = read(division, "state", Object.class);
+    Object updater = read(state, "stateMachineUpdater", Supplier.class).get();
+    return read(updater, "awaitForSignal", AwaitForSignal.class);
+  }
+
+  private static <T> T read(Object owner, String name, Class<T> type) throws IOException {
+    try {
+      return type.cast(field(owner, name).get(owner));
+    } catch (ReflectiveOperationException | ClassCastException e) {
+      throw unsupported(e);
+    }
+  }
+
+  private static <T> void replace(Object owner, String name, Class<T> type, UnaryOperator<T> change)
+      throws IOException {
+    T changed = change.apply(read(owner, name, type));
+    try {
+      field(owner, name).set(owner, changed);
+    } catch (ReflectiveOperationException e) {
+      throw unsupported(e);
+    }
+  }
+
+  private static Field field(Object owner, String name) throws NoSuchFieldException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  private static IOException unsupported(Exception cause) {
+    return new IOException("unsupported version of Ratis: " + cause, cause);
+  }
+}
