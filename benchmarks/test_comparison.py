@@ -1,5 +1,10 @@
 """Tests of what needs no broker: python3 -m unittest discover -s benchmarks."""
+import socket
+import struct
+import subprocess
 import sys
+import tempfile
+import threading
 import unittest
 from html.parser import HTMLParser
 from pathlib import Path
@@ -7,12 +12,12 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from comparison import page, releases, summary, table  # noqa: E402
-from comparison.amqp import frame, table as field_table  # noqa: E402
+from comparison import generator, goals, options, page, releases, summary, table  # noqa: E402
+from comparison.amqp import frame, short, table as field_table  # noqa: E402
 from comparison.nats import load_arguments  # noqa: E402
 from comparison.perftest import Interval, parse_line, summarize  # noqa: E402
-from comparison.processes import CpuSample, Failure  # noqa: E402
-from comparison.workloads import ONE_BY_ONE, WORKLOADS, Metric  # noqa: E402
+from comparison.processes import CpuSample, Failure, cpu_sample, spawn  # noqa: E402
+from comparison.workloads import BULK, EVERYDAY, WORKLOADS, Metric  # noqa: E402
 
 LINE = (
     "id: test-1, time: 3.580s, sent: 1000 msg/s, confirmed: 1194 msg/s, nacked: 0 msg/s, received: 84 msg/s, "
@@ -50,7 +55,7 @@ class Ratios(unittest.TestCase):
         runs = [{"workload": "one-queue", "broker": name, "round": 1, "figures": figures}
                 for name, figures in (("quorate", ours), ("rabbitmq", theirs))]
         machine = {"cores": 2, "cpu": "x", "memory_gib": 1, "system": "s", "file_system": "ext4"}
-        options = {"rounds": 1, "window": 1, "warm_up": 1, "broker_warm_up": 1, "quick": False}
+        options = {"rounds": 1, "window": 1, "warm_up": 1, "broker_warm_up": 1, "first_load": 10, "rest": 60, "quick": False}
         state = {"busy_cores_before": 0, "load_average_before": 0}
         return {"date": "d", "machine": machine, "options": options, "state": state, "fsync_us": 1, "client": "c", "versions": {},
                 "runs": runs}
@@ -60,15 +65,15 @@ class Ratios(unittest.TestCase):
         return {row.metric.key: row for row in compared[0].rows}
 
     def test_above_one_is_better_whatever_is_wanted(self):
-        rows = self.rows({"rate": 500, "cpu_us_per_message": 20}, {"rate": 100, "cpu_us_per_message": 200})
-        self.assertEqual(rows["rate"].ratio, 5)
+        rows = self.rows({"rate": 600, "cpu_us_per_message": 20}, {"rate": 100, "cpu_us_per_message": 200})
+        self.assertEqual(rows["rate"].ratio, 6)
         self.assertEqual(rows["cpu_us_per_message"].ratio, 10)
         self.assertNotIn("MISSED", rows["rate"].verdict + rows["cpu_us_per_message"].verdict)
 
     def test_a_missed_target_is_reported(self):
-        rows = self.rows({"rate": 499, "cpu_us_per_message": 41}, {"rate": 100, "cpu_us_per_message": 205})
+        rows = self.rows({"rate": 599, "cpu_us_per_message": 41}, {"rate": 100, "cpu_us_per_message": 287})
         self.assertIn("MISSED", rows["rate"].verdict)
-        self.assertEqual(rows["cpu_us_per_message"].verdict, "met (≥ 5 ×), MISSED (≤ 40 µs/msg)")
+        self.assertEqual(rows["cpu_us_per_message"].verdict, "met (≥ 7 ×)")
 
     def test_nothing_is_met_by_a_negative_difference(self):
         metric = Metric("kib_per_queue", "memory", "KiB", limit=5)
@@ -91,12 +96,154 @@ class Ratios(unittest.TestCase):
         for path, figures in ((releases.PAGE, releases.all_figures), (releases.README, releases.headlines)):
             text = figures("9.9", results, compared)
             self.assertIn("| RabbitMQ 4.2.4 | Quorate 9.9 |", text)
-            self.assertIn("| one queue at full speed | messages per second | 10.0 | 50.0 | 5.00 |", text)
+            self.assertIn("| 200 unconfirmed messages | messages per second | 10.0 | 50.0 | 5.00 |", text)
             original = path.read_text(encoding="utf-8")
             written = releases.replace(releases.replace(original, "earlier figures"), text)
             self.assertIn(text, written)
             self.assertNotIn("earlier figures", written)
             self.assertTrue(written.endswith(original[original.index(releases.END):]))
+
+    def everyday_results(self):
+        """Three rounds of the default run. The median of each figure is 400 for Quorate, 100 for RabbitMQ and 1,000 for release 0.1.0."""
+        results = self.results({}, {})
+        results["versions"] = {"rabbitmq": "4.2.4 on Erlang/OTP 27", "earlier": "quorate-0.1.0.tar.gz (SHA-256 0)"}
+        medians = {"quorate": 400, "rabbitmq": 100, "earlier": 1000}
+        results["runs"] = [
+            {"workload": work.name, "broker": name, "round": number, "figures": {m.key: medians[name] * factor for m in work.metrics}}
+            for number, factor in enumerate((9, 1, 0.5), 1)
+            for work in EVERYDAY
+            for name in ("quorate", "earlier" if work.name == "start" else "rabbitmq")
+        ]
+        return results
+
+    def test_every_goal_stands_beside_its_median(self):
+        results = self.everyday_results()
+        lines = goals.render(results, summary.summarize(results, WORKLOADS)).splitlines()[2:]
+        with_goal = {(work.name, m.key) for work in EVERYDAY for m in work.metrics if m.target or m.limit}
+        self.assertEqual(set(goals.ROWS), with_goal)
+        self.assertEqual(len(lines), len(with_goal))
+        self.assertIn("| no consumer | messages per second | RabbitMQ | 100 | 400 | 4.00 | met (≥ 4 ×) | 3 |", lines)
+        self.assertIn("| start | three nodes are ready, s | Earlier release | 1,000 | 400 | 2.50 | met (≥ 2 ×) | 3 |", lines)
+        self.assertIn("| idle, 60 s after load | resident memory of a node, MiB | RabbitMQ | 100 | 400 | 0.25 | MISSED (≤ 300 MiB) | 3 |", lines)
+
+    def test_a_run_that_ended_early_has_reports(self):
+        for count in (0, 1, 2, 3):
+            results = self.everyday_results()
+            results["runs"] = [*results["runs"][:count], {"workload": "large", "broker": "quorate", "round": 1, "error": "no luck"}]
+            compared = summary.summarize(results, WORKLOADS)
+            self.assertIn("no luck", table.render(results, compared))
+            self.assertIn("no luck", page.render(results, compared))
+            self.assertEqual("three nodes are ready" in goals.render(results, compared), count > 0)
+
+    def test_the_manual_compares_the_start_with_the_earlier_release(self):
+        results = self.everyday_results()
+        text = releases.all_figures("9.9", results, summary.summarize(results, WORKLOADS))
+        with_rabbitmq, with_earlier = text.split("| Load | Figure | Quorate 0.1.0 | Quorate 9.9 | Ratio |")
+        self.assertIn("--rest 60 --earlier quorate-0.1.0.tar.gz\n", with_rabbitmq)
+        self.assertNotIn("three nodes are ready", with_rabbitmq)
+        self.assertIn("| start | three nodes are ready, s | 1,000 | 400 | 2.50 |", with_earlier)
+
+
+class Options(unittest.TestCase):
+    def test_the_default_run_needs_no_java_client(self):
+        parsed = options.parse([])
+        self.assertEqual(parsed.only, [work.name for work in EVERYDAY])
+        self.assertEqual((parsed.brokers, parsed.has_java_client, parsed.first_load), (["rabbitmq", "quorate"], False, 10))
+
+    def test_a_java_client_gets_a_longer_warm_up(self):
+        for arguments in (["--only", "fanout"], ["--only", "all"], ["--brokers", "nats"], ["--encrypted"]):
+            self.assertEqual(options.parse(arguments).warm_up, 5, arguments)
+
+    def test_tls_excludes_what_only_the_generator_can_do(self):
+        self.assertNotIn("reconnecting", options.parse(["--encrypted"]).only)
+        with self.assertRaisesRegex(Failure, "has no TLS"):
+            options.parse(["--encrypted", "--only", "reconnecting"])
+
+
+class CpuTime(unittest.TestCase):
+    def test_a_helper_in_another_session_counts(self):
+        helper = "import time\nwhile time.process_time() < 0.3: pass\nprint(flush=True)\ninput()"
+        parent = f"import subprocess, sys; subprocess.run([sys.executable, '-c', {helper!r}], start_new_session=True)"
+        with spawn([sys.executable, "-c", parent], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+            process.stdout.readline()
+            used_s = cpu_sample([process.pid]).broker_s
+            process.communicate(b"\n")
+        self.assertGreaterEqual(used_s, 0.3)
+
+
+class ScriptedBroker(threading.Thread):
+    """Serves one publisher. `answers` has the frames that follow the message with each number."""
+
+    REPLIES = {(10, 11): (10, 30), (10, 40): (10, 41), (20, 10): (20, 11), (50, 10): (50, 11), (85, 10): (85, 11)}
+
+    def __init__(self, answers):
+        super().__init__(daemon=True)
+        self.answers = answers
+        self.published = 0
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.port = self.listener.getsockname()[1]
+        self.start()
+
+    def run(self):
+        with self.listener, self.listener.accept()[0] as client, client.makefile("rb") as stream:
+            stream.read(8)
+            client.sendall(method(10, 10))
+            while head := stream.read(7):
+                kind, _, length = struct.unpack(">BHI", head)
+                payload = stream.read(length + 1)
+                if kind == 3:
+                    self.published += 1
+                    client.sendall(self.answers.get(self.published, b""))
+                elif kind == 1 and (reply := self.REPLIES.get(struct.unpack(">HH", payload[:4]))):
+                    client.sendall(method(*reply))
+
+
+def method(class_id, method_id, arguments=b""):
+    return frame(1, 1, struct.pack(">HH", class_id, method_id) + arguments)
+
+
+def confirm(number, is_multiple=False):
+    return method(60, 80, struct.pack(">Q?", number, is_multiple))
+
+
+class Generator(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        directory = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(directory.cleanup)
+        cls.program = generator.build(Path(directory.name))
+
+    def publish(self, broker):
+        counts, _, _ = generator.run(self.program, ["-p", broker.port, "-u", "q", "-z", 1, "-y", 0, "-c", 4], [])
+        broker.join(30)
+        return counts
+
+    def test_each_message_is_confirmed_once_and_makes_room_for_one_more(self):
+        broker = ScriptedBroker({4: confirm(3) + confirm(1), 6: confirm(4, is_multiple=True) + confirm(3)})
+        self.assertEqual(self.publish(broker)["confirmed"], 4)
+        self.assertEqual(broker.published, 8)
+
+    def test_a_refusal_is_an_error(self):
+        refusals = {
+            "refused a message": method(60, 120, struct.pack(">QB", 1, 0)),
+            "answered 404 no queue": method(20, 40, struct.pack(">H", 404) + short("no queue") + bytes(4)),
+            "expected at most 4, got 5": confirm(5),
+            "too short": method(60, 80),
+        }
+        for message, answer in refusals.items():
+            with self.assertRaisesRegex(Failure, message):
+                self.publish(ScriptedBroker({4: answer}))
+
+    def test_an_invalid_option_is_an_error(self):
+        with self.assertRaisesRegex(Failure, "invalid -s: expected a number from 8 to 1048576, got '7'"):
+            generator.run(self.program, ["-s", 7], [])
+
+    def test_a_growing_backlog_does_not_count(self):
+        counts = {"seconds": 2, "client_s": 0.1, "confirmed": 3000, "received": 1000}
+        samples = CpuSample(0, 5, 0, 10), CpuSample(2, 6, 0, 11.1)
+        figures = generator.summarize(counts, *samples, has_consumer=True)
+        self.assertEqual((figures["rate"], figures["cpu_us_per_message"]), (500, 1000))
+        self.assertEqual(generator.summarize(counts, *samples, has_consumer=False)["rate"], 1500)
 
 
 class Formats(unittest.TestCase):
@@ -105,7 +252,7 @@ class Formats(unittest.TestCase):
         self.assertEqual(field_table({"a": "b"}), b"\x00\x00\x00\x08\x01aS\x00\x00\x00\x01b")
 
     def test_nats_does_the_same_work(self):
-        self.assertEqual(load_arguments(ONE_BY_ONE, "u", "s", 3), ["u", "s", "1024", "200", "200", "0", 3])
+        self.assertEqual(load_arguments(BULK, "u", "s", 3), ["u", "s", "1024", "200", "200", "0", 3])
         self.assertEqual(load_arguments("-x 1 -y 0 -s 12 -c 7", "u", "s", 3), ["u", "s", "12", "7", "0", "0", 3])
 
 

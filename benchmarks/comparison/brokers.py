@@ -34,6 +34,8 @@ class Broker(ABC):
 
     name: str
     title: str
+    # Whether the runtime becomes faster under load, so that it needs a long warm-up.
+    compiles_hot_code = False
 
     def __init__(self, directory, nodes, port_offset):
         self.directory = directory
@@ -73,6 +75,10 @@ class Broker(ABC):
     def restart(self, node):
         """Starts a killed node. Can return before the node has joined."""
 
+    def leader_of_new(self, queue):
+        """The leader of a queue that was just declared through node 1."""
+        return self.leader_of(queue)
+
     def pids(self):
         return [pid for node in self.numbers() if (pid := self.pid(node)) is not None]
 
@@ -85,6 +91,13 @@ class Broker(ABC):
     def rss_by_node(self):
         """Resident bytes of each running node."""
         return [rss_bytes(pid) for pid in self.pids()]
+
+    def resident(self):
+        """Resident memory of all nodes, and of the largest."""
+        by_node = self.rss_by_node()
+        if not by_node:
+            raise Failure(f"{self.title}: no node is running")
+        return {"rss_mib": sum(by_node) / 2**20, "largest_rss_mib": max(by_node) / 2**20}
 
     def used_bytes(self):
         """Memory in use by all nodes together: resident memory, unless the runtime of the broker keeps freed memory."""

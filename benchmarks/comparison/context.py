@@ -4,14 +4,17 @@ from .nats import LOAD, load_arguments
 
 
 class Context:
-    """Also counts the runs, so that every run has its own queues and log."""
+    """Also counts the runs, so that every run has its own queues and log. `generator` is None if all load must come from Java."""
 
-    def __init__(self, broker, perf_test, options, logs, round_number):
+    def __init__(self, broker, generator, perf_test, options, logs, round_number):
         self.broker = broker
+        self.generator = generator
         self.logs = logs
         self.round_number = round_number
         self.warm_up_s = options.warm_up
         self.window_s = options.window
+        self.first_load_s = options.first_load
+        self.rest_s = options.rest
         self.backlog = options.backlog
         self.queues = options.queues
         self.connections = options.connections

@@ -1,12 +1,15 @@
 """Runs the rounds. Each broker in turn is started, warmed up, measured and stopped, so that only one runs at a time."""
 import datetime
 import json
+import os
 import resource
 import shutil
+import subprocess
 import tempfile
+import time
 from pathlib import Path
 
-from . import machine, page, perftest, releases, summary, table
+from . import everyday, generator, goals, machine, page, perftest, releases, summary, table
 from .amqp import AmqpError
 from .context import Context
 from .nats import Nats
@@ -15,9 +18,10 @@ from .perftest import BENCHMARKS, PerfTest
 from .processes import Failure, run_program
 from .quorate import EncryptedQuorate, Quorate
 from .rabbitmq import RabbitMq
-from .workloads import BALANCED, ONE_BY_ONE, WORKLOADS
+from .workloads import BALANCED, BULK, COLD, EVERYDAY, GENERATOR, WORKLOADS, LoadWork
 
-KINDS = {"rabbitmq": RabbitMq, "before": Quorate, "quorate": Quorate, "nats": Nats}
+KINDS = {"rabbitmq": RabbitMq, "earlier": Quorate, "before": Quorate, "quorate": Quorate, "nats": Nats}
+ERRORS = (Failure, AmqpError, OSError, subprocess.SubprocessError)
 
 
 def main(arguments):
@@ -27,7 +31,8 @@ def main(arguments):
 def _run_options(options):
     if options.list:
         for work in WORKLOADS:
-            print(f"{work.name:20} {work.title}")
+            print(f"{'*' if work in EVERYDAY else ' '} {work.name:20} {work.title}")
+        print("* runs by default")
         return 0
     if options.report:
         report(json.loads(options.report.read_text(encoding="utf-8")), options.report.parent, options.release)
@@ -39,8 +44,16 @@ def compare(options):
     _raise_file_limit()
     brokers = _installed(options)
     java_home, java_version = perftest.find_java()
-    perftest.fetch()
+    if options.has_java_client:
+        perftest.fetch()
+    (BENCHMARKS / "target").mkdir(exist_ok=True)
+    program = None if options.encrypted else generator.build(BENCHMARKS / "target")
+    _prepare_distributions(brokers, options)
     state = machine.check_quiet(options.busy_ok)
+    clients = ["benchmarks/load"] if program else []
+    if options.has_java_client:
+        clients.append(f"RabbitMQ PerfTest 2.16.0 on Java {java_version}")
+    started_s = time.monotonic()
     began = datetime.datetime.now().astimezone()
     output = options.output or BENCHMARKS / "target" / f"results-{began:%Y%m%d-%H%M%S}"
     logs = output / "logs"
@@ -54,9 +67,9 @@ def compare(options):
         "machine": machine.describe(data),
         "fsync_us": machine.fsync_us(data),
         "state": state,
-        "client": f"RabbitMQ PerfTest 2.16.0 on Java {java_version}",
-        "options": {name: getattr(options, name) for name in ("rounds", "window", "warm_up", "broker_warm_up", "backlog",
-                                                              "queues", "connections", "quick")},
+        "client": " and ".join(clients),
+        "options": {name: getattr(options, name) for name in ("rounds", "window", "warm_up", "broker_warm_up", "first_load", "rest",
+                                                              "backlog", "queues", "connections", "quick")},
         "versions": {},
         "runs": [],
     }
@@ -64,8 +77,11 @@ def compare(options):
         for number in range(1, options.rounds + 1):
             for name in brokers:
                 for nodes in (3, 1):
-                    _suite(name, nodes, number, options, PerfTest(java_home), data, logs, results)
+                    _suite(name, nodes, number, options, program, PerfTest(java_home), data, logs, results)
                     _save(results, output)
+            print(f"Round {number} ended after {time.monotonic() - started_s:.0f} s in all.", flush=True)
+            if number < options.rounds:
+                print(f"\n{_write_reports(results, output)}", flush=True)
     finally:
         if results["runs"]:
             _save(results, output)
@@ -79,6 +95,8 @@ def compare(options):
 
 def _installed(options):
     """The brokers to measure. A missing broker is an error if the user named it, otherwise it is skipped with a message."""
+    if "rabbitmq" in options.brokers:
+        RabbitMq.locate(options.rabbitmq)
     chosen = []
     for name in options.brokers:
         missing = KINDS[name].missing()
@@ -91,33 +109,55 @@ def _installed(options):
     return chosen
 
 
+def _distribution(name, options):
+    return {"quorate": options.dist, "before": options.before or options.dist, "earlier": options.earlier}[name]
+
+
+def _prepare_distributions(brokers, options):
+    """Builds and makes the AOT caches before the first round, so that neither this work nor a bad archive comes between two brokers."""
+    for name in brokers:
+        if KINDS[name] is Quorate:
+            print(f"Preparing {summary.TITLES[name]}", flush=True)
+            with tempfile.TemporaryDirectory() as directory:
+                Quorate(Path(directory), 3, options.port_offset, _distribution(name, options)).prepare()
+
+
 def _raise_file_limit():
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = 65536 if hard == resource.RLIM_INFINITY else min(hard, 65536)
     resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
-def _suite(name, nodes, number, options, perf_test, data, logs, results):
+def _create(name, directory, nodes, options):
+    if KINDS[name] is not Quorate:
+        return KINDS[name](directory, nodes, options.port_offset)
+    kind = EncryptedQuorate if options.encrypted and name == "quorate" else Quorate
+    broker = kind(directory, nodes, options.port_offset, _distribution(name, options), has_key=not options.encrypted)
+    broker.name = name
+    return broker
+
+
+def _suite(name, nodes, number, options, program, perf_test, data, logs, results):
     """Runs all workloads for that number of nodes on one cluster."""
-    kind = EncryptedQuorate if options.encrypted and name == "quorate" else KINDS[name]
-    works = [w for w in WORKLOADS if w.name in options.only and w.nodes == nodes and kind.name in w.brokers]
+    chosen = ["start"] if name == "earlier" else options.only
+    works = [w for w in WORKLOADS if w.name in chosen and w.nodes == nodes and KINDS[name].name in w.brokers]
     if not works:
         return
     directory = data / f"{name}-{nodes}-{number}"
     directory.mkdir()
-    distributions = {"quorate": [options.dist], "before": [options.before or options.dist]}
-    broker = kind(directory, nodes, options.port_offset, *distributions.get(name, []))
-    broker.name = name
+    broker = _create(name, directory, nodes, options)
     print(f"Round {number} of {options.rounds}: {summary.TITLES[name]}, {nodes} {'nodes' if nodes > 1 else 'node'}", flush=True)
     try:
         broker.start()
         results["versions"].setdefault(name, broker.version())
-        context = Context(broker, perf_test, options, logs, number)
-        _warm_up(context, options)
+        context = Context(broker, None if name == "nats" else program, perf_test, options, logs, number)
+        warm_ups = _warm_ups(works, context, options)
         for work in works:
+            if work.name in warm_ups:
+                warm_ups[work.name]()
             results["runs"].append(_run(work, context))
             broker.check_alive()
-    except (Failure, AmqpError, OSError) as failure:
+    except ERRORS as failure:
         told = {run["workload"] for run in results["runs"] if run["round"] == number and run["broker"] == name}
         for work in works:
             if work.name not in told:
@@ -129,19 +169,36 @@ def _suite(name, nodes, number, options, perf_test, data, logs, results):
         _keep_logs(directory, logs / f"{name}-{nodes}-{number}")
     if not options.keep:
         shutil.rmtree(directory, ignore_errors=True)
+    # The next broker must not wait for the disk because of this one.
+    os.sync()
 
 
-def _warm_up(context, options):
+def _warm_ups(works, context, options):
+    """The warm-ups, each by the name of the first workload that needs it."""
+    warm = [work for work in works if work.warm_up != COLD]
+    generated = [work for work in warm if work.warm_up == GENERATOR and context.generator]
+    others = [work for work in warm if work not in generated]
+    # In reverse, so that the loads that write much are long over when the measurement begins.
+    loads = [work.warm_up_arguments or work.arguments for work in reversed(generated) if isinstance(work, LoadWork)]
+    warm_ups = {}
+    if generated:
+        warm_ups[generated[0].name] = lambda: everyday.warm_up(context, list(dict.fromkeys(loads)) or [BULK], options.broker_warm_up)
+    if others:
+        warm_ups[others[0].name] = lambda: _warm_up_with_java_client(context, options)
+    return warm_ups
+
+
+def _warm_up_with_java_client(context, options):
     """Loads every broker for the same time, because runtimes that compile code are slower in the first minute."""
     queue = "warm-up"
     if context.broker.name == "nats":
-        context.nats_load("warm-up", ONE_BY_ONE, queue, options.broker_warm_up)
+        context.nats_load("warm-up", BULK, queue, options.broker_warm_up)
         return
     kind = ["-qq"] if context.broker.nodes > 1 else []
     placement = BALANCED if context.broker.nodes > 1 else ""  # RabbitMQ's classic queues refuse it
     shared = ["-H", context.uris(True), *kind, "-ad", "false", "-f", "persistent", "-i", 1, "-z", options.broker_warm_up // 2]
     # Runtimes that compile code compile it for the paths in use: one queue, then clients and leaders on all nodes.
-    loads = (["-u", queue, *ONE_BY_ONE.split()],
+    loads = (["-u", queue, *BULK.split()],
              ["--queue-pattern", f"{queue}-%d", "--queue-pattern-from", 1, "--queue-pattern-to", 8,
               *f"-x 8 -y 8 -s 1024 -c 200 -q 200 {placement}".split()])
     try:
@@ -161,7 +218,7 @@ def _run(work, context):
         other = run["figures"].get("other_cores", 0)
         if other > machine.QUIET_CORES:
             print(f"    other programs used {other:.2f} cores meanwhile", flush=True)
-    except (Failure, AmqpError, OSError) as failure:
+    except ERRORS as failure:
         run["error"] = str(failure)
         print(f"  {work.name:20} failed: {failure}", flush=True)
     run["commands"] = list(context.commands)
@@ -179,13 +236,21 @@ def _save(results, output):
     (output / "results.json").write_text(json.dumps(results, indent=1) + "\n", encoding="utf-8")
 
 
-def report(results, output, release=None):
-    """Prints the table and writes it beside the JSON, as text and as a page. The figures of a release go into the manual."""
+def _write_reports(results, output):
+    """Writes all figures as text and as a page, and the everyday figures as Markdown, which it returns."""
     compared = summary.summarize(results, WORKLOADS)
-    text = table.render(results, compared)
-    (output / "report.txt").write_text(text, encoding="utf-8")
+    markdown = goals.render(results, compared)
+    (output / "report.txt").write_text(table.render(results, compared), encoding="utf-8")
     (output / "report.html").write_text(page.render(results, compared), encoding="utf-8")
+    (output / "goals.md").write_text(markdown, encoding="utf-8")
+    return markdown
+
+
+def report(results, output, release=None):
+    """Prints the tables and writes them beside the JSON. The figures of a release go into the manual."""
+    markdown = _write_reports(results, output)
+    print((output / "report.txt").read_text(encoding="utf-8"))
+    print(markdown)
+    print(f"{output}/goals.md, report.html, report.txt, results.json")
     if release:
-        releases.write(release, results, compared)
-    print(text)
-    print(f"{output}/report.html, report.txt, results.json")
+        releases.write(release, results, summary.summarize(results, WORKLOADS))

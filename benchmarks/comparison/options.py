@@ -1,9 +1,10 @@
 """The command line of benchmarks/compare."""
 import argparse
+import os
 from pathlib import Path
 
 from .processes import Failure
-from .workloads import WORKLOADS
+from .workloads import EVERYDAY, GENERATOR_ONLY, PERF_TEST, WORKLOADS
 
 BROKERS = ("rabbitmq", "quorate", "nats")
 
@@ -11,24 +12,29 @@ BROKERS = ("rabbitmq", "quorate", "nats")
 def parse(arguments):
     parser = argparse.ArgumentParser(
         prog="benchmarks/compare",
-        description="Compares Quorate with RabbitMQ (quorum queues) and NATS JetStream on this machine, with the same load.",
+        description="Compares Quorate with RabbitMQ (quorum queues) on this machine, with the same load. Where two defaults are "
+        "given, the second is for runs with a Java client: PerfTest or that of NATS.",
         epilog="docs/benchmarks.md has the results, and docs/contributing/benchmarking.md the method.",
     )
     add = parser.add_argument
     add("--list", action="store_true", help="list the workloads")
-    add("--only", metavar="NAME,...", help="run these workloads only")
-    add("--brokers", metavar="NAME,...", help=f"from {', '.join(BROKERS)}; default: all that are installed")
+    add("--only", metavar="NAME,...", help="run these workloads, or 'all'; default: the everyday workloads, which --list marks")
+    add("--brokers", metavar="NAME,...", help=f"from {', '.join(BROKERS)}; default: rabbitmq,quorate")
     add("--quick", action="store_true", help="one round with short windows and small counts, for a quick check")
     add("--rounds", type=_positive, metavar="N", help="number of rounds, in which the brokers alternate; default 3")
-    add("--window", type=_positive, metavar="SECONDS", help="time measured per workload; default 15")
-    add("--warm-up", type=_positive, metavar="SECONDS", help="before each window; default 5")
-    add("--broker-warm-up", type=_positive, metavar="SECONDS", help="load after each start of a broker; default 90")
+    add("--window", type=_positive, metavar="SECONDS", help="time measured per workload; default 5 or 15")
+    add("--warm-up", type=_positive, metavar="SECONDS", help="before each window; default 1 or 5")
+    add("--broker-warm-up", type=_positive, metavar="SECONDS", help="load after each start of a broker; default 30 or 90")
+    add("--rest", type=_positive, metavar="SECONDS", help="idle time of the workload after-load; default 60")
     add("--backlog", type=_positive, metavar="N", help="messages of the workload drain; default 400000")
     add("--queues", type=_positive, metavar="N", help="queues of many-queues; default 1000")
     add("--connections", type=_positive, metavar="N", help="connections of many-connections; default 2000")
     add("--port-offset", type=_port_offset, metavar="N", default=12000, help="added to all ports, 0 to 49000; default 12000")
     add("--dist", type=Path, metavar="FILE", help="run this quorate-VERSION.tar.gz instead of building one")
     add("--before", type=Path, metavar="FILE", help="compare with this older quorate-VERSION.tar.gz instead of other brokers")
+    add("--earlier", type=Path, metavar="FILE", help="compare the workload start with this quorate-VERSION.tar.gz; the goals are for 0.1.0")
+    add("--rabbitmq", type=Path, metavar="DIR", default=os.environ.get("RABBITMQ_SCRIPTS"),
+        help="an installed RabbitMQ; default: $RABBITMQ_SCRIPTS, else 4.2 from conda-forge if there is micromamba, else Debian's")
     add("--encrypted", action="store_true", help="compare Quorate with and without TLS, between nodes and for clients")
     add("--data", type=Path, metavar="DIR", help="directory for the brokers' data; default benchmarks/target")
     add("--output", type=Path, metavar="DIR", help="directory for the results; default benchmarks/target/results-TIME")
@@ -42,17 +48,18 @@ def parse(arguments):
 
 
 def _fill_in(options):
-    thorough = {
-        "rounds": 3, "window": 15, "warm_up": 5, "broker_warm_up": 90, "backlog": 400_000, "queues": 1000, "connections": 2000
-    }
-    quick = {"rounds": 1, "window": 4, "warm_up": 2, "broker_warm_up": 5, "backlog": 60_000, "queues": 100, "connections": 300}
-    for name, value in (quick if options.quick else thorough).items():
-        if getattr(options, name) is None:
-            setattr(options, name, value)
-    options.only = _names("workload", options.only, [work.name for work in WORKLOADS])
     options.brokers_given = options.brokers is not None
-    options.brokers = ["before", "quorate"] if options.before or options.encrypted else _names("broker", options.brokers, BROKERS)
-    for name in ("dist", "before"):
+    is_against_itself = options.before or options.encrypted
+    options.brokers = ["before", "quorate"] if is_against_itself else _names("broker", options.brokers or "rabbitmq,quorate", BROKERS)
+    options.only = _workloads(options)
+    if options.earlier and "start" in options.only and "quorate" in options.brokers:
+        options.brokers.insert(options.brokers.index("quorate"), "earlier")
+    options.has_java_client = (
+        options.encrypted or "nats" in options.brokers or any(w.warm_up == PERF_TEST for w in WORKLOADS if w.name in options.only)
+    )
+    _fill_in_amounts(options)
+    options.rabbitmq = options.rabbitmq and options.rabbitmq.resolve()
+    for name in ("dist", "before", "earlier"):
         file = getattr(options, name)
         if file:
             setattr(options, name, file.resolve())
@@ -60,10 +67,33 @@ def _fill_in(options):
                 raise Failure(f"{file}: file not found")
 
 
+def _workloads(options):
+    impossible = GENERATOR_ONLY if options.encrypted else ()
+    if options.only in (None, "all"):
+        return [work.name for work in (WORKLOADS if options.only else EVERYDAY) if work.name not in impossible]
+    names = _names("workload", options.only, [work.name for work in WORKLOADS])
+    for name in names:
+        if name in impossible:
+            raise Failure(f"{name} cannot run with --encrypted: its load generator has no TLS")
+    return names
+
+
+def _fill_in_amounts(options):
+    amounts = {
+        "rounds": 3, "window": 5, "warm_up": 1, "broker_warm_up": 30, "rest": 60, "backlog": 400_000, "queues": 1000, "connections": 2000
+    }
+    if options.quick:
+        amounts.update(rounds=1, window=4, warm_up=2, broker_warm_up=5, rest=12, backlog=60_000, queues=100, connections=300)
+    elif options.has_java_client:
+        amounts.update(window=15, warm_up=5, broker_warm_up=90)
+    for name, value in amounts.items():
+        if getattr(options, name) is None:
+            setattr(options, name, value)
+    options.first_load = min(10, 2 * options.window)
+
+
 def _names(what, given, known):
     """The chosen names, in the order of the known ones."""
-    if given is None:
-        return list(known)
     names = [name.strip() for name in given.split(",") if name.strip()]
     for name in names:
         if name not in known:

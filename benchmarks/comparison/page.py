@@ -4,7 +4,7 @@ from html import escape
 from . import summary
 from .summary import TITLES, number
 
-COLORS = {"rabbitmq": "#e07b39", "before": "#9ab8cc", "quorate": "#2f6f9f", "nats": "#6b8e5a"}
+COLORS = {"rabbitmq": "#e07b39", "earlier": "#b0b8bf", "before": "#9ab8cc", "quorate": "#2f6f9f", "nats": "#6b8e5a"}
 BAR_WIDTH, BAR_HEIGHT, LABEL_WIDTH, VALUE_WIDTH = 420, 18, 130, 210
 
 STYLE = """
@@ -34,19 +34,15 @@ def render(results, compared):
 
 def _overview(compared):
     """The first figure of each workload, and every other that has a target."""
-    lines = ['<table><tr><th>workload</th><th class="text">figure</th><th>RabbitMQ</th><th>Quorate</th><th>ratio</th>'
+    lines = ['<table><tr><th>workload</th><th class="text">figure</th><th>compared with</th><th>Quorate</th><th>ratio</th>'
              '<th class="text">target</th></tr>']
     for item in compared:
         for row in item.rows:
             if row is item.rows[0] or row.verdict:
-                cells = "".join(f"<td>{_median(row.spreads.get(name))}</td>" for name in (summary.BASELINE, summary.SUBJECT))
+                cells = "".join(f"<td>{_median(row.spreads.get(name))}</td>" for name in (row.baseline, summary.SUBJECT))
                 figure = escape(f"{row.metric.label}, {row.metric.unit}")
                 lines.append(f'<tr><td><a href="#{item.work.name}">{item.work.name}</a></td><td class="text">{figure}</td>'
                              f'{cells}<td>{_ratio(row)}</td>{_verdict(row)}</tr>')
-    ratio = summary.stretch(compared)
-    if ratio is not None:
-        lines.append('<tr><td>one-queue</td><td class="text">rate, against RabbitMQ\'s single-no-confirms</td><td></td><td></td>'
-                     f'<td>{ratio:.2f} ×</td><td class="text">≥ 1 × wished for</td></tr>')
     return "\n".join(lines) + "</table>"
 
 

@@ -72,22 +72,34 @@ def is_alive(pid):
         return False
 
 
-def _sessions():
-    """The processes of each session."""
-    members = {}
+def _with_helpers(pids):
+    """These processes, those in their sessions, and the descendants of both. The helpers of Erlang have their own sessions."""
+    found, children = set(pids), {}
     for entry in os.listdir("/proc"):
         if entry.isdigit():
             try:
-                members.setdefault(int(_stat_fields(entry)[3]), []).append(int(entry))
-            except (OSError, IndexError):
+                parent, _group, session = (int(field) for field in _stat_fields(entry)[1:4])
+            except (OSError, ValueError):
                 continue
-    return members
+            children.setdefault(parent, []).append(int(entry))
+            if session in pids:
+                found.add(int(entry))
+    waiting = list(found)
+    while waiting:
+        new = set(children.get(waiting.pop(), ())) - found
+        found |= new
+        waiting += new
+    return found
 
 
 def _cpu_s(pid):
+    """Includes the children that have ended. Reads the clock of the process, because ticks are too coarse for an idle broker."""
+    clock = ctypes.c_int()
     try:
         fields = _stat_fields(pid)
-        return (int(fields[11]) + int(fields[12])) / TICKS_PER_S
+        if _libc.clock_getcpuclockid(pid, ctypes.byref(clock)) != 0:
+            return 0.0
+        return time.clock_gettime(clock.value) + (int(fields[13]) + int(fields[14])) / TICKS_PER_S
     except (OSError, IndexError):
         return 0.0
 
@@ -135,9 +147,7 @@ class CpuSample:
 
 
 def cpu_sample(broker_pids, client_pid=None):
-    """Each broker process counts with the helpers in its session."""
-    sessions = _sessions()
-    broker_s = sum(_cpu_s(member) for pid in broker_pids for member in sessions.get(pid, [pid]))
+    broker_s = sum(_cpu_s(pid) for pid in _with_helpers(broker_pids))
     return CpuSample(time.monotonic(), broker_s, _cpu_s(client_pid) if client_pid else 0.0, machine_busy_s())
 
 

@@ -16,12 +16,15 @@ LAUNCHER = ROOT / "deploy" / "local" / "cluster"
 class Quorate(Broker):
     name = "quorate"
     title = "Quorate"
+    compiles_hot_code = True
 
-    def __init__(self, directory, nodes, port_offset, distribution=None, environment=None):
+    def __init__(self, directory, nodes, port_offset, distribution=None, environment=None, has_key=False):
         super().__init__(directory, nodes, port_offset)
         self.distribution = distribution
         self.environment = {**os.environ, **(environment or {})}
+        self.has_key = has_key
         self.started = False
+        self.ready_s = None
 
     @staticmethod
     def missing():
@@ -34,13 +37,29 @@ class Quorate(Broker):
         ports = [base + node + self.port_offset for node in self.numbers() for base in (5671, 6670, 7670, 15691)]
         require_free(ports, self.title)
         self.prepare()
+        began = time.monotonic()
         self.up()
+        self.ready_s = time.monotonic() - began
         self.await_serving()
         self._await_leaders()
 
     def prepare(self):
-        """Builds Quorate if needed, so that up() only starts the nodes."""
+        """Builds Quorate and its AOT cache if needed, and makes the cluster key, so that up() only starts the nodes."""
         self._launcher("prepare", *self._distribution(), timeout_s=1200)
+        if self.has_key:
+            self._make_key()
+
+    def _make_key(self):
+        """deploy/local/cluster gives this file to the nodes if it exists."""
+        result = subprocess.run(
+            [str(self.directory / "dist" / "bin" / "quorate"), "cluster", "key"], capture_output=True, text=True, timeout=60, check=False,
+            env=self.environment,
+        )
+        if result.returncode != 0:
+            raise Failure(f"quorate cluster key failed: {result.stderr.strip()[:400]}")
+        key = self.directory / "cluster.pem"
+        key.touch(0o600)
+        key.write_text(result.stdout, encoding="ascii")
 
     def up(self):
         """Starts all nodes; returns when they are ready."""
@@ -76,6 +95,15 @@ class Quorate(Broker):
         )
         return result.stdout
 
+    def time_status(self):
+        """The seconds that `quorate cluster status` takes."""
+        began = time.monotonic()
+        told = self.cli("cluster", "status")
+        elapsed_s = time.monotonic() - began
+        if not told.startswith("Health:"):
+            raise Failure(f"quorate cluster status: expected the health of the cluster, got {told[:400]}")
+        return elapsed_s
+
     def add(self):
         """Starts one more node, which joins. Returns when it serves clients."""
         self._launcher("add")
@@ -105,12 +133,18 @@ class Quorate(Broker):
     def version(self):
         if self.distribution:
             digest = hashlib.sha256(Path(self.distribution).read_bytes()).hexdigest()[:12]
-            return f"{self.distribution.name} (SHA-256 {digest}) on Java {self._java_version()}"
+            return f"{self.distribution.name} (SHA-256 {digest}) on Java {self._java_version()}, {self._conditions()}"
         number = re.search(r"<version>([^<]+)</version>", (ROOT / "pom.xml").read_text(encoding="utf-8"))[1]
         commit = subprocess.run(
             ["git", "-C", str(ROOT), "describe", "--always", "--dirty"], capture_output=True, text=True, check=False
         ).stdout.strip()
-        return f"{number}{f' ({commit})' if commit else ''} on Java {self._java_version()}"
+        return f"{number}{f' ({commit})' if commit else ''} on Java {self._java_version()}, {self._conditions()}"
+
+    def _conditions(self):
+        """From the command line of a running node, because a node also starts if its AOT cache could not be made."""
+        words = Path(f"/proc/{self.pid(1)}/cmdline").read_text(encoding="utf-8", errors="replace")
+        has_cache = "-XX:AOTCache=" in words or "-XX:SharedArchiveFile=" in words
+        return f"{'with' if '--cluster-key' in words else 'without'} a cluster key, {'with' if has_cache else 'without'} its AOT cache"
 
     def used_bytes(self):
         """Live objects in the heap, plus resident memory outside the heap. The resident size of the heap contains all memory that
@@ -127,7 +161,8 @@ class Quorate(Broker):
         return self._heap(pid)[0]
 
     def _heap(self, pid):
-        self._jcmd(pid, "GC.run")
+        # GC.run would only start a concurrent cycle in a node.
+        self._jcmd(pid, "GC.class_histogram")
         info = self._jcmd(pid, "GC.heap_info")
         found = re.search(r"used (\d+)K.*?\[0x([0-9a-f]+), ?0x([0-9a-f]+)\)", info, re.DOTALL)
         if not found:

@@ -1,20 +1,39 @@
-"""RabbitMQ from Debian's rabbitmq-server package or from $RABBITMQ_SCRIPTS, separate from the package's service, with its own names, ports,
-directories and epmd."""
+"""RabbitMQ 4.2 from conda-forge, or an installed one, separate from any service, with its own names, ports, directories and epmd."""
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
 
 from .brokers import Broker, await_condition, is_taken, require_free
+from .perftest import BENCHMARKS
 from .processes import Failure, is_alive, spawn, stop
 
 DEBIAN_SCRIPTS = Path("/usr/lib/rabbitmq/bin")
-SCRIPTS = Path(os.environ.get("RABBITMQ_SCRIPTS", DEBIAN_SCRIPTS))
+PACKAGE = "rabbitmq-server=4.2.4"
+PREFIX = BENCHMARKS / "target" / PACKAGE.replace("=", "-")
+
+
+def _scripts_in(directory):
+    """The directory with the scripts, of a conda environment or of an unpacked release; None if there is none."""
+    places = (directory / "lib" / "rabbitmq" / "sbin", directory / "sbin", directory)
+    return next((place for place in places if (place / "rabbitmq-server").exists()), None)
+
+
+def _install():
+    print(f"Installing {PACKAGE} from conda-forge into {PREFIX}", flush=True)
+    result = subprocess.run(
+        ["micromamba", "create", "-y", "-q", "-p", str(PREFIX), "-c", "conda-forge", PACKAGE], stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT, text=True, check=False,
+    )
+    if result.returncode != 0:
+        raise Failure(f"micromamba could not install {PACKAGE}:\n{result.stdout[-2000:]}")
 
 
 class RabbitMq(Broker):
     name = "rabbitmq"
     title = "RabbitMQ"
+    scripts = None
 
     def __init__(self, directory, nodes, port_offset):
         super().__init__(directory, nodes, port_offset)
@@ -22,10 +41,20 @@ class RabbitMq(Broker):
         self.epmd = None
 
     @staticmethod
+    def locate(directory):
+        """Chooses the installation for all clusters: the given one, else that of conda-forge, else Debian's."""
+        if directory:
+            RabbitMq.scripts = _scripts_in(directory)
+            if RabbitMq.scripts is None:
+                raise Failure(f"{directory}: expected rabbitmq-server in it, in sbin or in lib/rabbitmq/sbin")
+            return
+        if _scripts_in(PREFIX) is None and shutil.which("micromamba"):
+            _install()
+        RabbitMq.scripts = _scripts_in(PREFIX) or _scripts_in(DEBIAN_SCRIPTS)
+
+    @staticmethod
     def missing():
-        if not (SCRIPTS / "rabbitmq-server").exists():
-            return "rabbitmq-server (apt-get install --no-install-recommends rabbitmq-server)"
-        return None
+        return None if RabbitMq.scripts else "rabbitmq-server (install micromamba, or use --rabbitmq)"
 
     def port(self, node):
         return 5771 + node + self.port_offset
@@ -39,7 +68,8 @@ class RabbitMq(Broker):
     def _environment(self, node):
         home = self.directory
         return {
-            "PATH": os.environ["PATH"],
+            # A conda environment has its own Erlang.
+            "PATH": f"{self.scripts.parent.parent.parent / 'bin'}:{os.environ['PATH']}",
             "LANG": "C.UTF-8",
             "HOME": str(home),
             # Ignores the package's settings in /etc/rabbitmq.
@@ -72,12 +102,12 @@ class RabbitMq(Broker):
         with open(self.directory / "epmd.log", "ab") as log:
             self.epmd = spawn(
                 ["epmd", "-address", "127.0.0.1", "-port", self._epmd_port()], stdout=log, stderr=log,
-                stdin=subprocess.DEVNULL,
+                stdin=subprocess.DEVNULL, env=self._environment(1),
             )
         await_condition("epmd", lambda: is_taken(self._epmd_port()), 10)
         for node in self.numbers():
             self._launch(node)
-            if SCRIPTS == DEBIAN_SCRIPTS:  # RabbitMQ 3 joins only running nodes, RabbitMQ 4 waits for all of its list.
+            if self.scripts == DEBIAN_SCRIPTS:  # RabbitMQ 3 joins only running nodes, RabbitMQ 4 waits for all of its list.
                 self._await_answer(node)
         for node in self.numbers():
             self._await_answer(node)
@@ -94,7 +124,7 @@ class RabbitMq(Broker):
         lines = ["cluster_formation.peer_discovery_backend = classic_config"]
         lines += [f"cluster_formation.classic_config.nodes.{n} = compare{n}@localhost" for n in self.numbers()]
         lines += ["log.file.level = warning"]
-        if SCRIPTS == DEBIAN_SCRIPTS:  # RabbitMQ 4 has no such delay, nor these settings.
+        if self.scripts == DEBIAN_SCRIPTS:  # RabbitMQ 4 has no such delay, nor these settings.
             lines += ["cluster_formation.randomized_startup_delay_range.min = 0"]
             lines += ["cluster_formation.randomized_startup_delay_range.max = 1"]
         (self.directory / "rabbitmq.conf").write_text("\n".join(lines) + "\n")
@@ -105,7 +135,7 @@ class RabbitMq(Broker):
     def _launch(self, node):
         with open(self.directory / f"node-{node}.log", "ab") as log:
             self.processes[node] = spawn(
-                [SCRIPTS / "rabbitmq-server", "-noinput"], env=self._environment(node), cwd=self.directory, stdout=log, stderr=log,
+                [self.scripts / "rabbitmq-server", "-noinput"], env=self._environment(node), cwd=self.directory, stdout=log, stderr=log,
                 stdin=subprocess.DEVNULL,
             )
 
@@ -121,8 +151,9 @@ class RabbitMq(Broker):
         self._launch(node)
 
     def stop(self):
+        # The data is not used again, and the last node of an orderly stop waits for a majority.
         for process in self.processes.values():
-            stop(process)
+            stop(process, 0)
         stop(self.epmd)
 
     def pid(self, node):
@@ -138,13 +169,17 @@ class RabbitMq(Broker):
                 return int(found[1])
         raise Failure(f"{self.title}: the leader of {queue} is unknown")
 
+    def leader_of_new(self, queue):
+        """RabbitMQ's default is the node of the declaring client, and it moves no leader by itself. Asking would take seconds."""
+        return 1
+
     def version(self):
         text = "io:format(\"~s on Erlang/OTP ~s\", [rabbit_misc:version(), rabbit_misc:otp_release()])."
         return self._ctl("eval", text).strip().removesuffix("ok").strip()
 
     def _ctl(self, *arguments):
         result = subprocess.run(
-            [str(SCRIPTS / "rabbitmqctl"), "-n", "compare1@localhost", *arguments], env=self._environment(1),
+            [str(self.scripts / "rabbitmqctl"), "-n", "compare1@localhost", *arguments], env=self._environment(1),
             cwd=self.directory, capture_output=True, text=True, timeout=60, check=False,
         )
         if result.returncode != 0:

@@ -52,7 +52,7 @@ class Variant:
             began = time.monotonic()
             cluster.up()
             run = {"ready_s": time.monotonic() - began}
-            run["status_s"] = statistics.median(_status_s(cluster) for _ in range(STATUS_RUNS))
+            run["status_s"] = statistics.median(cluster.time_status() for _ in range(STATUS_RUNS))
             if options.load:
                 words = ["-H", cluster.uri(1), *LOAD.split(), "-z", options.load]
                 run.update(_parts(perf_test.run(words, cluster.pids(), log, options.load + 60)))
@@ -61,15 +61,6 @@ class Variant:
             cluster.stop()
         self.runs.append(run)
         print(f"  {self.name}: " + ", ".join(f"{key} {value:.2f}" for key, value in run.items()), flush=True)
-
-
-def _status_s(cluster):
-    began = time.monotonic()
-    told = cluster.cli("cluster", "status")
-    elapsed_s = time.monotonic() - began
-    if not told.startswith("Health:"):
-        raise Failure(f"quorate cluster status: expected the health of the cluster, got {told[:400]}")
-    return elapsed_s
 
 
 def _parts(intervals):

@@ -1,8 +1,9 @@
 """From runs to medians, ratios and verdicts."""
 import statistics
 from dataclasses import dataclass
+from typing import Any
 
-BASELINE, BEFORE, SUBJECT = "rabbitmq", "before", "quorate"
+BASELINE, EARLIER, BEFORE, SUBJECT = "rabbitmq", "earlier", "before", "quorate"
 
 
 @dataclass(frozen=True)
@@ -17,17 +18,18 @@ class Spread:
 
 @dataclass(frozen=True)
 class Row:
-    """A figure of a workload for each broker, and the ratio of Quorate to RabbitMQ or to an older Quorate (above 1 is better)."""
+    """A figure of a workload for each broker, and the ratio of Quorate to the broker `baseline` (above 1 is better)."""
 
-    metric: object
+    metric: Any
     spreads: dict
+    baseline: str
     ratio: float
     verdict: str
 
 
 @dataclass(frozen=True)
 class Compared:
-    work: object
+    work: Any
     rows: list
     errors: list
 
@@ -44,18 +46,6 @@ def summarize(results, works):
     return compared
 
 
-def stretch(compared):
-    """Quorate, replicated and confirmed, against RabbitMQ's unreplicated classic queue without confirms; None if not measured."""
-    found = {}
-    for item in compared:
-        for row in item.rows:
-            if row.metric.key == "rate":
-                found[item.work.name] = row.spreads
-    ours = found.get("one-queue", {}).get(SUBJECT)
-    theirs = found.get("single-no-confirms", {}).get(BASELINE)
-    return ours.median / theirs.median if ours and theirs else None
-
-
 def _row(metric, runs):
     values = {}
     for run in runs:
@@ -65,15 +55,15 @@ def _row(metric, runs):
     if not values:
         return None
     spreads = {name: Spread(statistics.median(v), min(v), max(v), len(v)) for name, v in values.items()}
-    ratio = _ratio(metric, spreads)
-    return Row(metric, spreads, ratio, _verdict(metric, spreads, ratio))
+    baseline = next((name for name in (metric.baseline, BEFORE) if name in spreads), None)
+    ratio = _ratio(metric, spreads, baseline)
+    return Row(metric, spreads, baseline, ratio, _verdict(metric, spreads, ratio))
 
 
-def _ratio(metric, spreads):
-    baseline = spreads.get(BASELINE) or spreads.get(BEFORE)
+def _ratio(metric, spreads, baseline):
     if baseline is None or SUBJECT not in spreads:
         return None
-    theirs, ours = baseline.median, spreads[SUBJECT].median
+    theirs, ours = spreads[baseline].median, spreads[SUBJECT].median
     over, under = (ours, theirs) if metric.more_is_better else (theirs, ours)
     # Differences of memory can be negative, and have no ratio then.
     return over / under if under > 0 and over >= 0 else None
@@ -82,7 +72,7 @@ def _ratio(metric, spreads):
 def _verdict(metric, spreads, ratio):
     """Empty without a target or without its figures."""
     told = []
-    if metric.target is not None and ratio is not None and BASELINE in spreads:
+    if metric.target is not None and ratio is not None and metric.baseline in spreads:
         told.append(_met(ratio >= metric.target) + f" (≥ {metric.target:g} ×)")
     if metric.limit is not None and SUBJECT in spreads:
         ours = spreads[SUBJECT].median
@@ -112,7 +102,7 @@ def number(value):
 
 def broker_names(compared):
     seen = {name for item in compared for row in item.rows for name in row.spreads}
-    return [name for name in (BASELINE, BEFORE, SUBJECT, "nats") if name in seen]
+    return [name for name in TITLES if name in seen]
 
 
 HONESTY = (
@@ -120,10 +110,10 @@ HONESTY = (
     "other lacks. CPU per message (user + system time of all the broker's processes, divided by messages) suffers less from that; but "
     "who works in batches pays less per message the more there is to do. One broker runs at a time. Figures are medians over "
     "the rounds, with the lowest and the highest in brackets; "
-    "latencies are the median of the percentiles of one-second intervals. Ratios say how many times better than RabbitMQ Quorate "
+    "PerfTest's latencies are the median of the percentiles of one-second intervals. Ratios say how many times better Quorate "
     "is: above 1 is better, whether more or less is wanted."
 )
-TITLES = {"rabbitmq": "RabbitMQ", "before": "Quorate before", "quorate": "Quorate", "nats": "NATS JetStream"}
+TITLES = {"rabbitmq": "RabbitMQ", "earlier": "Earlier release", "before": "Quorate before", "quorate": "Quorate", "nats": "NATS JetStream"}
 
 
 def conditions(results):
@@ -135,7 +125,7 @@ def conditions(results):
         ("disk", f"{m['file_system']}; a 4 KiB append with fsync takes {results['fsync_us']} µs (median)"),
         ("before the start", f"{state['busy_cores_before']} cores in use, load average {state['load_average_before']}"),
         ("client", results["client"]),
-        ("rounds", f"{options['rounds']}, each broker in turn; {options['broker_warm_up']} s of load after each start, "
+        ("rounds", f"{options['rounds']}, each broker in turn; {options['broker_warm_up']} s of warm-up after each start, "
                    f"{options['warm_up']} s before each window of {options['window']} s"),
     ]
     pairs += [(TITLES[name], version) for name, version in results["versions"].items()]

@@ -23,9 +23,6 @@ def render(results, compared):
             lines.append(f"  {label:31}{cells}{ratio:>9}  {row.verdict}".rstrip())
         lines += [f"  failed: {error}" for error in item.errors]
         lines.append("")
-    ratio = summary.stretch(compared)
-    if ratio is not None:
-        lines += [f"Quorate's one-queue against RabbitMQ's single-no-confirms (unreplicated, unconfirmed): {ratio:.2f} ×", ""]
     return "\n".join(lines)
 
 

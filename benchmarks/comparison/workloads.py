@@ -1,14 +1,17 @@
 """The workloads by name, with their load, their compared figures and the targets of Quorate."""
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from . import amqp, backlog, failover, footprint
+from . import amqp, backlog, everyday, failover, footprint
+from .everyday import BULK
 from .perftest import summarize
-from .processes import Failure
+
+# The warm-up that a broker gets before the first workload that asks for it.
+COLD, GENERATOR, PERF_TEST = "none", "generator", "PerfTest"
 
 
 @dataclass(frozen=True)
 class Metric:
-    """A compared figure. `target` is the minimum ratio of Quorate to RabbitMQ, `limit` an absolute bound."""
+    """A compared figure. `target` is the minimum ratio of Quorate to `baseline`, `limit` an absolute bound."""
 
     key: str
     label: str
@@ -16,14 +19,19 @@ class Metric:
     more_is_better: bool = False
     target: float = None
     limit: float = None
+    baseline: str = "rabbitmq"
 
 
 def rate(target=None):
     return Metric("rate", "rate", "msg/s", more_is_better=True, target=target)
 
 
-def cpu(target=None, limit=None):
-    return Metric("cpu_us_per_message", "broker CPU", "µs/msg", target=target, limit=limit)
+def cpu(target=None):
+    return Metric("cpu_us_per_message", "broker CPU", "µs/msg", target=target)
+
+
+def node_memory(limit):
+    return Metric("largest_rss_mib", "resident, largest node", "MiB", limit=limit)
 
 
 RSS = Metric("rss_mib", "resident, all nodes", "MiB")
@@ -52,12 +60,13 @@ class PerfTestWork:
     exchange: str = None
     bindings: int = 0
     brokers: tuple = ("rabbitmq", "quorate")
+    warm_up: str = PERF_TEST
 
     def run(self, context):
         broker, prefix = context.broker, context.queue_prefix(self.name)
         if broker.name == "nats":
             intervals = context.nats_load(self.name, self.arguments, prefix, context.warm_up_s + context.window_s)
-            return {**summarize(intervals, self.counted, context.warm_up_s), **memory(broker)}
+            return {**summarize(intervals, self.counted, context.warm_up_s), **broker.resident()}
         with amqp.Connection(broker.port(1)) as connection:
             if self.bindings:
                 self._bind(connection, prefix, broker.queue_arguments())
@@ -66,7 +75,7 @@ class PerfTestWork:
         try:
             limit_s = context.warm_up_s + context.window_s + 60
             intervals = context.perf_test(self.name, arguments, limit_s)
-            return {**summarize(intervals, self.counted, context.warm_up_s), **memory(broker)}
+            return {**summarize(intervals, self.counted, context.warm_up_s), **broker.resident()}
         finally:
             self._delete(context, prefix)
 
@@ -91,6 +100,22 @@ class PerfTestWork:
 
 
 @dataclass(frozen=True)
+class LoadWork(PerfTestWork):
+    """One queue with load from the generator. For NATS and for TLS, which the generator lacks, Java clients get the same arguments.
+
+    `warm_up_arguments` replace a load that is too light to make any code hot.
+    """
+
+    warm_up: str = GENERATOR
+    warm_up_arguments: str = None
+
+    def run(self, context):
+        if context.generator is None:
+            return super().run(context)
+        return everyday.load(context, self.name, self.arguments, context.warm_up_s, context.window_s)
+
+
+@dataclass(frozen=True)
 class DrainWork:
     """Fills a queue with large windows, then measures the rate at which one consumer empties it."""
 
@@ -99,12 +124,13 @@ class DrainWork:
     metrics: tuple
     nodes: int = 3
     brokers: tuple = ("rabbitmq", "quorate")
+    warm_up: str = PERF_TEST
 
     def run(self, context):
         queue = context.queue_prefix(self.name)
         try:
             count = backlog.fill(context, self.name, queue, context.backlog)
-            filled = memory(context.broker)
+            filled = context.broker.resident()
             return {**backlog.drain(context, self.name, queue, count), **filled, "backlog": count}
         finally:
             context.delete([queue], [])
@@ -120,31 +146,73 @@ class MeasuredWork:
     metrics: tuple
     nodes: int = 3
     brokers: tuple = ("rabbitmq", "quorate")
+    warm_up: str = PERF_TEST
 
     def run(self, context):
         return self.measure(context)
 
 
-def memory(broker):
-    """Resident memory of all nodes, and of the largest."""
-    by_node = broker.rss_by_node()
-    if not by_node:
-        raise Failure(f"{broker.title}: no node is running")
-    return {"rss_mib": sum(by_node) / 2**20, "largest_rss_mib": max(by_node) / 2**20}
-
-
 # PerfTest declares all queues through one connection. Without this argument one node would lead them all.
 BALANCED = "-qa x-queue-leader-locator=balanced"
-ONE_BY_ONE = "-x 1 -y 1 -s 1024 -c 200 -q 200"
+FEW_AT_ONCE = "-x 1 -y 1 -s 1024 -c 3 -q 200"
+WITH_NATS = ("rabbitmq", "quorate", "nats")
+
+# The default run, in its order. Loads that write much come last, so that the disk is quiet for the others.
+EVERYDAY = [
+    MeasuredWork(
+        "start", "three nodes started in empty directories, then quorate cluster status; compared with --earlier", everyday.start,
+        (
+            Metric("ready_s", "all nodes ready after", "s", target=2, baseline="earlier"),
+            Metric("status_s", "quorate cluster status", "s", target=2, baseline="earlier"),
+        ),
+        brokers=("quorate",), warm_up=COLD,
+    ),
+    MeasuredWork("before-load", "no traffic since the start", everyday.before_load, (node_memory(200), RSS), warm_up=COLD),
+    MeasuredWork(
+        "first-load", "the load of one-queue as the first after the start, without a warm-up", everyday.first_load, (rate(1.5), cpu()),
+        warm_up=COLD,
+    ),
+    LoadWork(
+        "one-queue", "1 queue, 1 + 1 clients, 1 KiB, 200 unconfirmed, prefetch 200", BULK, (rate(6), cpu(7), *LATENCIES, RSS),
+        brokers=WITH_NATS,
+    ),
+    LoadWork(
+        "reconnecting", "1 queue, 1 + 1 clients, 1 KiB; for each message: connect, declare, publish, confirm, close",
+        "-x 1 -y 1 -s 1024 -q 200 -n", (rate(2), cpu(), CONFIRM_P50, CONFIRM_P99),
+    ),
+    LoadWork(
+        "one-by-one", "1 queue, 1 + 1 clients, 1 KiB, the publisher waits for each confirm", "-x 1 -y 1 -s 1024 -c 1 -q 200",
+        (rate(2), cpu(), *LATENCIES),
+    ),
+    LoadWork(
+        "paced", "1 queue, 1 + 1 clients, 1 KiB, 1,000 msg/s", f"{BULK} -r 1000",
+        (cpu(2), replace(CONFIRM_P50, target=2), CONFIRM_P99, CONSUMER_P50, CONSUMER_P99, rate()),
+        brokers=WITH_NATS, warm_up_arguments=FEW_AT_ONCE,
+    ),
+    LoadWork(
+        "trickle", "1 queue, 1 + 1 clients, 1 KiB, 100 msg/s", f"{BULK} -r 100",
+        (cpu(1.5), CONFIRM_P50, replace(CONFIRM_P99, target=1), CONSUMER_P50, CONSUMER_P99, rate()), warm_up_arguments=FEW_AT_ONCE,
+    ),
+    LoadWork(
+        "publish-only", "1 queue, 1 publisher, no consumer, 1 KiB, 200 unconfirmed", "-x 1 -y 0 -s 1024 -c 200",
+        (rate(4), cpu(), CONFIRM_P50, CONFIRM_P99, RSS), counted="sent", brokers=WITH_NATS,
+    ),
+    LoadWork(
+        "large", "1 queue, 1 + 1 clients, 64 KiB, 50 unconfirmed, prefetch 200", "-x 1 -y 1 -s 65536 -c 50 -q 200",
+        (rate(2), cpu(), *LATENCIES, RSS),
+    ),
+    MeasuredWork(
+        "after-load", "no traffic after the loads, one empty queue", everyday.after_load,
+        (Metric("idle_ms_per_s", "idle CPU, all nodes", "ms/s", target=1), node_memory(300), RSS), warm_up=GENERATOR,
+    ),
+]
+GENERATOR_ONLY = ("first-load", "reconnecting")
 
 WORKLOADS = [
-    PerfTestWork(
-        "one-queue", "1 queue, 1 + 1 clients, 1 KiB, 200 unconfirmed, prefetch 200", ONE_BY_ONE,
-        (rate(5), cpu(5, 40), *LATENCIES, RSS), brokers=("rabbitmq", "quorate", "nats"),
-    ),
+    *EVERYDAY,
     PerfTestWork(
         "one-queue-wide", "1 queue, 1 + 1 clients, 1 KiB, 2,000 unconfirmed, prefetch 2,000",
-        "-x 1 -y 1 -s 1024 -c 2000 -q 2000", (rate(), cpu(), *LATENCIES, RSS), brokers=("rabbitmq", "quorate", "nats"),
+        "-x 1 -y 1 -s 1024 -c 2000 -q 2000", (rate(), cpu(), *LATENCIES, RSS), brokers=WITH_NATS,
     ),
     PerfTestWork(
         "two-by-two", "1 queue, 2 + 2 clients, 12 B, 1,000 unconfirmed, prefetch 1,000", "-x 2 -y 2 -s 12 -c 1000 -q 1000",
@@ -154,23 +222,7 @@ WORKLOADS = [
         "eight-queues", "8 queues, 8 + 8 clients spread over the nodes, 1 KiB, 200 unconfirmed, prefetch 200",
         f"-x 8 -y 8 -s 1024 -c 200 -q 200 {BALANCED}", (rate(5), cpu(), *LATENCIES, RSS), queues=8, spread=True,
     ),
-    PerfTestWork(
-        "publish-only", "1 queue, 1 publisher, no consumer, 1 KiB, 200 unconfirmed", "-x 1 -y 0 -s 1024 -c 200",
-        (rate(4), cpu(), CONFIRM_P50, CONFIRM_P99, RSS), counted="sent", brokers=("rabbitmq", "quorate", "nats"),
-    ),
     DrainWork("drain", "1 queue with a backlog of 1 KiB messages, 1 consumer, prefetch 200", (rate(4), cpu(), RSS)),
-    PerfTestWork(
-        "paced", "1 queue, 1 + 1 clients, 1 KiB, 1,000 msg/s", "-x 1 -y 1 -s 1024 -c 200 -q 200 -r 1000",
-        (
-            cpu(), Metric("confirm_p50_us", "confirm p50", "µs", target=2), Metric("confirm_p99_us", "confirm p99", "µs", target=2),
-            CONSUMER_P50, CONSUMER_P99,
-        ),
-        brokers=("rabbitmq", "quorate", "nats"),
-    ),
-    PerfTestWork(
-        "large", "1 queue, 1 + 1 clients, 64 KiB, 200 unconfirmed, prefetch 200", "-x 1 -y 1 -s 65536 -c 200 -q 200",
-        (rate(), cpu(), *LATENCIES, RSS),
-    ),
     PerfTestWork(
         "fanout", "fanout exchange with 50 queues, 1 publisher, 50 consumers, 1 KiB; deliveries are counted",
         f"-t fanout -e {{queue}}-exchange -x 1 -y 50 -s 1024 -c 50 -q 200 {BALANCED}", (rate(), cpu(), *LATENCIES, RSS), queues=50,
@@ -178,7 +230,7 @@ WORKLOADS = [
     ),
     PerfTestWork(
         "topic", "topic exchange with 1,000 bindings of one queue, 1 + 1 clients, 1 KiB",
-        f"-p -t topic -e {{queue}}-exchange -k region.500.hall.temperature.outside {ONE_BY_ONE}", (rate(), cpu(), *LATENCIES, RSS),
+        f"-p -t topic -e {{queue}}-exchange -k region.500.hall.temperature.outside {BULK}", (rate(), cpu(), *LATENCIES, RSS),
         exchange="topic", bindings=1000,
     ),
     MeasuredWork(
@@ -218,7 +270,7 @@ WORKLOADS = [
         brokers=("quorate",),
     ),
     PerfTestWork(
-        "single", "one node, 1 queue (RabbitMQ: classic), 1 + 1 clients, 1 KiB, 200 unconfirmed, prefetch 200", ONE_BY_ONE,
+        "single", "one node, 1 queue (RabbitMQ: classic), 1 + 1 clients, 1 KiB, 200 unconfirmed, prefetch 200", BULK,
         (rate(), cpu(), *LATENCIES, RSS), nodes=1,
     ),
     PerfTestWork(

@@ -1,0 +1,64 @@
+"""Compiles and runs the load generator of benchmarks/load."""
+from __future__ import annotations
+
+import json
+import shutil
+import signal
+import subprocess
+from collections.abc import Sequence
+from pathlib import Path
+
+from .perftest import BENCHMARKS
+from .processes import CpuSample, Failure, cpu_sample, spawn, stop
+
+SOURCES = BENCHMARKS / "load"
+
+
+def build(directory: Path) -> Path:
+    """Returns the program."""
+    if not shutil.which("gcc"):
+        raise Failure("the load generator needs gcc (apt-get install gcc libc6-dev)")
+    program = directory / "load"
+    command = ["gcc", "-O2", "-o", str(program), *map(str, sorted(SOURCES.glob("*.c")))]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        raise Failure(f"gcc could not compile the load generator:\n{result.stderr[-2000:]}")
+    return program
+
+
+def run(program: Path, arguments: Sequence[object], broker_pids: Sequence[int]) -> tuple[dict[str, float], CpuSample, CpuSample]:
+    """Returns what the generator has counted, and the CPU time at the start and at the end of its window."""
+    process = spawn([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, text=True, errors="replace")
+    samples: list[CpuSample] = []
+    told = ""
+    try:
+        with process.stdout as lines:
+            for line in lines:
+                if line in ("begin\n", "end\n"):
+                    samples.append(cpu_sample(broker_pids))
+                else:
+                    told += line
+        status = process.wait()
+    finally:
+        stop(process, 5)
+    if status == -signal.SIGALRM:
+        raise Failure("load: the broker stopped answering")
+    if status != 0:
+        raise Failure(told.strip() or f"load: ended with status {status}")
+    return json.loads(told), samples[0], samples[1]
+
+
+def summarize(counts: dict[str, float], start: CpuSample, end: CpuSample, has_consumer: bool) -> dict[str, float]:
+    """A message counts when it is confirmed and received, so a broker gains nothing from a growing backlog."""
+    messages = min(counts["confirmed"], counts["received"]) if has_consumer else counts["confirmed"]
+    if messages <= 0:
+        raise Failure("no messages in the measured window")
+    seconds, broker_s = counts["seconds"], end.broker_s - start.broker_s
+    return {
+        **counts,
+        "rate": messages / seconds,
+        "cpu_us_per_message": broker_s / messages * 1e6,
+        "broker_cores": broker_s / seconds,
+        "client_cores": counts["client_s"] / seconds,
+        "other_cores": max(0.0, (end.machine_s - start.machine_s - broker_s - counts["client_s"]) / seconds),
+    }

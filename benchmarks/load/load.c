@@ -1,0 +1,288 @@
+/* A load generator that takes little CPU time, so that a small machine measures the broker and not the client. It has one thread, one publisher
+ * of persistent messages with confirms, and one consumer that acks each message.
+ *
+ * It prints a line when the measured window begins, a line when it ends, and then the figures as JSON. */
+#define _GNU_SOURCE
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "amqp.h"
+
+/* The letters that PerfTest also has mean the same. */
+static const char USAGE[] =
+    "usage: load -p PORT -u QUEUE -z SECONDS [OPTION...]\n"
+    "  -w SECONDS  warm-up before the measured seconds; default 0\n"
+    "  -x 1        publishers\n"
+    "  -y 0|1      consumers; default 1\n"
+    "  -s BYTES    size of a body; default 1024\n"
+    "  -c N        most unconfirmed messages; default 200\n"
+    "  -q N        prefetch; default 200\n"
+    "  -r N        messages a second; default: as many as possible\n"
+    "  -n          a new connection for each message: connect, declare, publish, await the confirm, close";
+
+enum { SECOND_US = 1000000, MOST_IN_FLIGHT = 1 << 14, MOST_SAMPLES = 1 << 23, LONGEST_NAME = 255, PATIENCE_S = 30 };
+
+typedef struct {
+  uint16_t port, prefetch;
+  const char *queue;
+  double warm_up_s, window_s, rate;
+  bool has_consumer, is_reconnecting;
+  size_t size;
+  uint64_t most_unconfirmed;
+} Options;
+
+/* Counts all events, and keeps the latencies of the first MOST_SAMPLES. */
+typedef struct {
+  uint64_t count;
+  int32_t us[MOST_SAMPLES];
+} Latencies;
+
+/* Messages are numbered from 1. Confirms can come in any order. */
+typedef struct {
+  Connection connection;
+  uint64_t published, unconfirmed, confirmed_up_to;
+  /* By number modulo MOST_IN_FLIGHT; 0 once the message is confirmed. */
+  int64_t published_at[MOST_IN_FLIGHT];
+} Publisher;
+
+static Options options = {.prefetch = 200, .has_consumer = true, .size = 1024, .most_unconfirmed = 200};
+static Publisher publisher;
+static Connection consumer;
+static Latencies confirms, deliveries;
+static uint8_t body[LARGEST_BODY];
+static int64_t started_at;
+
+static int64_t read_us(clockid_t clock) {
+  struct timespec time;
+  clock_gettime(clock, &time);
+  return time.tv_sec * SECOND_US + time.tv_nsec / 1000;
+}
+
+static int64_t now_us(void) {
+  return read_us(CLOCK_MONOTONIC);
+}
+
+static void record(Latencies *latencies, int64_t us) {
+  if (latencies->count < MOST_SAMPLES) {
+    latencies->us[latencies->count] = (int32_t)us;
+  }
+  latencies->count++;
+}
+
+/* ---- the publisher */
+
+/* The body begins with the time, from which the consumer gets the latency. */
+static int64_t publish(void) {
+  int64_t now = now_us();
+  memcpy(body, &now, sizeof now);
+  amqp_publish(&publisher.connection, options.queue, body, options.size);
+  publisher.published++;
+  return now;
+}
+
+static int64_t next_publish_at(void) {
+  return started_at + (options.rate > 0 ? (int64_t)((double)publisher.published * SECOND_US / options.rate) : 0);
+}
+
+static bool can_publish(void) {
+  return publisher.unconfirmed < options.most_unconfirmed &&
+         publisher.published - publisher.confirmed_up_to < MOST_IN_FLIGHT && amqp_has_room(&publisher.connection, options.size);
+}
+
+static void open_publisher(void) {
+  amqp_open(&publisher.connection, options.port, options.queue);
+  amqp_select_confirms(&publisher.connection);
+}
+
+/* The latency is that of the whole request. */
+static void publish_on_new_connection(void) {
+  int64_t began = now_us();
+  open_publisher();
+  publish();
+  amqp_await_confirm(&publisher.connection);
+  publisher.confirmed_up_to++;
+  amqp_close(&publisher.connection);
+  record(&confirms, now_us() - began);
+}
+
+static void publish_due_messages(void) {
+  for (int64_t now = now_us(); can_publish() && next_publish_at() <= now;) {
+    if (options.is_reconnecting) {
+      publish_on_new_connection();
+      return;
+    }
+    int64_t published_at = publish();
+    publisher.published_at[publisher.published % MOST_IN_FLIGHT] = published_at;
+    publisher.unconfirmed++;
+  }
+}
+
+static void confirm(const Event *event, int64_t now) {
+  if (event->number > publisher.published) {
+    fail("a confirm of an unknown message: expected at most %" PRIu64 ", got %" PRIu64, publisher.published, event->number);
+  }
+  uint64_t first = event->is_multiple ? publisher.confirmed_up_to + 1 : event->number;
+  for (uint64_t number = first; number > publisher.confirmed_up_to && number <= event->number; number++) {
+    int64_t *published_at = &publisher.published_at[number % MOST_IN_FLIGHT];
+    if (*published_at != 0) {
+      record(&confirms, now - *published_at);
+      *published_at = 0;
+      publisher.unconfirmed--;
+    }
+  }
+  while (publisher.confirmed_up_to < publisher.published &&
+         publisher.published_at[(publisher.confirmed_up_to + 1) % MOST_IN_FLIGHT] == 0) {
+    publisher.confirmed_up_to++;
+  }
+}
+
+/* ---- the consumer */
+
+static void consume(const Event *event, int64_t now) {
+  int64_t published_at;
+  if (event->kind == BODY_START && event->length >= sizeof published_at) {
+    memcpy(&published_at, event->bytes, sizeof published_at);
+    record(&deliveries, now - published_at);
+  }
+  if (event->is_body_end) {
+    amqp_ack_delivery(&consumer);
+  }
+}
+
+/* ---- the loop */
+
+static void read_events(Connection *connection) {
+  amqp_receive(connection);
+  int64_t now = now_us();
+  for (Event event; (event = amqp_next_event(connection)).kind != NOTHING;) {
+    if (event.kind == CONFIRM) {
+      confirm(&event, now);
+    } else {
+      consume(&event, now);
+    }
+  }
+}
+
+static void run_until(int64_t deadline) {
+  enum { COUNT = 2 };
+  Connection *connections[COUNT] = {&publisher.connection, &consumer};
+  while (now_us() < deadline) {
+    publish_due_messages();
+    struct pollfd polled[COUNT];
+    for (int i = 0; i < COUNT; i++) {
+      /* A connection that is not open has the socket -1, which ppoll ignores, and nothing to send. */
+      polled[i] = (struct pollfd){.fd = connections[i]->socket, .events = amqp_send(connections[i]) ? POLLIN : POLLIN | POLLOUT};
+    }
+    int64_t wake_at = can_publish() && next_publish_at() < deadline ? next_publish_at() : deadline;
+    int64_t wait_us = wake_at - now_us();
+    struct timespec timeout = {0};
+    if (wait_us > 0) {
+      timeout = (struct timespec){.tv_sec = wait_us / SECOND_US, .tv_nsec = wait_us % SECOND_US * 1000};
+    }
+    ppoll(polled, COUNT, &timeout, NULL);
+    for (int i = 0; i < COUNT; i++) {
+      if (polled[i].revents & (POLLIN | POLLHUP | POLLERR)) {
+        read_events(connections[i]);
+      }
+    }
+  }
+}
+
+static void run_for(double seconds) {
+  run_until(now_us() + (int64_t)(seconds * SECOND_US));
+}
+
+/* ---- options and output */
+
+static double parse_number(int option, double lowest, double highest) {
+  char *end;
+  double value = strtod(optarg, &end);
+  if (end == optarg || *end != '\0' || !(value >= lowest && value <= highest)) {
+    fail("invalid -%c: expected a number from %.0f to %.0f, got '%s'", option, lowest, highest, optarg);
+  }
+  return value;
+}
+
+static void parse_options(int count, char **words) {
+  const double day_s = 86400;
+  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:n")) != -1;) {
+    switch (option) {
+      case 'p': options.port = (uint16_t)parse_number(option, 1, UINT16_MAX); break;
+      case 'u': options.queue = optarg; break;
+      case 'z': options.window_s = parse_number(option, 0, day_s); break;
+      case 'w': options.warm_up_s = parse_number(option, 0, day_s); break;
+      case 'x': parse_number(option, 1, 1); break;
+      case 'y': options.has_consumer = parse_number(option, 0, 1) > 0; break;
+      case 's': options.size = (size_t)parse_number(option, sizeof(int64_t), LARGEST_BODY); break;
+      case 'c': options.most_unconfirmed = (uint64_t)parse_number(option, 1, MOST_IN_FLIGHT); break;
+      case 'q': options.prefetch = (uint16_t)parse_number(option, 1, UINT16_MAX); break;
+      case 'r': options.rate = parse_number(option, 1, SECOND_US); break;
+      case 'n': options.is_reconnecting = true; break;
+      default: fail("%s", USAGE);
+    }
+  }
+  if (optind != count || options.port == 0 || options.queue == NULL || strlen(options.queue) > LONGEST_NAME || options.window_s <= 0) {
+    fail("%s", USAGE);
+  }
+}
+
+static int compare_latencies(const void *left, const void *right) {
+  int32_t a = *(const int32_t *)left;
+  int32_t b = *(const int32_t *)right;
+  return (a > b) - (a < b);
+}
+
+static void print_percentiles(const char *name, Latencies *latencies) {
+  size_t count = latencies->count < MOST_SAMPLES ? latencies->count : MOST_SAMPLES;
+  if (count > 0) {
+    qsort(latencies->us, count, sizeof latencies->us[0], compare_latencies);
+    printf(", \"%s_p50_us\": %" PRId32, name, latencies->us[count / 2]);
+    printf(", \"%s_p99_us\": %" PRId32, name, latencies->us[count * 99 / 100]);
+  }
+}
+
+static void announce(const char *line) {
+  puts(line);
+  fflush(stdout);
+}
+
+int main(int count, char **words) {
+  parse_options(count, words);
+  /* Ends the program if the broker stops answering. */
+  alarm((unsigned)(options.warm_up_s + options.window_s) + PATIENCE_S);
+  /* Bodies of zeros would favour a broker that compresses. */
+  for (size_t i = 0; i < options.size; i++) {
+    body[i] = (uint8_t)random();
+  }
+  publisher.connection.socket = consumer.socket = -1;
+  if (options.has_consumer) {
+    amqp_open(&consumer, options.port, options.queue);
+    amqp_consume(&consumer, options.queue, options.prefetch);
+  }
+  if (!options.is_reconnecting) {
+    open_publisher();
+  }
+  started_at = now_us();
+  run_for(options.warm_up_s);
+
+  announce("begin");
+  confirms.count = deliveries.count = 0;
+  int64_t began = now_us();
+  int64_t cpu_before = read_us(CLOCK_PROCESS_CPUTIME_ID);
+  run_for(options.window_s);
+  double seconds = (double)(now_us() - began) / SECOND_US;
+  double cpu_s = (double)(read_us(CLOCK_PROCESS_CPUTIME_ID) - cpu_before) / SECOND_US;
+  announce("end");
+
+  printf("{\"seconds\": %.6f, \"client_s\": %.6f", seconds, cpu_s);
+  printf(", \"confirmed\": %" PRIu64 ", \"received\": %" PRIu64, confirms.count, deliveries.count);
+  print_percentiles("confirm", &confirms);
+  print_percentiles("consumer", &deliveries);
+  puts("}");
+  return EXIT_SUCCESS;
+}
