@@ -21,6 +21,7 @@
     <module>amqp-frontend</module>
     <module>admin-api</module>
     <module>node</module>
+    <module>embedded</module>
     <module>benchmarks/jmh</module>
     <module>chaos-tests/perf-test</module>
     <module>chaos-tests/mutants</module>
@@ -38,7 +39,7 @@
     <cel.version>0.15.0</cel.version>
     <guava.version>33.7.2-jre</guava.version>
     <jose4j.version>0.9.7</jose4j.version>
-    <ratis-thirdparty.version>1.0.11</ratis-thirdparty.version>
+    <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version> <!-- that of Ratis -->
     <grpc.version>1.85.1</grpc.version>
     <!-- the newest whose generator is published as a binary -->
     <grpc-generator.version>1.83.0</grpc-generator.version>
@@ -483,6 +484,18 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Maven downloads the many BOMs of Spring Boot as soon as it reads this module. A build without tests need not wait for that. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <modules>
+        <module>embedded/spring-boot</module>
+      </modules>
+    </profile>
     <profile>
       <!-- No version of the formatter runs on both Java 17 and Java 25. -->
       <id>java-25</id>
