@@ -103,11 +103,17 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
    * @param events receives what the shard tells its node
    */
   SteppedShard(Set<Integer> nodes, boolean autoDelete, Consumer<String> events) {
+    this(nodes, autoDelete, events, 0);
+  }
+
+  SteppedShard(Set<Integer> nodes, boolean autoDelete, Consumer<String> events, int ackDelayUs) {
     this.autoDelete = autoDelete;
     this.events = events;
     linked.addAll(nodes);
     nodes.forEach(node -> frontends.put(node, new Frontend(node, 1)));
-    replica = new ShardReplica(0, new Loop(), this, SETTINGS);
+    replica =
+        new ShardReplica(
+            0, new Loop(), this, SETTINGS.with(ShardSettings.ACK_DELAY_US, ackDelayUs));
     replica.join(new Group());
     becomeLeader(1);
     commit();
@@ -461,6 +467,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   /** All queues have a dead-letter exchange. */
   void keepDeadLetters() {
     settings = Simulation.withDeadLetters(QueueSettings.NONE);
+  }
+
+  /** All queues have these arguments. */
+  void declareWith(Map<String, Object> arguments) {
+    settings = Simulation.declared(arguments);
   }
 
   /** All queues have message groups. */

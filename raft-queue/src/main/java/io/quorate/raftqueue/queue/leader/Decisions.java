@@ -126,7 +126,12 @@ final class Decisions {
     if (decided.getSerializedSize() > context.bounds().operationBytes()) {
       decided = refuseOversized(decided, operation.getSequence() > frontend.proposedBefore);
     }
+    QueueLeader acked = decided.hasAck() ? queues.find(decided.getAck().getQueueId()) : null;
+    boolean isAwaited = acked != null && acked.releases().isAckAwaited();
     append(frontend, decided);
+    if (isAwaited) {
+      context.requestFlush(); // it applies only to what was appended before
+    }
     return true;
   }
 

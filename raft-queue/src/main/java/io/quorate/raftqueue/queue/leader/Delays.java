@@ -102,7 +102,8 @@ final class Delays {
     return requeues > rules.deliveryLimit()
         ? 0
         : queue.context.clusterTimeMs()
-            + (long) Math.min((double) rules.retryDelay() * requeues, rules.maxRetryDelay());
+            + (long)
+                Math.min((double) rules.retryDelay() * requeues, (double) rules.maxRetryDelay());
   }
 
   /** Whether the delay of a message has not passed. */

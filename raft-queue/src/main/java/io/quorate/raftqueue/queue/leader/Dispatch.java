@@ -26,6 +26,11 @@ interface Dispatch {
   default void onDelivered(
       FifoLeader queue, QueueMessages messages, long position, Consumer consumer) {}
 
+  /** Whether a delivery may be waiting until the acks of consumers are applied. */
+  default boolean awaitsAcks(FifoLeader queue) {
+    return false;
+  }
+
   /** An ack was applied, for which another consumer may have waited. */
   default void onAcked(FifoLeader queue) {}
 
@@ -88,6 +93,11 @@ interface Dispatch {
     }
 
     @Override
+    public boolean awaitsAcks(FifoLeader queue) {
+      return active(queue) == null;
+    }
+
+    @Override
     public boolean allowsExclusive() {
       return false;
     }
@@ -135,6 +145,11 @@ interface Dispatch {
     public void onDelivered(
         FifoLeader queue, QueueMessages messages, long position, Consumer consumer) {
       queue.groups().onDelivered(messages, position, consumer);
+    }
+
+    @Override
+    public boolean awaitsAcks(FifoLeader queue) {
+      return true; // also if no message is listed as waiting: a search may not have reached it yet
     }
 
     @Override

@@ -55,6 +55,11 @@ final class FifoReleases implements QueueLeader.Releases {
   }
 
   @Override
+  public boolean isAckAwaited() {
+    return queue.dispatch().awaitsAcks(queue);
+  }
+
+  @Override
   public boolean anyRequeuing() {
     return queue.unacked.anyRequeuing();
   }

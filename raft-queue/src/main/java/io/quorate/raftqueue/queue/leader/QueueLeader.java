@@ -44,6 +44,9 @@ interface QueueLeader extends ApplyListener {
     /** That operation has no effect. Messages are requeued now if that was due meanwhile. */
     void end(List<Long> positions);
 
+    /** Whether a delivery may be waiting until acks are applied. */
+    boolean isAckAwaited();
+
     /** Whether a requeue is in the log and not applied. */
     boolean anyRequeuing();
 
