@@ -161,6 +161,15 @@ final class AdminClient implements AutoCloseable {
         });
   }
 
+  /** Loads the classes of a client. A channel connects only for a call, so nothing is sent. */
+  static void loadClasses() {
+    Endpoint unused = new Endpoint("127.0.0.1", 1);
+    try (AdminClient client =
+        new AdminClient(List.of(unused), Credentials.NONE, null, Duration.ZERO)) {
+      client.channel(unused);
+    }
+  }
+
   private ManagedChannel channel(Endpoint endpoint) {
     return channels.computeIfAbsent(
         endpoint,

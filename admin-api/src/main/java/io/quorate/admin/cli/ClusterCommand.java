@@ -57,7 +57,7 @@ final class ClusterCommand extends CommandGroup {
   }
 
   private static void print(GetStatusResponse status, PrintWriter out) {
-    out.printf("Health:  %s%n", ProtoJson.enumName(status.getHealth().getValueDescriptor()));
+    out.printf("Health:  %s%n", EnumNames.of(status.getHealth()));
     status.getProblemsList().forEach(text -> out.println("         - " + Table.printable(text)));
     status.getNamedProblemsList().stream()
         .filter(problem -> !problem.getFailure())
@@ -154,7 +154,7 @@ final class ClusterCommand extends CommandGroup {
     return (node.getReachable() ? "up" : "down")
         + (node.getState() == NodeState.NODE_STATE_ACTIVE
             ? ""
-            : ", " + ProtoJson.enumName(node.getState().getValueDescriptor()));
+            : ", " + EnumNames.of(node.getState()));
   }
 
   static String groups(List<Integer> groups) {

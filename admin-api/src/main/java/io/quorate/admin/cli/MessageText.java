@@ -37,7 +37,7 @@ final class MessageText {
             .map(
                 one ->
                     List.of(
-                        ProtoJson.enumName(one.getState().getValueDescriptor()).replace('_', ' ')
+                        EnumNames.of(one.getState()).replace('_', ' ')
                             + (one.hasConsumerNode() ? " at node " + one.getConsumerNode() : ""),
                         flags(
                             one.getMessage(),

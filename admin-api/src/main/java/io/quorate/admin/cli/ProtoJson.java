@@ -16,7 +16,6 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * Protobuf messages as JSON for scripts. Fields have their names in the proto file; a field that is
@@ -106,20 +105,10 @@ final class ProtoJson {
       case INT, LONG, FLOAT, DOUBLE -> new JsonPrimitive((Number) value);
       case BOOLEAN -> new JsonPrimitive((Boolean) value);
       case STRING -> new JsonPrimitive((String) value);
-      case ENUM -> new JsonPrimitive(enumName((EnumValueDescriptor) value));
+      case ENUM -> new JsonPrimitive(EnumNames.of((EnumValueDescriptor) value));
       case MESSAGE -> value instanceof Struct struct ? toJson(struct) : toJson((Message) value);
       case BYTE_STRING ->
           throw new IllegalArgumentException("no JSON format for the bytes of " + field.getName());
     };
-  }
-
-  /** {@code ROLE_LEADER} of {@code Role} is {@code leader}. */
-  static String enumName(EnumValueDescriptor value) {
-    String prefix =
-        value.getType().getName().replaceAll("([a-z])([A-Z])", "$1_$2").toUpperCase(Locale.ROOT)
-            + "_";
-    String name = value.getName();
-    return (name.startsWith(prefix) ? name.substring(prefix.length()) : name)
-        .toLowerCase(Locale.ROOT);
   }
 }

@@ -3,22 +3,9 @@ package io.quorate.admin.cli;
 import com.google.gson.JsonElement;
 import com.google.protobuf.Message;
 import io.grpc.Channel;
-import io.grpc.netty.GrpcSslContexts;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
-import io.netty.util.internal.logging.InternalLoggerFactory;
-import io.netty.util.internal.logging.JdkLoggerFactory;
-import io.quorate.admin.Credentials;
-import io.quorate.admin.OperatorKey;
 import io.quorate.raftqueue.api.Release;
-import java.io.File;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -29,15 +16,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -51,24 +36,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
     name = "quorate",
     description = "Inspect and administer a Quorate cluster through any of its nodes.",
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {
-      ClusterCommand.class,
-      NodeCommand.class,
-      ShardCommand.class,
-      QueueCommand.class,
-      ExchangeCommand.class,
-      BindingCommand.class,
-      ConnectionCommand.class,
-      ChannelCommand.class,
-      ConsumerCommand.class,
-      MessageCommand.class,
-      TopCommand.class,
-      PolicyCommand.class,
-      UserCommand.class,
-      VhostCommand.class,
-      DefinitionsCommand.class,
-      CompletionCommand.class
-    },
     mixinStandardHelpOptions = true,
     scope = ScopeType.INHERIT,
     versionProvider = Quorate.Version.class,
@@ -96,10 +63,27 @@ import picocli.CommandLine.UnmatchedArgumentException;
     })
 public final class Quorate implements Runnable {
 
-  static final String DEFAULT_ENDPOINTS = "127.0.0.1:7671,127.0.0.1:7672,127.0.0.1:7673";
-
   /** The environment variable that names the endpoints. */
   public static final String ENVIRONMENT_VARIABLE = "QUORATE_ADMIN";
+
+  private static final List<Class<?>> COMMANDS =
+      List.of(
+          ClusterCommand.class,
+          NodeCommand.class,
+          ShardCommand.class,
+          QueueCommand.class,
+          ExchangeCommand.class,
+          BindingCommand.class,
+          ConnectionCommand.class,
+          ChannelCommand.class,
+          ConsumerCommand.class,
+          MessageCommand.class,
+          TopCommand.class,
+          PolicyCommand.class,
+          UserCommand.class,
+          VhostCommand.class,
+          DefinitionsCommand.class,
+          CompletionCommand.class);
 
   /** Output formats. */
   enum Output {
@@ -112,76 +96,12 @@ public final class Quorate implements Runnable {
   private CommandSpec spec;
 
   @Option(
-      names = "--endpoint",
-      paramLabel = "HOST:PORT[,...]",
-      scope = ScopeType.INHERIT,
-      description = {
-        "Admin addresses of nodes. If a node does not reply, the next one is tried.",
-        "Default: the environment variable QUORATE_ADMIN, or " + DEFAULT_ENDPOINTS + "."
-      })
-  private @Nullable String endpoint;
-
-  @Option(
-      names = "--user",
-      paramLabel = "NAME",
-      scope = ScopeType.INHERIT,
-      description = {
-        "User to log in as; the password is read from QUORATE_PASSWORD, or asked for.",
-        "Default: the environment variable QUORATE_USER, or guest with its usual password."
-      })
-  private @Nullable String user;
-
-  @Option(
-      names = "--key",
-      paramLabel = "FILE",
-      scope = ScopeType.INHERIT,
-      description = {
-        "Log in with the operator.key in the data directory of a node, on its machine. Needs no"
-            + " user.",
-        "Default: the environment variable QUORATE_KEY."
-      })
-  private @Nullable Path key;
-
-  @Option(
-      names = "--ca",
-      paramLabel = "FILE",
-      scope = ScopeType.INHERIT,
-      description = {
-        "Use TLS, and check the certificates of nodes with those in this file; system: with those"
-            + " of the machine.",
-        "Default: the environment variable QUORATE_CA, or no TLS."
-      })
-  private @Nullable String authority;
-
-  @Option(
-      names = "--certificate",
-      paramLabel = "FILE",
-      scope = ScopeType.INHERIT,
-      description = {
-        "Log in with a certificate, as the user that its common name says. The PEM file has the"
-            + " private key (PKCS #8) too.",
-        "Default: the environment variable QUORATE_CERTIFICATE."
-      })
-  private @Nullable String certificate;
-
-  @Option(
       names = "--output",
       paramLabel = "FORMAT",
       defaultValue = "table",
       scope = ScopeType.INHERIT,
       description = "Output format: table or json (default: ${DEFAULT-VALUE}).")
   private Output output = Output.table;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "TIME",
-      defaultValue = "10s",
-      converter = Durations.class,
-      scope = ScopeType.INHERIT,
-      description =
-          "Maximum time for all endpoints together, such as 500ms, 10s or 1m (default:"
-              + " ${DEFAULT-VALUE}).")
-  private Duration timeout = Duration.ofSeconds(10);
 
   @Option(
       names = "--watch",
@@ -194,14 +114,12 @@ public final class Quorate implements Runnable {
               + " a number.")
   private @Nullable Integer watchSeconds;
 
-  private final Map<String, String> environment;
+  @Mixin private Connector connector;
+
   private final Terminal terminal;
 
-  /** Those that were asked for; {@code --watch} must not ask again. */
-  private @Nullable Credentials known;
-
   Quorate(Map<String, String> environment, Terminal terminal) {
-    this.environment = environment;
+    this.connector = new Connector(environment, terminal);
     this.terminal = terminal;
   }
 
@@ -228,8 +146,7 @@ public final class Quorate implements Runnable {
 
   /** Runs the command and exits with its code. */
   public static void main(String[] args) {
-    InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
-    Logger.getLogger("").setLevel(Level.OFF);
+    Startup.prepare();
     PrintWriter out = new PrintWriter(System.out, false, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
     System.exit(run(args, out, err, System.getenv(), Terminal.ofProcess()));
@@ -253,18 +170,35 @@ public final class Quorate implements Runnable {
       Map<String, String> environment,
       Terminal terminal) {
     Quorate root = new Quorate(environment, terminal);
-    CommandLine line =
-        new CommandLine(root)
-            .setOut(new Screen(out, terminal.isPresent() ? terminal.size().columns() : 0))
-            .setErr(err)
-            .setExecutionStrategy(new Watch(root, terminal))
-            .setExpandAtFiles(false)
-            .setParameterExceptionHandler(Quorate::usage)
-            .setExecutionExceptionHandler(Quorate::failed);
+    CommandLine line = new CommandLine(root);
+    addCommands(line, List.of(args));
+    line.setOut(new Screen(out, terminal.isPresent() ? terminal.size().columns() : 0))
+        .setErr(err)
+        .setExecutionStrategy(new Watch(root, terminal))
+        .setExpandAtFiles(false)
+        .setParameterExceptionHandler(Quorate::usage)
+        .setExecutionExceptionHandler(Quorate::failed);
     int code = line.execute(args);
     line.getOut().flush();
     err.flush();
     return code;
+  }
+
+  /**
+   * Adds only the commands that the arguments name: picocli inspects each one by reflection. Help
+   * and completion list all commands.
+   */
+  private static void addCommands(CommandLine root, List<String> args) {
+    boolean needsAll = false;
+    for (String arg : args) {
+      needsAll |= arg.equals("completion") || arg.startsWith("--help");
+      needsAll |= arg.startsWith("-h") || arg.startsWith("-Vh");
+    }
+    for (Class<?> command : COMMANDS) {
+      if (needsAll || args.contains(command.getAnnotation(Command.class).name())) {
+        root.addSubcommand(command);
+      }
+    }
   }
 
   @Override
@@ -363,90 +297,13 @@ public final class Quorate implements Runnable {
             });
   }
 
-  /** A client for the endpoints of the command line or the environment. */
   AdminClient connect() {
-    String fromEnvironment = environment.getOrDefault(ENVIRONMENT_VARIABLE, "");
-    String source = endpoint != null ? "--endpoint" : ENVIRONMENT_VARIABLE;
-    String text =
-        endpoint != null
-            ? endpoint
-            : fromEnvironment.isBlank() ? DEFAULT_ENDPOINTS : fromEnvironment;
-    List<Endpoint> endpoints;
-    try {
-      endpoints = Endpoint.parseList(text);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), source + ": " + e.getMessage());
-    }
-    Credentials credentials = known == null ? credentials() : known;
-    known = credentials;
-    return new AdminClient(endpoints, credentials, tls(), timeout);
-  }
-
-  private @Nullable SslContext tls() {
-    String file = authority == null ? environment.getOrDefault("QUORATE_CA", "") : authority;
-    if (file.isEmpty()) {
-      if (!certificate().isEmpty()) {
-        throw new ParameterException(spec.commandLine(), "--certificate: expected --ca too");
-      }
-      return null;
-    }
-    try {
-      SslContextBuilder builder = SslContextBuilder.forClient();
-      String own = certificate();
-      if (!own.isEmpty()) {
-        builder.keyManager(new File(own), new File(own));
-      }
-      return GrpcSslContexts.configure(
-              file.equals("system") ? builder : builder.trustManager(new File(file)),
-              SslProvider.JDK)
-          .build();
-    } catch (SSLException | IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "cannot use the certificates: " + e);
-    }
-  }
-
-  private String certificate() {
-    return certificate == null ? environment.getOrDefault("QUORATE_CERTIFICATE", "") : certificate;
-  }
-
-  private static String keyProblem(IOException failure) {
-    if (failure instanceof NoSuchFileException) {
-      return "the file does not exist; a node writes it into its data directory when it starts,"
-          + " so check the path and wait until the node's log says \"is ready\"";
-    }
-    if (failure instanceof AccessDeniedException) {
-      return "permission denied; run the command as root or as the user that runs the node";
-    }
-    return String.valueOf(failure.getMessage());
-  }
-
-  private Credentials credentials() {
-    String keyFile = environment.getOrDefault("QUORATE_KEY", "");
-    if (user == null && (key != null || !keyFile.isEmpty())) {
-      Path file = key == null ? Path.of(keyFile) : key;
-      try {
-        return Credentials.of(OperatorKey.read(file));
-      } catch (IOException e) {
-        throw new ParameterException(
-            spec.commandLine(), "cannot read the operator key " + file + ": " + keyProblem(e));
-      }
-    }
-    String name = user == null ? environment.getOrDefault("QUORATE_USER", "") : user;
-    if (name.isEmpty()) {
-      return certificate().isEmpty() ? Credentials.of("guest", "guest") : Credentials.NONE;
-    }
-    String password = environment.get("QUORATE_PASSWORD");
-    return Credentials.of(name, password == null ? ask("Password of " + name + ": ") : password);
+    return connector.connect();
   }
 
   /** Reads a password from the terminal, without an echo. */
   String ask(String question) {
-    String answer = terminal.ask(question, true);
-    if (answer == null) {
-      throw new ParameterException(
-          spec.commandLine(), "no password: expected QUORATE_PASSWORD, or a terminal to ask");
-    }
-    return answer;
+    return connector.ask(question);
   }
 
   private static int usage(ParameterException e, String[] args) {

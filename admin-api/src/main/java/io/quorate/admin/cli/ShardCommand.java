@@ -81,7 +81,7 @@ final class ShardCommand extends CommandGroup {
       if (replica.getReachable()) {
         table.row(
             replica.getNode(),
-            ProtoJson.enumName(replica.getRole().getValueDescriptor()),
+            EnumNames.of(replica.getRole()),
             replica.getTerm(),
             replica.getCommitIndex(),
             replica.getAppliedIndex());
