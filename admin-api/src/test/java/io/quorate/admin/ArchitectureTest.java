@@ -38,7 +38,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               JavaClass.Predicates.resideInAnyPackage(
-                      "io.quorate.admin.server..", "io.quorate.raftqueue..")
+                      "io.quorate.admin.grpc..", "io.quorate.raftqueue..")
                   .and(
                       DescribedPredicate.not(
                           JavaClass.Predicates.type(ClusterKey.class)
@@ -54,7 +54,7 @@ class ArchitectureTest {
   static final ArchRule serverKnowsNoCli =
       noClasses()
           .that()
-          .resideInAPackage("io.quorate.admin.server..")
+          .resideInAPackage("io.quorate.admin.grpc..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.quorate.admin.cli..", "picocli..")

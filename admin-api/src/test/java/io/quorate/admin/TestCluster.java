@@ -2,8 +2,8 @@ package io.quorate.admin;
 
 import io.quorate.admin.cli.Quorate;
 import io.quorate.admin.cli.Terminal;
-import io.quorate.admin.server.AdminServer;
-import io.quorate.admin.server.AdminSettings;
+import io.quorate.admin.grpc.AdminServer;
+import io.quorate.admin.service.AdminSettings;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.quorate.node;
 
 import io.quorate.admin.OperatorKey;
+import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.http.HttpApi;
-import io.quorate.admin.server.AdminServer;
 import io.quorate.frontend.core.AdminMessages;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;

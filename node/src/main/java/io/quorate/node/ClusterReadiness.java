@@ -2,7 +2,7 @@ package io.quorate.node;
 
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.DefinitionsText;
-import io.quorate.admin.server.AdminSettings;
+import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;

@@ -3,7 +3,7 @@ package io.quorate.node;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.admin.http.HttpSettings;
-import io.quorate.admin.server.AdminSettings;
+import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.message.DeathHeaders;
 import io.quorate.frontend.server.FrontendServer;

@@ -1,7 +1,7 @@
 package io.quorate.node;
 
 import io.quorate.admin.http.HttpSettings;
-import io.quorate.admin.server.AdminSettings;
+import io.quorate.admin.service.AdminSettings;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.ConfigurationException;
 import io.quorate.node.config.NodeSettings;

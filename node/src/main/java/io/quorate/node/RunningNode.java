@@ -4,7 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.quorate.admin.http.LocalNode;
+import io.quorate.admin.service.LocalNode;
 import io.quorate.raftqueue.api.ClientConnections;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -3,7 +3,7 @@ package io.quorate.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.admin.server.AdminSettings;
+import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.ConfigurationException;

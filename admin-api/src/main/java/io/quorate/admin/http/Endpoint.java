@@ -1,6 +1,6 @@
 package io.quorate.admin.http;
 
-import io.quorate.admin.server.Right;
+import io.quorate.admin.service.Right;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Map;

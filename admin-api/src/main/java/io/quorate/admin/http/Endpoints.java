@@ -1,14 +1,14 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.server.Right.ADMINISTRATOR;
-import static io.quorate.admin.server.Right.MANAGEMENT;
-import static io.quorate.admin.server.Right.MONITORING;
-import static io.quorate.admin.server.Right.OPEN;
-import static io.quorate.admin.server.Right.POLICYMAKER;
+import static io.quorate.admin.service.Right.ADMINISTRATOR;
+import static io.quorate.admin.service.Right.MANAGEMENT;
+import static io.quorate.admin.service.Right.MONITORING;
+import static io.quorate.admin.service.Right.OPEN;
+import static io.quorate.admin.service.Right.POLICYMAKER;
 
 import io.quorate.admin.http.Endpoint.Action;
 import io.quorate.admin.http.Endpoint.Schema;
-import io.quorate.admin.server.Right;
+import io.quorate.admin.service.Right;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.List;

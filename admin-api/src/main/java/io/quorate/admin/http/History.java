@@ -2,7 +2,7 @@ package io.quorate.admin.http;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import io.quorate.admin.server.NodeReports;
+import io.quorate.admin.service.NodeReports;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ClusterStatus.Group;

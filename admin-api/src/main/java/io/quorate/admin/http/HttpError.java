@@ -1,7 +1,7 @@
 package io.quorate.admin.http;
 
 import io.grpc.Status;
-import io.quorate.admin.server.Replies;
+import io.quorate.admin.grpc.Replies;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.concurrent.TimeoutException;
 

@@ -2,11 +2,12 @@ package io.quorate.admin.http;
 
 import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.admin.definitions.Definitions;
-import io.quorate.admin.server.Clients;
-import io.quorate.admin.server.GroupViews;
-import io.quorate.admin.server.Maintenance;
-import io.quorate.admin.server.NodeReports;
-import io.quorate.admin.server.QueueStatsCollector;
+import io.quorate.admin.service.Clients;
+import io.quorate.admin.service.GroupViews;
+import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.Maintenance;
+import io.quorate.admin.service.NodeReports;
+import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ServerTls;

@@ -1,7 +1,7 @@
 package io.quorate.node.config;
 
 import io.quorate.admin.http.HttpSettings;
-import io.quorate.admin.server.AdminSettings;
+import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.raftqueue.cluster.ClusterSettings;

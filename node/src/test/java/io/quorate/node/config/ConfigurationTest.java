@@ -3,7 +3,7 @@ package io.quorate.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.quorate.admin.server.AdminSettings;
+import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.shard.ShardSettings;

@@ -1,0 +1,399 @@
+package io.quorate.admin.grpc;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.QueueStatsCollector;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.v1.AccessServiceGrpc;
+import io.quorate.admin.v1.DeletePermissionsRequest;
+import io.quorate.admin.v1.DeletePermissionsResponse;
+import io.quorate.admin.v1.DeleteUserRequest;
+import io.quorate.admin.v1.DeleteUserResponse;
+import io.quorate.admin.v1.DeleteVhostRequest;
+import io.quorate.admin.v1.DeleteVhostResponse;
+import io.quorate.admin.v1.ListUsersRequest;
+import io.quorate.admin.v1.ListUsersResponse;
+import io.quorate.admin.v1.ListVhostsRequest;
+import io.quorate.admin.v1.ListVhostsResponse;
+import io.quorate.admin.v1.PutUserRequest;
+import io.quorate.admin.v1.PutUserResponse;
+import io.quorate.admin.v1.PutVhostRequest;
+import io.quorate.admin.v1.PutVhostResponse;
+import io.quorate.admin.v1.SetPermissionsRequest;
+import io.quorate.admin.v1.SetPermissionsResponse;
+import io.quorate.admin.v1.TopicPermissions;
+import io.quorate.admin.v1.User;
+import io.quorate.admin.v1.Vhost;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.NamePattern;
+import io.quorate.raftqueue.api.PasswordHash;
+import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Lists and changes users, permissions and virtual hosts. */
+final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
+
+  private final Replies replies;
+  private final Broker broker;
+  private final CatalogChanges changes;
+  private final QueueStatsCollector stats;
+  private final int maxPageSize;
+
+  AccessServiceImpl(
+      Replies replies,
+      Broker broker,
+      CatalogChanges changes,
+      QueueStatsCollector stats,
+      SettingValues settings) {
+    this.replies = replies;
+    this.broker = broker;
+    this.changes = changes;
+    this.stats = stats;
+    this.maxPageSize = settings.get(AdminSettings.MAX_PAGE_SIZE);
+  }
+
+  // ---- users
+
+  @Override
+  public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            broker
+                .refreshCatalog()
+                .thenApply(
+                    refreshed ->
+                        ListUsersResponse.newBuilder()
+                            .addAllUsers(
+                                broker.catalog().users().stream()
+                                    .map(AccessServiceImpl::toMessage)
+                                    .toList())
+                            .build()));
+  }
+
+  @Override
+  public void putUser(PutUserRequest request, StreamObserver<PutUserResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          PasswordHash password = password(request); // slow, so not on a thread of the broker
+          return (request.getCreate()
+                  ? createUser(request, password)
+                  : changes.changeUser(
+                      request.getName(),
+                      user -> changed(user, request, password),
+                      request.getPlan()))
+              .thenApply(
+                  done ->
+                      PutUserResponse.newBuilder()
+                          .setRandomPassword(request.getRandomPassword())
+                          .build());
+        });
+  }
+
+  /** The client repeats the call at another node if the first one answers too late. */
+  private CompletableFuture<?> createUser(PutUserRequest request, @Nullable PasswordHash password) {
+    UserDefinition user =
+        changed(
+            new UserDefinition(
+                request.getName(), null, Set.of(), Map.of(), Map.of(), UserDefinition.NEW),
+            request,
+            password);
+    return isCreated(user, request)
+        ? CompletableFuture.completedFuture(null)
+        : changes.make(new CatalogChange.PutUser(user), request.getPlan());
+  }
+
+  /** By an earlier attempt, whose hash has another salt. */
+  private boolean isCreated(UserDefinition user, PutUserRequest request) {
+    UserDefinition known = broker.catalog().user(user.name());
+    PasswordHash hash = known == null ? null : known.password();
+    String given =
+        request.hasRandomPassword() ? request.getRandomPassword() : request.getChosenPassword();
+    return known != null
+        && hash != null
+        && known.equals(user.withPassword(hash).withRevision(known.revision()))
+        && hash.matches(given);
+  }
+
+  private static UserDefinition changed(
+      UserDefinition user, PutUserRequest request, @Nullable PasswordHash password) {
+    UserDefinition changed = user.withLimits(merged(user.limits(), request.getLimitsMap()));
+    if (request.hasTags()) {
+      changed = changed.withTags(Set.copyOf(request.getTags().getValuesList()));
+    }
+    return password == null ? changed : changed.withPassword(password);
+  }
+
+  private static @Nullable PasswordHash password(PutUserRequest request) {
+    return switch (request.getPasswordCase()) {
+      case CHOSEN_PASSWORD -> PasswordHash.ofChosen(notEmpty(request.getChosenPassword()));
+      case RANDOM_PASSWORD -> PasswordHash.ofRandom(notEmpty(request.getRandomPassword()));
+      case PASSWORD_HASH -> imported(request.getPasswordHash());
+      case PASSWORD_NOT_SET -> null;
+    };
+  }
+
+  private static String notEmpty(String password) {
+    if (password.isEmpty()) {
+      throw Replies.invalid("the password is empty; expected one with at least a character");
+    }
+    return password;
+  }
+
+  private static PasswordHash imported(PutUserRequest.Hash hash) {
+    try {
+      return PasswordHash.ofRabbitMq(hash.getAlgorithm(), hash.getValue());
+    } catch (IllegalArgumentException e) {
+      throw Replies.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static Map<String, Long> merged(Map<String, Long> limits, Map<String, Long> changes) {
+    Map<String, Long> merged = new HashMap<>(limits);
+    merged.putAll(changes);
+    merged.values().removeIf(limit -> limit < 0);
+    return Map.copyOf(merged);
+  }
+
+  @Override
+  public void deleteUser(DeleteUserRequest request, StreamObserver<DeleteUserResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            broker
+                .refreshCatalog()
+                .thenCompose(
+                    refreshed -> {
+                      UserDefinition user = broker.catalog().user(request.getName());
+                      DeleteUserResponse.Builder response =
+                          DeleteUserResponse.newBuilder().setMissing(user == null);
+                      if (user != null) {
+                        response.addAllVhosts(new TreeSet<>(user.permissions().keySet()));
+                      }
+                      return changes
+                          .make(new CatalogChange.DeleteUser(request.getName()), request.getPlan())
+                          .thenApply(done -> response.build());
+                    }));
+  }
+
+  // ---- permissions
+
+  @Override
+  public void setPermissions(
+      SetPermissionsRequest request, StreamObserver<SetPermissionsResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            changes
+                .changeUser(request.getUser(), user -> granted(user, request), request.getPlan())
+                .thenApply(done -> SetPermissionsResponse.getDefaultInstance()));
+  }
+
+  private UserDefinition granted(UserDefinition user, SetPermissionsRequest request) {
+    if (broker.catalog().vhost(request.getVhost()) == null) {
+      throw Replies.notFound("virtual host '" + request.getVhost() + "' does not exist");
+    }
+    NamePattern nothing = NamePattern.of("");
+    Permissions old =
+        user.permissions()
+            .getOrDefault(request.getVhost(), new Permissions(nothing, nothing, nothing, Map.of()));
+    Map<String, Permissions.TopicPermissions> topics =
+        new HashMap<>(user.topics(request.getVhost()));
+    for (TopicPermissions topic : request.getTopicsList()) {
+      topics.put(
+          topic.getExchange(), new Permissions.TopicPermissions(topic.getWrite(), topic.getRead()));
+    }
+    boolean hasPatterns = request.hasConfigure() || request.hasWrite() || request.hasRead();
+    if (!hasPatterns && request.getTopicsCount() > 0 && changes.keepsTopicsAlone()) {
+      return user.withTopics(request.getVhost(), topics); // they give no access to the virtual host
+    }
+    return user.withPermissions(
+        request.getVhost(),
+        new Permissions(
+            request.hasConfigure() ? NamePattern.of(request.getConfigure()) : old.configure(),
+            request.hasWrite() ? NamePattern.of(request.getWrite()) : old.write(),
+            request.hasRead() ? NamePattern.of(request.getRead()) : old.read(),
+            Map.copyOf(topics)));
+  }
+
+  @Override
+  public void deletePermissions(
+      DeletePermissionsRequest request, StreamObserver<DeletePermissionsResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            changes
+                .changeUser(request.getUser(), user -> revoked(user, request), request.getPlan())
+                .thenApply(done -> DeletePermissionsResponse.getDefaultInstance()));
+  }
+
+  private UserDefinition revoked(UserDefinition user, DeletePermissionsRequest request) {
+    return request.getOnlyTopics()
+        ? user.withTopics(request.getVhost(), Map.of())
+        : changes.revoke(user, request.getVhost());
+  }
+
+  private static User toMessage(UserDefinition user) {
+    User.Builder message =
+        User.newBuilder()
+            .setName(user.name())
+            .addAllTags(new TreeSet<>(user.tags()))
+            .putAllLimits(new TreeMap<>(user.limits()));
+    for (String vhost : user.vhosts()) {
+      Permissions permissions = user.permissions().get(vhost);
+      var granted =
+          permissions == null
+              ? message.addDormantPermissionsBuilder()
+              : message
+                  .addPermissionsBuilder()
+                  .setConfigure(permissions.configure().toString())
+                  .setWrite(permissions.write().toString())
+                  .setRead(permissions.read().toString());
+      granted.setVhost(vhost);
+      new TreeMap<>(user.topics(vhost))
+          .forEach(
+              (exchange, topic) ->
+                  granted
+                      .addTopicsBuilder()
+                      .setExchange(exchange)
+                      .setWrite(topic.write())
+                      .setRead(topic.read()));
+    }
+    return message.build();
+  }
+
+  // ---- virtual hosts
+
+  @Override
+  public void listVhosts(ListVhostsRequest request, StreamObserver<ListVhostsResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            broker
+                .refreshCatalog()
+                .thenApply(
+                    refreshed ->
+                        ListVhostsResponse.newBuilder()
+                            .addAllVhosts(
+                                broker.catalog().vhosts().stream()
+                                    .filter(vhost -> Right.canSee(call.user(), vhost.name()))
+                                    .map(AccessServiceImpl::toMessage)
+                                    .toList())
+                            .build()));
+  }
+
+  private static Vhost toMessage(VhostDefinition vhost) {
+    return Vhost.newBuilder()
+        .setName(vhost.name())
+        .putAllLimits(new TreeMap<>(vhost.limits()))
+        .setDescription(vhost.description())
+        .addAllTags(vhost.tags())
+        .setProtectedFromDeletion(vhost.isProtected())
+        .setDefaultQueueType(vhost.defaultQueueType() == null ? "" : vhost.defaultQueueType())
+        .build();
+  }
+
+  @Override
+  public void putVhost(PutVhostRequest request, StreamObserver<PutVhostResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            broker
+                .refreshCatalog()
+                .thenCompose(refreshed -> putVhost(request, call.user().name()))
+                .thenApply(done -> PutVhostResponse.getDefaultInstance()));
+  }
+
+  private CompletableFuture<?> putVhost(PutVhostRequest request, String creator) {
+    String type = request.getDefaultQueueType();
+    if (request.hasDefaultQueueType() && !type.equals("classic") && !type.equals("quorum")) {
+      throw Replies.invalid(
+          "invalid default_queue_type: expected classic or quorum, got '" + type + "'");
+    }
+    boolean exists = broker.catalog().vhost(request.getName()) != null;
+    CompletableFuture<?> put =
+        changes.changeLatest(() -> new CatalogChange.PutVhost(changed(request)), request.getPlan());
+    return request.getPlan() || exists || broker.catalog().user(creator) == null
+        ? put
+        : put.thenCompose(
+            done ->
+                changes.changeUser(
+                    creator,
+                    user -> user.withPermissions(request.getName(), Permissions.ALL),
+                    false));
+  }
+
+  private VhostDefinition changed(PutVhostRequest request) {
+    VhostDefinition known = broker.catalog().vhost(request.getName());
+    VhostDefinition old = known == null ? new VhostDefinition(request.getName(), Map.of()) : known;
+    return new VhostDefinition(
+        old.name(),
+        merged(old.limits(), request.getLimitsMap()),
+        request.hasDescription() ? request.getDescription() : old.description(),
+        request.hasTags() ? List.copyOf(request.getTags().getValuesList()) : old.tags(),
+        request.hasDefaultQueueType() ? request.getDefaultQueueType() : old.defaultQueueType(),
+        old.revision(),
+        request.hasProtectedFromDeletion()
+            ? request.getProtectedFromDeletion()
+            : old.isProtected());
+  }
+
+  @Override
+  public void deleteVhost(
+      DeleteVhostRequest request, StreamObserver<DeleteVhostResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            broker
+                .refreshCatalog()
+                .thenCompose(refreshed -> describe(request, call))
+                .thenCompose(
+                    response ->
+                        changes
+                            .make(
+                                new CatalogChange.DeleteVhost(request.getName()), request.getPlan())
+                            .thenApply(done -> response)));
+  }
+
+  private CompletableFuture<DeleteVhostResponse> describe(
+      DeleteVhostRequest request, Replies.Call call) {
+    List<QueueDefinition> queues =
+        broker.catalog().queues().stream()
+            .filter(queue -> queue.vhost().equals(request.getName()))
+            .toList();
+    DeleteVhostResponse.Builder response =
+        DeleteVhostResponse.newBuilder()
+            .setMissing(broker.catalog().vhost(request.getName()) == null)
+            .setQueues(queues.size());
+    if (!request.getPlan() || queues.size() > maxPageSize) {
+      return CompletableFuture.completedFuture(response.build());
+    }
+    return stats
+        .of(queues, call.statsMs())
+        .thenApply(
+            all -> {
+              List<QueueStats> known =
+                  all.stream().flatMap(one -> Stream.ofNullable(one.stats())).toList();
+              if (known.size() == all.size()) {
+                response.setMessages(known.stream().mapToLong(QueueStats::messages).sum());
+              }
+              return response.build();
+            });
+  }
+}

@@ -1,0 +1,358 @@
+package io.quorate.admin.grpc;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCall.Listener;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.admin.Credentials;
+import io.quorate.admin.OperatorKey;
+import io.quorate.admin.service.AdminLogin;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Right;
+import io.quorate.raftqueue.api.Access;
+import io.quorate.raftqueue.api.AuditLog;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.ServerTls;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides who may call which method: a user by its tags, or the operator of a node by its {@link
+ * OperatorKey}. The node reads the request of a call only then, so strangers take no memory.
+ */
+public final class Authorization implements ServerInterceptor {
+
+  /** What a user needs to call a method. A method without a line is refused. */
+  static final Map<String, Right> RIGHTS =
+      Map.ofEntries(
+          Map.entry("ClusterService/GetStatus", Right.MONITORING),
+          Map.entry("ClusterService/SetNodeState", Right.ADMINISTRATOR),
+          Map.entry("ClusterService/Backup", Right.ADMINISTRATOR),
+          Map.entry("ClusterService/Upgrade", Right.ADMINISTRATOR),
+          Map.entry("ShardService/ListShards", Right.MONITORING),
+          Map.entry("ShardService/TransferLeader", Right.ADMINISTRATOR),
+          Map.entry("QueueService/ListQueues", Right.MANAGEMENT),
+          Map.entry("QueueService/GetQueue", Right.MANAGEMENT),
+          Map.entry("QueueService/DeclareQueue", Right.MANAGEMENT),
+          Map.entry("QueueService/PurgeQueue", Right.MANAGEMENT),
+          Map.entry("QueueService/DeleteQueue", Right.MANAGEMENT),
+          Map.entry("QueueService/QuarantineQueue", Right.ADMINISTRATOR),
+          Map.entry("MessageService/PeekMessages", Right.MANAGEMENT),
+          Map.entry("MessageService/PublishMessage", Right.MANAGEMENT),
+          Map.entry("MessageService/GetMessages", Right.MANAGEMENT),
+          Map.entry("MessageService/GetTransformedMessage", Right.MANAGEMENT),
+          Map.entry("ExchangeService/ListExchanges", Right.MANAGEMENT),
+          Map.entry("ExchangeService/DeclareExchange", Right.MANAGEMENT),
+          Map.entry("ExchangeService/DeleteExchange", Right.MANAGEMENT),
+          Map.entry("ExchangeService/ListBindings", Right.MANAGEMENT),
+          Map.entry("ExchangeService/AddBinding", Right.MANAGEMENT),
+          Map.entry("ExchangeService/RemoveBinding", Right.MANAGEMENT),
+          Map.entry("ClientService/ListConnections", Right.MANAGEMENT),
+          Map.entry("ClientService/CloseConnections", Right.MANAGEMENT),
+          Map.entry("ClientService/ListChannels", Right.MANAGEMENT),
+          Map.entry("ClientService/ListConsumers", Right.MANAGEMENT),
+          Map.entry("PolicyService/ListPolicies", Right.POLICYMAKER),
+          Map.entry("PolicyService/SetPolicy", Right.POLICYMAKER),
+          Map.entry("PolicyService/DeletePolicy", Right.POLICYMAKER),
+          Map.entry("DefinitionsService/ExportDefinitions", Right.ADMINISTRATOR),
+          Map.entry("DefinitionsService/ImportDefinitions", Right.ADMINISTRATOR),
+          Map.entry("AccessService/ListUsers", Right.ADMINISTRATOR),
+          Map.entry("AccessService/PutUser", Right.ADMINISTRATOR),
+          Map.entry("AccessService/DeleteUser", Right.ADMINISTRATOR),
+          Map.entry("AccessService/SetPermissions", Right.ADMINISTRATOR),
+          Map.entry("AccessService/DeletePermissions", Right.ADMINISTRATOR),
+          Map.entry("AccessService/ListVhosts", Right.MANAGEMENT),
+          Map.entry("AccessService/PutVhost", Right.ADMINISTRATOR),
+          Map.entry("AccessService/DeleteVhost", Right.ADMINISTRATOR));
+
+  /** Characters of a request in the audit log. */
+  private static final int MAX_DETAILS = 1_000;
+
+  private static final String PACKAGE = "quorate.admin.v1.";
+
+  /**
+   * A call.
+   *
+   * @param method without the package
+   */
+  private record Caller(String method, AdminLogin.Client client) {
+
+    boolean isChange() {
+      String name = method.substring(method.indexOf('/') + 1);
+      return name.equals("GetMessages")
+          || !(name.startsWith("Get") || name.startsWith("List") || name.startsWith("Peek"));
+    }
+
+    /** The others must work without a leader of the catalog. */
+    boolean isOfCatalog() {
+      return method.startsWith("AccessService/")
+          || method.startsWith("PolicyService/")
+          || method.startsWith("DefinitionsService/");
+    }
+  }
+
+  private static final Context.Key<Caller> CALLER = Context.key("caller");
+  private static final Context.Key<UserDefinition> USER = Context.key("user");
+
+  /** The request of a call, once it has arrived. */
+  private static final Context.Key<AtomicReference<@Nullable Message>> REQUEST =
+      Context.key("request");
+
+  private final SettingValues settings;
+  private final AdminLogin login;
+  private final @Nullable ServerTls tls;
+  private final Executor executor;
+
+  /**
+   * @param tls null without encryption
+   */
+  Authorization(
+      SettingValues settings, AdminLogin login, @Nullable ServerTls tls, Executor executor) {
+    this.tls = tls;
+    this.settings = settings;
+    this.login = login;
+    this.executor = executor;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    String header = headers.get(Credentials.HEADER);
+    Caller caller =
+        new Caller(
+            call.getMethodDescriptor().getFullMethodName().replace(PACKAGE, ""),
+            new AdminLogin.Client(
+                header,
+                header == null ? certified(call) : null,
+                address(call, Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                isLocal(call)));
+    AtomicReference<@Nullable Message> request = new AtomicReference<>();
+    Context context = Context.current().withValues(CALLER, caller, REQUEST, request);
+    LateListener<Q> listener = new LateListener<>(request);
+    require(caller)
+        .whenCompleteAsync(
+            (user, error) -> {
+              if (error == null) {
+                listener.start(
+                    Contexts.interceptCall(context.withValue(USER, user), call, headers, next));
+              } else {
+                call.close(
+                    Replies.status(error, settings.millis(AdminSettings.REQUEST_TIMEOUT)),
+                    new Metadata());
+              }
+            },
+            executor);
+    return listener;
+  }
+
+  /** Keeps the events of a call until it starts, and remembers its request. */
+  private static final class LateListener<Q> extends ServerCall.Listener<Q> {
+
+    private final List<Consumer<ServerCall.Listener<Q>>> early = new ArrayList<>();
+    private final AtomicReference<@Nullable Message> request;
+    private ServerCall.@Nullable Listener<Q> started;
+
+    LateListener(AtomicReference<@Nullable Message> request) {
+      this.request = request;
+    }
+
+    synchronized void start(ServerCall.Listener<Q> listener) {
+      early.forEach(event -> event.accept(listener));
+      early.clear();
+      started = listener;
+    }
+
+    private void pass(Consumer<ServerCall.Listener<Q>> event) {
+      ServerCall.Listener<Q> listener;
+      synchronized (this) {
+        listener = started;
+        if (listener == null) {
+          early.add(event);
+          return;
+        }
+      }
+      event.accept(listener);
+    }
+
+    @Override
+    public void onMessage(Q message) {
+      request.set((Message) message);
+      pass(listener -> listener.onMessage(message));
+    }
+
+    @Override
+    public void onHalfClose() {
+      pass(ServerCall.Listener::onHalfClose);
+    }
+
+    @Override
+    public void onCancel() {
+      pass(ServerCall.Listener::onCancel);
+    }
+
+    @Override
+    public void onComplete() {
+      pass(ServerCall.Listener::onComplete);
+    }
+
+    @Override
+    public void onReady() {
+      pass(ServerCall.Listener::onReady);
+    }
+  }
+
+  /** Who makes the current call; the operator has no name. */
+  static UserDefinition user() {
+    return USER.get();
+  }
+
+  /** Whether the caller is on this machine. */
+  static boolean isLocal(ServerCall<?, ?> call) {
+    return AdminLogin.isLocal(
+        address(call, Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+        address(call, Grpc.TRANSPORT_ATTR_LOCAL_ADDR));
+  }
+
+  private @Nullable String certified(ServerCall<?, ?> call) {
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    return tls == null || session == null ? null : tls.user(session);
+  }
+
+  private static @Nullable InetSocketAddress address(
+      ServerCall<?, ?> call, Attributes.Key<SocketAddress> end) {
+    return call.getAttributes().get(end) instanceof InetSocketAddress address ? address : null;
+  }
+
+  /**
+   * Who calls. Fails with UNAUTHENTICATED without valid credentials, with PERMISSION_DENIED without
+   * a tag for the method.
+   */
+  private CompletableFuture<UserDefinition> require(Caller caller) {
+    return login
+        .authenticate(caller.client(), caller.method(), caller.isChange() && caller.isOfCatalog())
+        .thenCompose(user -> requireTag(caller, user));
+  }
+
+  /** Notes the outcome of the current call, if it is a change. */
+  static Consumer<@Nullable Throwable> audit() {
+    Caller caller = CALLER.get();
+    String user = USER.get().name(); // a token names another one than the caller
+    Message request = REQUEST.get().get();
+    return error -> {
+      if (caller.isChange() && request != null) {
+        AuditLog.write(
+            caller.method().substring(caller.method().indexOf('/') + 1),
+            error == null ? "done" : String.valueOf(RefusedException.cause(error).getMessage()),
+            user,
+            caller.client().host(),
+            withoutSecrets(request));
+      }
+    };
+  }
+
+  private static String withoutSecrets(Message request) {
+    Message.Builder shown = request.toBuilder();
+    request.getAllFields().keySet().stream()
+        .filter(
+            field ->
+                field.getName().contains("password")
+                    || field.getJavaType() == FieldDescriptor.JavaType.BYTE_STRING)
+        .forEach(shown::clearField);
+    String text = TextFormat.printer().emittingSingleLine(true).printToString(shown);
+    return text.substring(0, Math.min(text.length(), MAX_DETAILS));
+  }
+
+  private static CompletableFuture<UserDefinition> requireTag(Caller caller, UserDefinition user) {
+    Right right = RIGHTS.get(caller.method());
+    if (right != null && right.isOf(user)) {
+      return CompletableFuture.completedFuture(user);
+    }
+    return AdminLogin.refuse(
+        caller.client(),
+        caller.method(),
+        Status.PERMISSION_DENIED,
+        "user '%s' may not call %s: expected the tag %s"
+            .formatted(
+                user.name(), caller.method(), (right == null ? Right.ADMINISTRATOR : right).tag()));
+  }
+
+  /**
+   * A policymaker changes the policies of its virtual hosts.
+   *
+   * @throws io.grpc.StatusRuntimeException PERMISSION_DENIED if the user may not
+   */
+  public static void requirePolicies(UserDefinition user, String vhost, boolean isOperatorPolicy) {
+    if (!Right.ADMINISTRATOR.isOf(user)
+        && (isOperatorPolicy || !user.permissions().containsKey(vhost))) {
+      throw Status.PERMISSION_DENIED
+          .withDescription(
+              "user '%s' may not change %s of vhost '%s': expected %s"
+                  .formatted(
+                      user.name(),
+                      isOperatorPolicy ? "operator policies" : "policies",
+                      vhost,
+                      isOperatorPolicy ? "the tag administrator" : "permissions in it"))
+          .asRuntimeException();
+    }
+  }
+
+  /** The caller as a client: a user has its permissions, and the operator all. */
+  static UserDefinition asClient(UserDefinition caller, String vhost) {
+    return caller.name().isEmpty() ? caller.withPermissions(vhost, Permissions.ALL) : caller;
+  }
+
+  /**
+   * What the caller's connections could do in a virtual host.
+   *
+   * @throws io.grpc.StatusRuntimeException PERMISSION_DENIED if it may not use it
+   */
+  static Access access(Catalog catalog, UserDefinition caller, String vhost) {
+    Access access = Access.of(catalog, asClient(caller, vhost), vhost);
+    if (access == null) {
+      throw refused(caller, vhost);
+    }
+    return access;
+  }
+
+  /**
+   * Requires that the caller may see a virtual host.
+   *
+   * @param vhost empty for all that it sees
+   * @throws io.grpc.StatusRuntimeException PERMISSION_DENIED if it may not
+   */
+  static void requireVisible(UserDefinition caller, String vhost) {
+    if (!vhost.isEmpty() && !Right.canSee(caller, vhost)) {
+      throw refused(caller, vhost);
+    }
+  }
+
+  private static StatusRuntimeException refused(UserDefinition caller, String vhost) {
+    return Status.PERMISSION_DENIED
+        .withDescription(
+            "access to vhost '%s' refused for user '%s'".formatted(vhost, caller.name()))
+        .asRuntimeException();
+  }
+}

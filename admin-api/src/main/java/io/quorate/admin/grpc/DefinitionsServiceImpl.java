@@ -1,0 +1,225 @@
+package io.quorate.admin.grpc;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.admin.definitions.Definitions;
+import io.quorate.admin.definitions.DefinitionsText;
+import io.quorate.admin.definitions.ImportReport;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.v1.DefinitionsServiceGrpc;
+import io.quorate.admin.v1.ExportDefinitionsRequest;
+import io.quorate.admin.v1.ExportDefinitionsResponse;
+import io.quorate.admin.v1.ImportCounts;
+import io.quorate.admin.v1.ImportDefinitionsRequest;
+import io.quorate.admin.v1.ImportDefinitionsResponse;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Exports and imports definitions. */
+final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsServiceImplBase {
+
+  private static final int PART_BYTES = 32 * 1024;
+
+  /** Tells the caller that the node still works. */
+  private static final int IDLE_SECONDS = 5;
+
+  private static final int UPLOAD_SECONDS = 300;
+
+  private final Definitions definitions;
+  private final long maxBytes;
+  private final Executor executor;
+
+  /** Whether a file is being received or imported: each takes memory. */
+  private final AtomicBoolean importing = new AtomicBoolean();
+
+  DefinitionsServiceImpl(Definitions definitions, SettingValues settings, Executor executor) {
+    this.definitions = definitions;
+    this.maxBytes = settings.get(AdminSettings.DEFINITIONS_BYTES);
+    this.executor = executor;
+  }
+
+  @Override
+  public void exportDefinitions(
+      ExportDefinitionsRequest request, StreamObserver<ExportDefinitionsResponse> observer) {
+    ServerCallStreamObserver<ExportDefinitionsResponse> stream =
+        (ServerCallStreamObserver<ExportDefinitionsResponse>) observer;
+    Consumer<@Nullable Throwable> audit = Authorization.audit();
+    ByteString file;
+    try {
+      file = write(request.hasVhost() ? request.getVhost() : null);
+    } catch (RuntimeException e) {
+      audit.accept(e);
+      observer.onError(Replies.status(e, 0).asException());
+      return;
+    }
+    audit.accept(null);
+    AtomicInteger next = new AtomicInteger();
+    stream.setOnReadyHandler(
+        () -> {
+          while (stream.isReady() && next.get() < file.size()) {
+            int from = next.getAndAdd(PART_BYTES);
+            ByteString part = file.substring(from, Math.min(file.size(), from + PART_BYTES));
+            stream.onNext(ExportDefinitionsResponse.newBuilder().setData(part).build());
+            if (next.get() >= file.size()) {
+              stream.onCompleted();
+            }
+          }
+        });
+  }
+
+  private ByteString write(@Nullable String vhost) {
+    ByteString.Output file = ByteString.newOutput();
+    try (Writer out = new OutputStreamWriter(file, StandardCharsets.UTF_8)) {
+      definitions.exportTo(vhost, out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // memory is always writable
+    }
+    return file.toByteString();
+  }
+
+  @Override
+  public StreamObserver<ImportDefinitionsRequest> importDefinitions(
+      StreamObserver<ImportDefinitionsResponse> observer) {
+    return new Upload((ServerCallStreamObserver<ImportDefinitionsResponse>) observer);
+  }
+
+  /** A file that a caller sends, and then its import. */
+  private final class Upload implements StreamObserver<ImportDefinitionsRequest> {
+
+    private final ServerCallStreamObserver<ImportDefinitionsResponse> observer;
+    private final ByteString.Output file = ByteString.newOutput();
+    private final CompletableFuture<Void> received = new CompletableFuture<>();
+    private ImportDefinitionsRequest last = ImportDefinitionsRequest.getDefaultInstance();
+
+    Upload(ServerCallStreamObserver<ImportDefinitionsResponse> observer) {
+      this.observer = observer;
+      observer.setOnCancelHandler(() -> {}); // gRPC then discards later responses
+      if (!importing.compareAndSet(false, true)) {
+        received.complete(null);
+        observer.onError(
+            Status.RESOURCE_EXHAUSTED
+                .withDescription("this node imports another file; try again, or use another node")
+                .asException());
+        return;
+      }
+      observer.onNext(ImportDefinitionsResponse.getDefaultInstance());
+      received
+          .orTimeout(UPLOAD_SECONDS, TimeUnit.SECONDS)
+          .exceptionally(
+              failure -> {
+                importing.set(false);
+                observer.onError(Replies.status(failure, UPLOAD_SECONDS * 1000L).asException());
+                return null;
+              });
+    }
+
+    @Override
+    public void onNext(ImportDefinitionsRequest request) {
+      if (received.isDone()) {
+        return;
+      }
+      if (file.size() + request.getData().size() > maxBytes) {
+        received.completeExceptionally(
+            Status.RESOURCE_EXHAUSTED
+                .withDescription(
+                    "the file is too large: expected at most %d bytes (admin.definitions-bytes)"
+                        .formatted(maxBytes))
+                .asRuntimeException());
+        return;
+      }
+      last = request;
+      try {
+        request.getData().writeTo(file);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e); // memory is always writable
+      }
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      received.completeExceptionally(failure);
+    }
+
+    @Override
+    public void onCompleted() {
+      if (!received.complete(null)) {
+        return;
+      }
+      Consumer<@Nullable Throwable> audit = Authorization.audit();
+      CompletableFuture<ImportReport> result =
+          CompletableFuture.supplyAsync(
+                  () -> DefinitionsText.decode(file.toByteString().toByteArray()), executor)
+              .thenCompose(
+                  text ->
+                      definitions.importFrom(
+                          new StringReader(text),
+                          new Definitions.Options(
+                              last.hasVhost() ? last.getVhost() : null,
+                              last.getPlan(),
+                              last.getSkipRefused())));
+      result.whenComplete(
+          (report, failure) -> {
+            importing.set(false);
+            audit.accept(failure);
+          });
+      respond(result);
+    }
+
+    private void respond(CompletableFuture<ImportReport> result) {
+      result
+          .thenApply(Optional::of)
+          .completeOnTimeout(Optional.empty(), IDLE_SECONDS, TimeUnit.SECONDS)
+          .whenCompleteAsync(
+              (report, failure) -> {
+                if (failure != null) {
+                  observer.onError(Replies.status(failure, 0).asException());
+                } else if (report.isEmpty()) {
+                  observer.onNext(ImportDefinitionsResponse.getDefaultInstance());
+                  respond(result);
+                } else {
+                  observer.onNext(
+                      ImportDefinitionsResponse.newBuilder()
+                          .setReport(toMessage(report.get()))
+                          .build());
+                  observer.onCompleted();
+                }
+              },
+              executor);
+    }
+  }
+
+  private static io.quorate.admin.v1.ImportReport toMessage(ImportReport report) {
+    io.quorate.admin.v1.ImportReport.Builder message =
+        io.quorate.admin.v1.ImportReport.newBuilder()
+            .setApplied(report.isApplied())
+            .addAllChanged(report.changed())
+            .addAllRefused(report.refused())
+            .addAllWarnings(report.warnings());
+    report
+        .counts()
+        .forEach(
+            (kind, counts) ->
+                message.addCounts(
+                    ImportCounts.newBuilder()
+                        .setKind(kind)
+                        .setCreated(counts.created())
+                        .setChanged(counts.changed())
+                        .setUnchanged(counts.unchanged())));
+    return message.build();
+  }
+}

@@ -1,0 +1,272 @@
+package io.quorate.admin.grpc;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.v1.AddBindingRequest;
+import io.quorate.admin.v1.AddBindingResponse;
+import io.quorate.admin.v1.Binding;
+import io.quorate.admin.v1.DeclareExchangeRequest;
+import io.quorate.admin.v1.DeclareExchangeResponse;
+import io.quorate.admin.v1.DeleteExchangeRequest;
+import io.quorate.admin.v1.DeleteExchangeResponse;
+import io.quorate.admin.v1.Exchange;
+import io.quorate.admin.v1.ExchangeServiceGrpc;
+import io.quorate.admin.v1.ListBindingsRequest;
+import io.quorate.admin.v1.ListBindingsResponse;
+import io.quorate.admin.v1.ListExchangesRequest;
+import io.quorate.admin.v1.ListExchangesResponse;
+import io.quorate.admin.v1.RemoveBindingRequest;
+import io.quorate.admin.v1.RemoveBindingResponse;
+import io.quorate.raftqueue.api.Access;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.ExclusiveAccess;
+import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.VhostDefinition;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+
+/** Lists and changes exchanges and bindings, by the rights of AMQP. */
+final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplBase {
+
+  private static final int MAX_BINDINGS = 10_000;
+
+  private final Replies replies;
+  private final Broker broker;
+  private final CatalogChanges changes;
+
+  ExchangeServiceImpl(Replies replies, Broker broker, CatalogChanges changes) {
+    this.replies = replies;
+    this.broker = broker;
+    this.changes = changes;
+  }
+
+  /**
+   * Asks the latest catalog.
+   *
+   * @param vhost empty for all that the caller sees
+   */
+  private <T> CompletableFuture<T> read(
+      Replies.Call call, String vhost, BiFunction<Catalog, List<String>, T> read) {
+    Authorization.requireVisible(call.user(), vhost);
+    return broker
+        .refreshCatalog()
+        .thenApply(
+            refreshed -> {
+              Catalog catalog = broker.catalog();
+              if (!vhost.isEmpty() && catalog.vhost(vhost) == null) {
+                throw Replies.notFound("virtual host '" + vhost + "' does not exist");
+              }
+              return read.apply(
+                  catalog,
+                  vhost.isEmpty()
+                      ? catalog.vhosts().stream()
+                          .map(VhostDefinition::name)
+                          .filter(name -> Right.canSee(call.user(), name))
+                          .toList()
+                      : List.of(vhost));
+            });
+  }
+
+  // ---- exchanges
+
+  @Override
+  public void listExchanges(
+      ListExchangesRequest request, StreamObserver<ListExchangesResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            read(
+                call,
+                request.getVhost(),
+                (catalog, vhosts) ->
+                    ListExchangesResponse.newBuilder()
+                        .addAllExchanges(
+                            vhosts.stream()
+                                .flatMap(vhost -> catalog.listedExchanges(vhost).stream())
+                                .map(ExchangeServiceImpl::toMessage)
+                                .toList())
+                        .build()));
+  }
+
+  private static Exchange toMessage(ExchangeDefinition exchange) {
+    return Exchange.newBuilder()
+        .setVhost(exchange.vhost())
+        .setName(exchange.name())
+        .setType(exchange.type())
+        .setDurable(exchange.durable())
+        .setAutoDelete(exchange.autoDelete())
+        .setInternal(exchange.internal())
+        .setArguments(Structs.of(exchange.arguments()))
+        .build();
+  }
+
+  @Override
+  public void declareExchange(
+      DeclareExchangeRequest request, StreamObserver<DeclareExchangeResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          Exchange given = request.getExchange();
+          String vhost = Replies.vhost(given.getVhost());
+          Map<String, Object> arguments = Structs.toMap(given.getArguments());
+          Authorization.access(broker.catalog(), call.user(), vhost)
+              .declareExchange(given.getName(), arguments);
+          return changes
+              .make(
+                  new CatalogChange.DeclareExchange(
+                      new ExchangeDefinition(
+                          vhost,
+                          given.getName(),
+                          given.getType().isEmpty() ? "direct" : given.getType(),
+                          given.getDurable(),
+                          given.getAutoDelete(),
+                          given.getInternal(),
+                          arguments)),
+                  request.getPlan())
+              .thenApply(done -> DeclareExchangeResponse.getDefaultInstance());
+        });
+  }
+
+  @Override
+  public void deleteExchange(
+      DeleteExchangeRequest request, StreamObserver<DeleteExchangeResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          String vhost = Replies.vhost(request.getVhost());
+          String name = request.getName();
+          Authorization.access(broker.catalog(), call.user(), vhost).deleteExchange(name);
+          return read(call, vhost, (catalog, vhosts) -> describe(catalog, vhost, name))
+              .thenCompose(
+                  response ->
+                      response.getMissing()
+                          ? CompletableFuture.completedFuture(response)
+                          : changes
+                              .make(
+                                  new CatalogChange.DeleteExchange(vhost, name, false),
+                                  request.getPlan())
+                              .thenApply(done -> response));
+        });
+  }
+
+  private static DeleteExchangeResponse describe(Catalog catalog, String vhost, String name) {
+    return DeleteExchangeResponse.newBuilder()
+        .setMissing(catalog.exchange(vhost, name) == null)
+        .setBindings(
+            (int)
+                catalog.bindings(vhost).stream()
+                    .filter(
+                        one ->
+                            one.source().equals(name)
+                                || (!one.toQueue() && one.destination().equals(name)))
+                    .count())
+        .build();
+  }
+
+  // ---- bindings
+
+  @Override
+  public void listBindings(
+      ListBindingsRequest request, StreamObserver<ListBindingsResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          int requested = request.getMaxItems();
+          int max = requested <= 0 ? MAX_BINDINGS : Math.min(requested, MAX_BINDINGS);
+          boolean isNamed = !request.getSource().isEmpty() || !request.getDestination().isEmpty();
+          return read(
+              call,
+              isNamed ? Replies.vhost(request.getVhost()) : request.getVhost(),
+              (catalog, vhosts) -> {
+                List<Binding> found =
+                    vhosts.stream()
+                        .flatMap(vhost -> catalog.bindings(vhost).stream())
+                        .filter(one -> isChosen(one, request))
+                        .filter(one -> namesInternal(request) || !catalog.isInternal(one))
+                        .limit(max + 1L)
+                        .map(ExchangeServiceImpl::toMessage)
+                        .toList();
+                return ListBindingsResponse.newBuilder()
+                    .addAllBindings(found.subList(0, Math.min(max, found.size())))
+                    .setTruncated(found.size() > max)
+                    .build();
+              });
+        });
+  }
+
+  private static boolean namesInternal(ListBindingsRequest request) {
+    return request.getSource().equals(InternalQueues.MQTT_RETAINED)
+        || request.getDestination().equals(InternalQueues.MQTT_RETAINED);
+  }
+
+  private static boolean isChosen(BindingDefinition binding, ListBindingsRequest request) {
+    return (request.getSource().isEmpty() || request.getSource().equals(binding.source()))
+        && (request.getDestination().isEmpty()
+            || request.getDestination().equals(binding.destination()));
+  }
+
+  private static Binding toMessage(BindingDefinition binding) {
+    return Binding.newBuilder()
+        .setVhost(binding.vhost())
+        .setSource(binding.source())
+        .setDestination(binding.destination())
+        .setToExchange(!binding.toQueue())
+        .setRoutingKey(binding.routingKey())
+        .setArguments(Structs.of(binding.arguments()))
+        .build();
+  }
+
+  @Override
+  public void addBinding(AddBindingRequest request, StreamObserver<AddBindingResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          BindingDefinition binding = binding(request.getBinding(), call);
+          return ExclusiveAccess.requireShared(broker, binding)
+              .thenCompose(shared -> changes.make(binding.toBind(), request.getPlan()))
+              .thenApply(done -> AddBindingResponse.getDefaultInstance());
+        });
+  }
+
+  @Override
+  public void removeBinding(
+      RemoveBindingRequest request, StreamObserver<RemoveBindingResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          BindingDefinition binding = binding(request.getBinding(), call);
+          return ExclusiveAccess.requireShared(broker, binding)
+              .thenCompose(shared -> changes.make(binding.toUnbind(), request.getPlan()))
+              .thenApply(done -> RemoveBindingResponse.getDefaultInstance());
+        });
+  }
+
+  /** Checks that the caller may change it. */
+  private BindingDefinition binding(Binding given, Replies.Call call) {
+    if (given.getSource().isEmpty()) {
+      throw Replies.invalid("missing source: the bindings of the default exchange cannot change");
+    }
+    BindingDefinition binding =
+        new BindingDefinition(
+            Replies.vhost(given.getVhost()),
+            given.getSource(),
+            !given.getToExchange(),
+            given.getDestination(),
+            given.getRoutingKey(),
+            Structs.toMap(given.getArguments()));
+    Access access = Authorization.access(broker.catalog(), call.user(), binding.vhost());
+    if (binding.toQueue()) {
+      access.bindQueue(binding.destination(), binding.source(), binding.routingKey());
+    } else {
+      access.bindExchange(binding.destination(), binding.source(), binding.routingKey());
+    }
+    return binding;
+  }
+}

@@ -1,0 +1,238 @@
+package io.quorate.admin.grpc;
+
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.stub.StreamObserver;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.v1.GetMessagesRequest;
+import io.quorate.admin.v1.GetMessagesResponse;
+import io.quorate.admin.v1.GetTransformedMessageRequest;
+import io.quorate.admin.v1.GetTransformedMessageResponse;
+import io.quorate.admin.v1.Message;
+import io.quorate.admin.v1.MessageServiceGrpc;
+import io.quorate.admin.v1.MessageState;
+import io.quorate.admin.v1.PeekMessagesRequest;
+import io.quorate.admin.v1.PeekMessagesResponse;
+import io.quorate.admin.v1.PeekedMessage;
+import io.quorate.admin.v1.PublishMessageRequest;
+import io.quorate.admin.v1.PublishMessageResponse;
+import io.quorate.admin.v1.ReleaseMode;
+import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** Publishes, gets and reads single messages, as a connection of the caller could. */
+final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase {
+
+  private static final int PAGE_SIZE = 100;
+
+  /** Queues that a reply names; it has the number of all. */
+  private static final int MAX_NAMES = 100;
+
+  private final Replies replies;
+  private final Broker broker;
+  private final Messages messages;
+  private final long getBytes;
+
+  MessageServiceImpl(Replies replies, Broker broker, Messages messages, SettingValues settings) {
+    this.replies = replies;
+    this.broker = broker;
+    this.messages = messages;
+    this.getBytes = settings.get(AdminSettings.GET_BYTES);
+  }
+
+  @Override
+  public void peekMessages(
+      PeekMessagesRequest request, StreamObserver<PeekMessagesResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          requireQueue(request.getQueue());
+          long position = require("position", request.getPosition());
+          int max = (int) require("max_messages", request.getMaxMessages());
+          int bodyBytes =
+              request.hasMaxBodyBytes()
+                  ? (int) require("max_body_bytes", request.getMaxBodyBytes())
+                  : Integer.MAX_VALUE;
+          boolean fromEnd = request.getBackwards() && position == 0;
+          PeekOptions options =
+              new PeekOptions(
+                  fromEnd ? PeekOptions.END : position,
+                  request.getBackwards(),
+                  max == 0 ? PAGE_SIZE : max,
+                  bodyBytes);
+          String vhost = Replies.vhost(request.getVhost());
+          return messages
+              .peek(Authorization.asClient(call.user(), vhost), vhost, request.getQueue(), options)
+              .thenApply(
+                  page ->
+                      PeekMessagesResponse.newBuilder()
+                          .addAllMessages(page.messages().stream().map(this::toPeeked).toList())
+                          .setNextPosition(page.next())
+                          .build());
+        });
+  }
+
+  @Override
+  public void publishMessage(
+      PublishMessageRequest request, StreamObserver<PublishMessageResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          String vhost = Replies.vhost(request.getVhost());
+          return messages
+              .publish(
+                  Authorization.asClient(call.user(), vhost),
+                  vhost,
+                  request.getExchange(),
+                  request.getRoutingKey(),
+                  Structs.toMap(request.getProperties()),
+                  request.getBody(),
+                  request.getPlan())
+              .thenApply(
+                  queues ->
+                      PublishMessageResponse.newBuilder()
+                          .setRouted(!queues.isEmpty())
+                          .setQueueCount(queues.size())
+                          .addAllQueues(names(queues))
+                          .build());
+        });
+  }
+
+  /** Without those that were deleted meanwhile. */
+  private List<String> names(List<QueueRef> queues) {
+    return queues.stream()
+        .flatMap(queue -> Stream.ofNullable(broker.catalog().queue(queue.id())))
+        .map(QueueDefinition::name)
+        .sorted()
+        .limit(MAX_NAMES)
+        .toList();
+  }
+
+  @Override
+  public void getMessages(
+      GetMessagesRequest request, StreamObserver<GetMessagesResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          requireQueue(request.getQueue());
+          int max = (int) require("max_messages", request.getMaxMessages());
+          if (max > Messages.MAX_GET) {
+            throw Replies.invalid(
+                "invalid max_messages: expected at most " + Messages.MAX_GET + ", got " + max);
+          }
+          String vhost = Replies.vhost(request.getVhost());
+          return messages
+              .get(
+                  Authorization.asClient(call.user(), vhost),
+                  vhost,
+                  request.getQueue(),
+                  Math.max(1, max),
+                  getBytes,
+                  release(request.getRelease()),
+                  isAwaited(call))
+              .thenApply(
+                  got ->
+                      GetMessagesResponse.newBuilder()
+                          .addAllMessages(
+                              got.stream()
+                                  .map(one -> toMessage(one, one.getMessage().getBody().size()))
+                                  .toList())
+                          .build());
+        });
+  }
+
+  @Override
+  public void getTransformedMessage(
+      GetTransformedMessageRequest request,
+      StreamObserver<GetTransformedMessageResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            messages
+                .transform(
+                    request.getSteps(),
+                    request.getExchange(),
+                    request.getRoutingKey(),
+                    Structs.toMap(request.getProperties()),
+                    request.getBody())
+                .thenApply(
+                    transformed ->
+                        GetTransformedMessageResponse.newBuilder()
+                            .setMessage(
+                                toMessage(
+                                    Delivery.newBuilder().setMessage(transformed.message()).build(),
+                                    transformed.message().getBody().size()))
+                            .setNanoseconds(transformed.nanos())
+                            .build()));
+  }
+
+  /** A quarter of the time is left for the release of the messages and for the reply. */
+  private static BooleanSupplier isAwaited(Replies.Call call) {
+    Context context = Context.current();
+    Deadline deadline = Deadline.after(call.callMs() * 3 / 4, TimeUnit.MILLISECONDS);
+    return () -> !context.isCancelled() && !deadline.isExpired();
+  }
+
+  private static Messages.Release release(ReleaseMode mode) {
+    return switch (mode) {
+      case RELEASE_MODE_REQUEUE -> Messages.Release.REQUEUE;
+      case RELEASE_MODE_ACK -> Messages.Release.ACK;
+      case RELEASE_MODE_REJECT -> Messages.Release.REJECT;
+      case RELEASE_MODE_UNSPECIFIED, UNRECOGNIZED ->
+          throw Replies.invalid("missing release: expected requeue, ack or reject");
+    };
+  }
+
+  private static void requireQueue(String name) {
+    if (name.isEmpty()) {
+      throw Replies.invalid("missing queue: expected its name");
+    }
+  }
+
+  private static long require(String name, long value) {
+    if (value < 0) {
+      throw Replies.invalid("invalid " + name + ": expected 0 or more, got " + value);
+    }
+    return value;
+  }
+
+  private PeekedMessage toPeeked(io.quorate.message.v1.PeekedMessage peeked) {
+    PeekedMessage.Builder message =
+        PeekedMessage.newBuilder()
+            .setMessage(toMessage(peeked.getDelivery(), peeked.getBodyBytes()))
+            .setState(
+                switch (peeked.getState()) {
+                  case READY -> MessageState.MESSAGE_STATE_READY;
+                  case UNACKED -> MessageState.MESSAGE_STATE_UNACKED;
+                  case DELAYED -> MessageState.MESSAGE_STATE_DELAYED;
+                  case DEAD_LETTER -> MessageState.MESSAGE_STATE_DEAD_LETTER;
+                  case UNRECOGNIZED -> MessageState.MESSAGE_STATE_UNSPECIFIED;
+                });
+    if (peeked.getConsumerNode() != 0) {
+      message.setConsumerNode(peeked.getConsumerNode());
+    }
+    return message.build();
+  }
+
+  private Message toMessage(Delivery delivery, long bodyBytes) {
+    return Message.newBuilder()
+        .setPosition(delivery.getPosition())
+        .setRedelivered(delivery.getRedelivered())
+        .setDeliveryCount(delivery.getDeliveryCount())
+        .setExchange(delivery.getMessage().getExchange())
+        .setRoutingKey(delivery.getMessage().getRoutingKey())
+        .setProperties(Structs.of(messages.properties(delivery.getMessage())))
+        .setBody(delivery.getMessage().getBody())
+        .setBodyBytes(bodyBytes)
+        .build();
+  }
+}

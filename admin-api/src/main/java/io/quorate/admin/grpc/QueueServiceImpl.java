@@ -1,0 +1,352 @@
+package io.quorate.admin.grpc;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.quorate.admin.definitions.Definitions;
+import io.quorate.admin.service.GroupViews;
+import io.quorate.admin.service.QueueFilter;
+import io.quorate.admin.service.QueueProblem;
+import io.quorate.admin.service.QueueStatsCollector;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.v1.DeclareQueueRequest;
+import io.quorate.admin.v1.DeclareQueueResponse;
+import io.quorate.admin.v1.DeleteQueueRequest;
+import io.quorate.admin.v1.DeleteQueueResponse;
+import io.quorate.admin.v1.GetQueueRequest;
+import io.quorate.admin.v1.GetQueueResponse;
+import io.quorate.admin.v1.ListQueuesRequest;
+import io.quorate.admin.v1.ListQueuesResponse;
+import io.quorate.admin.v1.PurgeQueueRequest;
+import io.quorate.admin.v1.PurgeQueueResponse;
+import io.quorate.admin.v1.QuarantineQueueRequest;
+import io.quorate.admin.v1.QuarantineQueueResponse;
+import io.quorate.admin.v1.Queue;
+import io.quorate.admin.v1.QueueServiceGrpc;
+import io.quorate.admin.v1.Shard;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.ClusterStatus.Group;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.ExclusiveAccess;
+import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+
+/** Lists, shows, purges and deletes queues. */
+final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
+
+  /** Maximum virtual hosts in an error text. */
+  private static final int LISTED_VHOSTS = 10;
+
+  private final Replies replies;
+  private final GroupViews groups;
+  private final Broker broker;
+  private final ClusterStatus status;
+  private final SettingValues settings;
+  private final Executor executor;
+  private final QueueStatsCollector stats;
+  private final Definitions definitions;
+
+  QueueServiceImpl(
+      Replies replies,
+      GroupViews groups,
+      Broker broker,
+      ClusterStatus status,
+      Definitions definitions,
+      QueueStatsCollector stats,
+      SettingValues settings,
+      Executor executor) {
+    this.replies = replies;
+    this.groups = groups;
+    this.broker = broker;
+    this.status = status;
+    this.settings = settings;
+    this.executor = executor;
+    this.stats = stats;
+    this.definitions = definitions;
+  }
+
+  @Override
+  public void listQueues(ListQueuesRequest request, StreamObserver<ListQueuesResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          QueuePage.check(request, settings);
+          Authorization.requireVisible(call.user(), request.getVhost());
+          QueueFilter filter = QueueFilter.parse(request.getFilter(), broker.catalog());
+          return requireVhost(request.getVhost())
+              .thenComposeAsync(
+                  known -> {
+                    QueuePage page = QueuePage.of(queuesOf(call.user()), request, filter, settings);
+                    return stats
+                        .of(page.queues(), call.statsMs())
+                        .thenApply(
+                            queues ->
+                                response(
+                                    toMessages(queues.stream().filter(filter::matches).toList()),
+                                    page.nextToken()));
+                  },
+                  executor);
+        });
+  }
+
+  /** Those that a user sees. */
+  private List<QueueDefinition> queuesOf(UserDefinition user) {
+    List<QueueDefinition> all = broker.catalog().queues();
+    return Right.MONITORING.isOf(user)
+        ? all
+        : all.stream().filter(queue -> Right.canSee(user, queue.vhost())).toList();
+  }
+
+  private static ListQueuesResponse response(List<Queue> queues, String nextToken) {
+    return ListQueuesResponse.newBuilder().addAllQueues(queues).setNextPageToken(nextToken).build();
+  }
+
+  @Override
+  public void getQueue(GetQueueRequest request, StreamObserver<GetQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          String vhost = Replies.vhost(request.getVhost());
+          String name = request.getName();
+          Authorization.requireVisible(call.user(), vhost);
+          if (name.isEmpty()) {
+            throw Replies.invalid("missing name: expected the name of a queue");
+          }
+          return find(call.user(), vhost, name).thenComposeAsync(q -> show(q, call), executor);
+        });
+  }
+
+  @Override
+  public void declareQueue(
+      DeclareQueueRequest request, StreamObserver<DeclareQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          String vhost = Replies.vhost(request.getVhost());
+          Map<String, Object> arguments = Structs.toMap(request.getArguments());
+          Authorization.access(broker.catalog(), call.user(), vhost)
+              .declareQueue(request.getName(), arguments);
+          JsonObject queue = new JsonObject();
+          queue.addProperty("vhost", vhost);
+          queue.addProperty("name", request.getName());
+          queue.addProperty("auto_delete", request.getAutoDelete());
+          queue.add("arguments", new Gson().toJsonTree(arguments));
+          boolean exists = broker.catalog().queue(vhost, request.getName()) != null;
+          return definitions
+              .put("queues", queue, request.getPlan())
+              .thenApply(done -> DeclareQueueResponse.newBuilder().setCreated(!exists).build());
+        });
+  }
+
+  @Override
+  public void purgeQueue(PurgeQueueRequest request, StreamObserver<PurgeQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          String vhost = Replies.vhost(request.getVhost());
+          Authorization.access(broker.catalog(), call.user(), vhost).readQueue(request.getName());
+          return find(call.user(), vhost, request.getName())
+              .thenApply(ExclusiveAccess::requireShared)
+              .thenCompose(
+                  queue ->
+                      request.getPlan()
+                          ? statsOf(queue, call).thenApply(QueueServiceImpl::ready)
+                          : broker.purge(queue.ref()))
+              .thenApply(ready -> PurgeQueueResponse.newBuilder().setMessages(ready).build());
+        });
+  }
+
+  @Override
+  public void quarantineQueue(
+      QuarantineQueueRequest request, StreamObserver<QuarantineQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            (request.hasShard()
+                    ? CompletableFuture.completedFuture(
+                        new QueueRef(request.getNumber(), request.getShard()))
+                    : find(call.user(), Replies.vhost(request.getVhost()), request.getName())
+                        .thenApply(QueueDefinition::ref))
+                .thenCompose(status::quarantine)
+                .thenApply(
+                    nodes ->
+                        QuarantineQueueResponse.newBuilder().addAllRestartNodes(nodes).build()));
+  }
+
+  @Override
+  public void deleteQueue(
+      DeleteQueueRequest request, StreamObserver<DeleteQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          String vhost = Replies.vhost(request.getVhost());
+          String name = request.getName();
+          Authorization.access(broker.catalog(), call.user(), vhost).deleteQueue(name);
+          return broker
+              .refreshCatalog()
+              .thenCompose(
+                  refreshed -> {
+                    QueueDefinition queue = broker.catalog().queue(vhost, name);
+                    return queue == null
+                        ? CompletableFuture.completedFuture(
+                            DeleteQueueResponse.newBuilder().setMissing(true).build())
+                        : delete(ExclusiveAccess.requireShared(queue), request.getPlan(), call);
+                  });
+        });
+  }
+
+  private CompletableFuture<DeleteQueueResponse> delete(
+      QueueDefinition queue, boolean plan, Replies.Call call) {
+    return plan
+        ? statsOf(queue, call)
+            .thenApply(
+                known -> {
+                  DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
+                  QueueStats counts = known.stats();
+                  if (counts != null) {
+                    response.setConsumers(counts.consumers()).setMessages(counts.messages());
+                  }
+                  return response.build();
+                })
+        : broker
+            .delete(queue.ref(), DeleteCondition.NONE)
+            .thenApply(ready -> DeleteQueueResponse.newBuilder().setMessages(ready).build());
+  }
+
+  private static long ready(QueueStatsCollector.Figures queue) {
+    QueueStats known = queue.stats();
+    if (known == null) {
+      throw Status.UNAVAILABLE.withDescription(queue.problem()).asRuntimeException();
+    }
+    return known.ready();
+  }
+
+  private CompletableFuture<QueueStatsCollector.Figures> statsOf(
+      QueueDefinition queue, Replies.Call call) {
+    return stats
+        .of(List.of(queue), call.statsMs())
+        .thenApply(
+            found -> {
+              if (found.isEmpty()) {
+                throw Replies.noQueue(queue.vhost(), queue.name());
+              }
+              return found.get(0);
+            });
+  }
+
+  /** Refreshes this node's catalog before it reports that the queue does not exist. */
+  private CompletableFuture<QueueDefinition> find(UserDefinition user, String vhost, String name) {
+    return broker.find(
+        () -> broker.catalog().queue(vhost, name),
+        () ->
+            broker.catalog().vhost(vhost) == null
+                ? noVhost(vhost)
+                : Replies.noQueue(broker.catalog(), user, vhost, name));
+  }
+
+  private CompletableFuture<GetQueueResponse> show(QueueDefinition queue, Replies.Call call) {
+    CompletableFuture<List<Queue>> queues =
+        stats.of(List.of(queue), call.statsMs()).thenApply(this::toMessages);
+    Group group = queue.ref().replicated() ? groups.local(queue.ref().shard()) : null;
+    CompletableFuture<Shard> shard =
+        group == null
+            ? CompletableFuture.completedFuture(Shard.getDefaultInstance())
+            : groups.view(group, call.statsMs());
+    return queues.thenCombine(
+        shard,
+        (found, view) -> {
+          if (found.isEmpty()) {
+            throw Replies.noQueue(queue.vhost(), queue.name());
+          }
+          Queue.Builder shown = found.get(0).toBuilder();
+          if (view.hasLeader()) {
+            shown.setLeader(view.getLeader());
+          }
+          return GetQueueResponse.newBuilder()
+              .setQueue(shown)
+              .addAllReplicas(view.getReplicasList())
+              .build();
+        });
+  }
+
+  private List<Queue> toMessages(List<QueueStatsCollector.Figures> queues) {
+    return queues.stream().map(this::toMessage).toList();
+  }
+
+  private Queue toMessage(QueueStatsCollector.Figures figures) {
+    QueueDefinition queue = figures.queue();
+    Queue.Builder result =
+        Queue.newBuilder()
+            .setVhost(queue.vhost())
+            .setName(queue.name())
+            .setId(queue.ref().id())
+            .setDurable(queue.durable())
+            .setExclusive(queue.exclusive())
+            .setAutoDelete(queue.autoDelete())
+            .setReplicated(queue.ref().replicated())
+            .setPolicy(policy(queue, false))
+            .setOperatorPolicy(policy(queue, true))
+            .setStatsError(figures.problem())
+            .setProblem(QueueProblem.of(figures, broker.catalog().settings(queue)));
+    if (queue.ref().replicated()) {
+      result.setShard(queue.ref().shard());
+    }
+    if (figures.leader() != null) {
+      result.setLeader(figures.leader());
+    }
+    QueueStats counts = figures.stats();
+    if (counts != null) {
+      result
+          .getStatsBuilder()
+          .setReady(counts.ready())
+          .setUnacked(counts.unacked())
+          .setDelayed(counts.delayed())
+          .setDeadLetters(counts.deadLetters())
+          .setConsumers(counts.consumers())
+          .setReceived(counts.received())
+          .setBytes(counts.bytes())
+          .setExpired(counts.dropped().expired())
+          .setOverLength(counts.dropped().overLength())
+          .setOverDeliveryLimit(counts.dropped().overDeliveryLimit())
+          .setRefused(counts.dropped().refused())
+          .setDeadLettered(counts.dropped().deadLettered());
+    }
+    return result.build();
+  }
+
+  private String policy(QueueDefinition queue, boolean operator) {
+    PolicyDefinition policy = broker.catalog().policy(queue, operator);
+    return policy == null ? "" : policy.name();
+  }
+
+  private CompletableFuture<?> requireVhost(String vhost) {
+    return vhost.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : broker.find(() -> broker.catalog().vhost(vhost), () -> noVhost(vhost));
+  }
+
+  private RuntimeException noVhost(String vhost) {
+    List<VhostDefinition> vhosts = broker.catalog().vhosts();
+    String first =
+        vhosts.stream()
+            .limit(LISTED_VHOSTS)
+            .map(known -> "'" + known.name() + "'")
+            .collect(Collectors.joining(", "));
+    int more = vhosts.size() - LISTED_VHOSTS;
+    return Replies.notFound(
+        "virtual host '%s' does not exist: expected one of %s%s"
+            .formatted(vhost, first, more > 0 ? " and " + more + " more" : ""));
+  }
+}

@@ -1,0 +1,201 @@
+package io.quorate.admin.grpc;
+
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Right;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sends the results of futures as gRPC replies, and failures as status codes. */
+public final class Replies {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Replies.class);
+
+  /** Characters of an error text. Clients of gRPC accept 8 KiB, with up to nine bytes for each. */
+  private static final int MAX_TEXT = 800;
+
+  private final SettingValues settings;
+  private final Semaphore permits;
+  private final Executor executor;
+
+  Replies(SettingValues settings, Executor executor) {
+    this.settings = settings;
+    this.permits = new Semaphore(settings.get(AdminSettings.MAX_CALLS));
+    this.executor = executor;
+  }
+
+  /**
+   * A call.
+   *
+   * @param user who calls
+   * @param callMs after which the call fails
+   * @param statsMs after which the reply is sent without the missing statistics
+   */
+  record Call(UserDefinition user, long callMs, long statsMs) {}
+
+  /** Runs a call and sends the result of its future. */
+  <T> void replyWith(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
+    CompletableFuture<?> ended = new CompletableFuture<>();
+    if (observer instanceof ServerCallStreamObserver<T> stream) {
+      // With a handler set, gRPC discards a reply to a cancelled call without an exception.
+      stream.setOnCancelHandler(() -> ended.complete(null));
+    }
+    Call call = newCall();
+    CompletableFuture<T> future = limited(() -> action.apply(call), ended);
+    Consumer<@Nullable Throwable> audit = Authorization.audit();
+    future.whenComplete((value, error) -> audit.accept(error));
+    future
+        .copy()
+        .orTimeout(call.callMs(), TimeUnit.MILLISECONDS)
+        .handleAsync((value, error) -> send(observer, call, value, error), executor)
+        .whenComplete(
+            (sent, error) -> {
+              ended.complete(null);
+              // Rejected: the server was closed.
+              if (error != null
+                  && !(RefusedException.cause(error) instanceof RejectedExecutionException)) {
+                LOG.error("failed to send an admin reply", error);
+              }
+            });
+  }
+
+  /** Counts a call until it has ended. */
+  private <T> CompletableFuture<T> limited(
+      Supplier<CompletableFuture<T>> call, CompletableFuture<?> ended) {
+    if (!permits.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription(
+                  "too many concurrent admin calls: expected at most "
+                      + settings.get(AdminSettings.MAX_CALLS)
+                      + "; try again, or use another node")
+              .asRuntimeException());
+    }
+    ended.thenRun(permits::release);
+    try {
+      return call.get();
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static <T> boolean send(
+      StreamObserver<T> observer, Call call, @Nullable T value, @Nullable Throwable error) {
+    if (value != null) {
+      observer.onNext(value);
+      observer.onCompleted();
+    } else {
+      observer.onError(status(Objects.requireNonNull(error), call.callMs()).asException());
+    }
+    return true;
+  }
+
+  /** Statistics get three quarters of the deadline; the rest is for the reply. */
+  private Call newCall() {
+    Deadline deadline = Context.current().getDeadline();
+    long callMs = settings.millis(AdminSettings.REQUEST_TIMEOUT);
+    if (deadline != null) {
+      callMs = Math.min(callMs, Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS)));
+    }
+    return new Call(
+        Authorization.user(),
+        callMs,
+        Math.max(1, Math.min(settings.millis(AdminSettings.STATS_TIMEOUT), callMs * 3 / 4)));
+  }
+
+  /**
+   * The status for a failure.
+   *
+   * @param callMs after which the call failed, if it did not end in time
+   */
+  public static Status status(Throwable raw, long callMs) {
+    Status status = fullStatus(RefusedException.cause(raw), callMs);
+    String text = status.getDescription();
+    return text == null || text.length() <= MAX_TEXT
+        ? status
+        : status.withDescription(text.substring(0, MAX_TEXT) + "...");
+  }
+
+  private static Status fullStatus(Throwable error, long callMs) {
+    if (error instanceof StatusRuntimeException e) {
+      return e.getStatus();
+    }
+    if (error instanceof RefusedException e) {
+      return code(e.reason()).withDescription(e.getMessage());
+    }
+    if (error instanceof TimeoutException) {
+      return Status.DEADLINE_EXCEEDED.withDescription(
+          "no result within " + callMs + " ms; try again with a longer timeout");
+    }
+    LOG.error("admin call failed unexpectedly", error);
+    return Status.INTERNAL.withDescription(
+        "unexpected error: " + error + "; see the log of the node");
+  }
+
+  private static Status code(RefusedException.Reason reason) {
+    return switch (reason) {
+      case NOT_FOUND -> Status.NOT_FOUND;
+      case PRECONDITION_FAILED, PROTECTED, RESOURCE_LOCKED -> Status.FAILED_PRECONDITION;
+      case ACCESS_REFUSED, NOT_ALLOWED -> Status.PERMISSION_DENIED;
+      case COMMAND_INVALID -> Status.INVALID_ARGUMENT;
+      case UNAVAILABLE, CONNECTION_FORCED, RESOURCE_EXHAUSTED -> Status.UNAVAILABLE;
+    };
+  }
+
+  /** The virtual host of a request: clients may leave out the default one. */
+  static String vhost(String given) {
+    return given.isEmpty() ? "/" : given;
+  }
+
+  public static StatusRuntimeException invalid(String text) {
+    return Status.INVALID_ARGUMENT.withDescription(text).asRuntimeException();
+  }
+
+  public static StatusRuntimeException notFound(String text) {
+    return Status.NOT_FOUND.withDescription(text).asRuntimeException();
+  }
+
+  static StatusRuntimeException noQueue(String vhost, String name) {
+    return notFound("queue '%s' does not exist in virtual host '%s'".formatted(name, vhost));
+  }
+
+  /** Names another virtual host that has such a queue, if the user may see it. */
+  static StatusRuntimeException noQueue(
+      Catalog catalog, UserDefinition user, String vhost, String name) {
+    return catalog.vhosts().stream()
+        .map(VhostDefinition::name)
+        .filter(other -> Right.canSee(user, other) && catalog.queue(other, name) != null)
+        .findFirst()
+        .map(
+            other ->
+                notFound(
+                    "queue '%s' does not exist in virtual host '%s', but in '%s': add --vhost %s"
+                        .formatted(name, vhost, other, other)))
+        .orElseGet(() -> noQueue(vhost, name));
+  }
+
+  public static StatusRuntimeException precondition(String text) {
+    return Status.FAILED_PRECONDITION.withDescription(text).asRuntimeException();
+  }
+}

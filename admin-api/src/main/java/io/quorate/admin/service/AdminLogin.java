@@ -1,0 +1,192 @@
+package io.quorate.admin.service;
+
+import io.grpc.Status;
+import io.quorate.admin.Credentials;
+import io.quorate.admin.OperatorKey;
+import io.quorate.raftqueue.api.AuditLog;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ClientNetwork;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out who makes a call, for gRPC and HTTP: a user, or the operator of a node by its {@link
+ * OperatorKey}. Failures are gRPC statuses. Thread-safe.
+ */
+public final class AdminLogin {
+
+  /**
+   * A client.
+   *
+   * @param header {@code authorization}; null without one
+   * @param certified the user of the client's certificate; null without one, or with a header
+   * @param isLocal whether it is on this machine
+   */
+  public record Client(
+      @Nullable String header,
+      @Nullable String certified,
+      @Nullable InetSocketAddress from,
+      boolean isLocal) {
+
+    /** As it says itself; empty for the operator. */
+    public String name() {
+      String[] login = login(header);
+      return login != null ? login[0] : certified != null ? certified : "";
+    }
+
+    public String host() {
+      return from == null ? "" : from.getAddress().getHostAddress();
+    }
+
+    /** Whether it has shown who it is. */
+    boolean isNamed() {
+      return header != null || certified != null;
+    }
+
+    private String network() {
+      return from == null ? "" : ClientNetwork.of(from.getAddress());
+    }
+  }
+
+  private static final String NO_CREDENTIALS =
+      "expected a user and a password, a certificate, or an operator key";
+
+  /** All calls of the clients from before release 0.1.0, which send no credentials. */
+  private static final Set<String> CALLS_BEFORE_LOGINS =
+      Set.of(
+          "ClusterService/GetStatus",
+          "QueueService/ListQueues",
+          "QueueService/GetQueue",
+          "ShardService/ListShards",
+          "ShardService/TransferLeader");
+
+  private static final UserDefinition OPERATOR_USER =
+      new UserDefinition(
+          "", null, Set.of(UserDefinition.ADMINISTRATOR), Map.of(), Map.of(), UserDefinition.NEW);
+
+  private final SettingValues settings;
+  private final Broker broker;
+  private final OperatorKey key;
+
+  public AdminLogin(SettingValues settings, Broker broker, OperatorKey key) {
+    this.settings = settings;
+    this.broker = broker;
+    this.key = key;
+  }
+
+  /** Whether a client with this address is on this machine. */
+  public static boolean isLocal(@Nullable InetSocketAddress from, @Nullable InetSocketAddress to) {
+    return from != null
+        && (from.getAddress().isLoopbackAddress()
+            || (to != null && from.getAddress().equals(to.getAddress())));
+  }
+
+  /**
+   * The user of a client; the operator has no name. Fails with UNAUTHENTICATED without valid
+   * credentials.
+   *
+   * @param call for the audit log
+   * @param isStrict whether a user that was just deleted must be refused, which needs a leader of
+   *     the catalog
+   */
+  public CompletableFuture<UserDefinition> authenticate(
+      Client client, String call, boolean isStrict) {
+    String header = client.header();
+    if (header != null && header.startsWith(Credentials.OPERATOR)) {
+      // the token would work for everyone who reads it on its way
+      return client.isLocal()
+              && key.accepts(
+                  header.substring(Credentials.OPERATOR.length()), System.currentTimeMillis())
+          ? CompletableFuture.completedFuture(OPERATOR_USER)
+          : refuse(
+              client,
+              call,
+              Status.UNAUTHENTICATED,
+              "invalid operator key: expected the key of this node, on its machine");
+    }
+    String[] login = login(header);
+    if (!client.isNamed() && CALLS_BEFORE_LOGINS.contains(call)) {
+      return findAnonymous(client, call);
+    }
+    if (login == null && client.certified() == null) {
+      return refuse(client, call, Status.UNAUTHENTICATED, NO_CREDENTIALS);
+    }
+    CompletableFuture<UserDefinition> known = find(client, call, login);
+    return isStrict
+        ? known
+            .thenCompose(user -> broker.refreshCatalog())
+            .thenCompose(refreshed -> find(client, call, login))
+        : known;
+  }
+
+  private CompletableFuture<UserDefinition> findAnonymous(Client client, String call) {
+    String name = settings.get(AdminSettings.ANONYMOUS_USER);
+    boolean isElsewhere =
+        settings.get(AdminSettings.LOOPBACK_USERS).contains(name) && !client.isLocal();
+    UserDefinition user = name.isEmpty() || isElsewhere ? null : broker.catalog().user(name);
+    return user == null
+        ? refuse(
+            client,
+            call,
+            Status.UNAUTHENTICATED,
+            NO_CREDENTIALS + "; a client that cannot log in needs the setting admin.anonymous-user")
+        : CompletableFuture.completedFuture(user);
+  }
+
+  /**
+   * @param login null to use the certificate
+   */
+  private CompletableFuture<UserDefinition> find(
+      Client client, String call, String @Nullable [] login) {
+    boolean isElsewhere =
+        settings.get(AdminSettings.LOOPBACK_USERS).contains(client.name()) && !client.isLocal();
+    if (login == null) {
+      UserDefinition user = isElsewhere ? null : broker.catalog().user(client.name());
+      return user == null
+          ? refuse(
+              client,
+              call,
+              Status.UNAUTHENTICATED,
+              "no user for the certificate of '%s'".formatted(client.name()))
+          : CompletableFuture.completedFuture(user);
+    }
+    return broker
+        .authenticate(login[0], isElsewhere ? "" : login[1], client.network())
+        .thenCompose(
+            answer -> {
+              UserDefinition user = answer.user();
+              return user == null
+                  ? refuse(
+                      client, call, Status.UNAUTHENTICATED, "invalid user or password: " + login[0])
+                  : CompletableFuture.completedFuture(user);
+            });
+  }
+
+  public static <T> CompletableFuture<T> refuse(Client client, String call, Status status, String reason) {
+    if (client.isNamed()) {
+      AuditLog.write(call, reason, client.name(), client.host(), "");
+    }
+    return CompletableFuture.failedFuture(status.withDescription(reason).asRuntimeException());
+  }
+
+  /** Name and password; null if the header has none. */
+  private static String @Nullable [] login(@Nullable String header) {
+    if (header == null || !header.startsWith(Credentials.BASIC)) {
+      return null;
+    }
+    try {
+      byte[] decoded = Base64.getDecoder().decode(header.substring(Credentials.BASIC.length()));
+      String[] login = new String(decoded, StandardCharsets.UTF_8).split(":", 2);
+      return login.length == 2 ? login : null;
+    } catch (IllegalArgumentException e) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package io.quorate.admin.service;
+
+import io.quorate.raftqueue.settings.Setting;
+import io.quorate.raftqueue.settings.SettingGroup;
+import io.quorate.raftqueue.settings.ValueTypes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+
+/** Settings of the admin API. */
+public final class AdminSettings {
+
+  private static final SettingGroup GROUP = new SettingGroup();
+
+  public static final Setting<Integer> PORT =
+      GROUP.declare(
+          "admin.port",
+          ValueTypes.port(),
+          "7671",
+          "Port of the admin API (gRPC), which the command line quorate uses.");
+
+  public static final Setting<Integer> MAX_CALLS =
+      GROUP.declare(
+          "admin.max-calls",
+          ValueTypes.integer(1, 100_000, "calls"),
+          "64",
+          "Maximum concurrent admin calls; further ones are refused with RESOURCE_EXHAUSTED.");
+
+  public static final Setting<Integer> MAX_CONNECTIONS =
+      GROUP.declare(
+          "admin.max-connections",
+          ValueTypes.integer(1, 100_000, "connections"),
+          "200",
+          "Maximum number of connections to the admin API. At this limit, the node closes"
+              + " the oldest connection when a new one arrives. A connection that makes no call"
+              + " for a minute is closed.");
+
+  public static final Setting<Integer> MAX_PAGE_SIZE =
+      GROUP.declare(
+          "admin.max-page-size",
+          ValueTypes.integer(1, 10_000, "queues"),
+          "1000",
+          "Maximum queues in one reply of the admin API.");
+
+  public static final Setting<Long> REQUEST_BYTES =
+      GROUP.declare(
+          "admin.request-bytes",
+          ValueTypes.bytes(1 << 10, 64 << 20),
+          "1MiB",
+          "Maximum size of a request to the admin API. It also limits the messages that the"
+              + " command line can publish.");
+
+  public static final Setting<Long> GET_BYTES =
+      GROUP.declare(
+          "admin.get-bytes",
+          ValueTypes.bytes(1 << 10, 4 << 20),
+          "1MiB",
+          "Maximum size of the messages that one admin call gets. The last message may exceed it.");
+
+  public static final Setting<Duration> REQUEST_TIMEOUT =
+      GROUP.declare(
+          "admin.request-timeout",
+          ValueTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(10)),
+          "30s",
+          "Longest time that a call to the admin API may take, even if the client allows "
+              + "more.");
+
+  public static final Setting<Set<String>> LOOPBACK_USERS =
+      GROUP.declare(
+          "admin.loopback-users",
+          ValueTypes.names("user names with commas between them, or nothing"),
+          "guest",
+          "Users that may use the command line, the HTTP API and the console only from the "
+              + "node's own machine.");
+
+  public static final Setting<String> ANONYMOUS_USER =
+      GROUP.declare(
+          "admin.anonymous-user",
+          ValueTypes.text("a user name, or nothing", ".{0,255}"),
+          "",
+          "User whose rights a gRPC call without credentials gets. The setting is for admin"
+              + " clients from before release 0.1.0, which cannot log in. It permits only the five"
+              + " calls that those clients know. Everyone who reaches admin.port can then make"
+              + " these calls, unless the user is in admin.loopback-users.");
+
+  public static final Setting<Long> DEFINITIONS_BYTES =
+      GROUP.declare(
+          "admin.definitions-bytes",
+          ValueTypes.bytes(1 << 10, 1 << 30),
+          "64MiB",
+          "Maximum size of a definitions file. A node imports one file at a time, and needs"
+              + " about five times the file's size in memory.");
+
+  // Not in the reference: only tests change these.
+
+  public static final Setting<Integer> PAGE_SIZE =
+      new Setting<>(
+          "admin.page-size",
+          ValueTypes.integer(1, 10_000, "queues"),
+          "100",
+          "Queues in a reply if the request names no number.",
+          false);
+  public static final Setting<Duration> STATS_TIMEOUT =
+      new Setting<>(
+          "admin.stats-timeout",
+          ValueTypes.duration(Duration.ofMillis(1), Duration.ofHours(1)),
+          "2s",
+          "Maximum time that a reply waits for the statistics of other nodes.",
+          false);
+
+  private AdminSettings() {}
+
+  public static List<Setting<?>> all() {
+    return GROUP.all();
+  }
+}

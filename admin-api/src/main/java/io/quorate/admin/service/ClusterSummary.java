@@ -1,0 +1,250 @@
+package io.quorate.admin.service;
+
+import io.quorate.admin.v1.GetStatusResponse;
+import io.quorate.admin.v1.Health;
+import io.quorate.admin.v1.NamedProblem;
+import io.quorate.admin.v1.Node;
+import io.quorate.admin.v1.NodeState;
+import io.quorate.admin.v1.Replica;
+import io.quorate.admin.v1.Shard;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Problem;
+import io.quorate.raftqueue.api.Problem.Kind;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.Upgrade;
+import io.quorate.raftqueue.settings.FormerName;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Sums up the state of all nodes and Raft groups. */
+public final class ClusterSummary {
+
+  private final Broker broker;
+  private final ClusterStatus status;
+
+  public ClusterSummary(Broker broker, ClusterStatus status) {
+    this.broker = broker;
+    this.status = status;
+  }
+
+  /** With what is wrong, in sentences. */
+  public GetStatusResponse of(List<Shard> all) {
+    List<Problem> problems = status.problems();
+    List<Shard> shards = all.stream().filter(g -> g.getId() != GroupViews.CATALOG).toList();
+    GetStatusResponse.Builder response =
+        GetStatusResponse.newBuilder()
+            .setHealth(Health.HEALTH_OK)
+            .setAnsweredBy(status.nodeId())
+            .setVersion(Release.THIS.version())
+            .setShards(shards.size())
+            .setShardsAvailable((int) shards.stream().filter(ClusterSummary::isAvailable).count())
+            .setQueues(broker.catalog().queues().size())
+            .setNodesToLose(
+                all.stream().mapToInt(group -> replicasToLose(group, problems)).min().orElse(0));
+    Upgrade upgrade = Upgrade.of(broker.catalog().membership().level(), status.nodes());
+    response.setLevel(upgrade.from()).addAllUpgradeObstacles(upgrade.obstacles());
+    if (upgrade.isPending()) {
+      response.setNextLevel(upgrade.to());
+    }
+    for (ClusterStatus.Node node : status.nodes()) {
+      response.addNodes(node(node, all));
+      if (node.state() == Membership.State.LEAVING) {
+        Membership current = broker.catalog().membership();
+        List<Integer> kept = status.outcome(current).shardsOf(node.id());
+        response.addProblems(
+            "node %d is leaving: %s"
+                .formatted(
+                    node.id(), kept.isEmpty() ? "its replicas are being moved" : noRoom(kept)));
+      }
+    }
+    boolean isAvailable = all.stream().allMatch(ClusterSummary::isAvailable);
+    for (Problem problem : problems) {
+      if (problem.kind() == Kind.NODE_UNREACHABLE && isAvailable) {
+        String text = problem.text() + ": clients of the other nodes continue";
+        add(response, new Problem(problem.kind(), problem.node(), null, text, problem.isFailure()));
+      } else if (problem.kind() != Kind.NO_LEADER) { // the replicas tell more, see addHealth
+        add(response, problem);
+      }
+    }
+    Set<Integer> silent =
+        status.nodes().stream()
+            .filter(node -> !node.reachable())
+            .map(ClusterStatus.Node::id)
+            .collect(Collectors.toSet());
+    all.forEach(group -> addHealth(group, silent, response));
+    all.forEach(group -> response.addAllCopies(group.getCopiesList()));
+    return response.build();
+  }
+
+  static String noRoom(List<Integer> shards) {
+    return "no other node can take its replicas of the shards %s; expected one that is reachable, with enough disk and memory"
+        .formatted(shards);
+  }
+
+  private static Node node(ClusterStatus.Node node, List<Shard> groups) {
+    Node.Builder reply = Node.newBuilder();
+    Release release = node.release();
+    if (release != null) {
+      reply
+          .setVersion(release.version())
+          .setMinLevel(release.minLevel())
+          .setMaxLevel(release.maxLevel());
+    }
+    return reply
+        .setId(node.id())
+        .setHost(node.host())
+        .setRaftPort(node.raftPort())
+        .setReachable(node.reachable())
+        .setState(NodeState.valueOf("NODE_STATE_" + node.state()))
+        .addAllReplicas(
+            groups.stream()
+                .filter(
+                    group ->
+                        group.getReplicasList().stream()
+                            .anyMatch(replica -> replica.getNode() == node.id()))
+                .map(Shard::getId)
+                .toList())
+        .addAllLeads(
+            groups.stream()
+                .filter(group -> group.hasLeader() && group.getLeader() == node.id())
+                .map(Shard::getId)
+                .toList())
+        .build();
+  }
+
+  /** A failure leaves the cluster available, unless another one does not. */
+  private static void add(GetStatusResponse.Builder response, Problem problem) {
+    NamedProblem.Builder named =
+        response
+            .addNamedProblemsBuilder()
+            .setKind(problem.kind().label())
+            .setText(problem.text())
+            .setFailure(problem.isFailure());
+    if (problem.node() != null) {
+      named.setNode(problem.node());
+    }
+    if (problem.group() != null) {
+      named.setShard(problem.group());
+    }
+    if (problem.isFailure()) {
+      response.addProblems(problem.text());
+      if (response.getHealth() == Health.HEALTH_OK) {
+        response.setHealth(Health.HEALTH_DEGRADED);
+      }
+    }
+  }
+
+  private static void addFailure(
+      GetStatusResponse.Builder response, Kind kind, Shard group, String text) {
+    add(response, Problem.failure(kind, null, group.getId(), text));
+  }
+
+  /** The sentences of the problems that are only information. */
+  public static List<String> notices(GetStatusResponse status) {
+    return status.getNamedProblemsList().stream()
+        .filter(problem -> !problem.getFailure())
+        .map(NamedProblem::getText)
+        .toList();
+  }
+
+  /**
+   * @param silent nodes that are a problem of their own: a group that works without their replicas
+   *     needs no further one
+   */
+  private static void addHealth(
+      Shard group, Set<Integer> silent, GetStatusResponse.Builder response) {
+    if (group.getId() == GroupViews.CATALOG && group.hasLeader()) {
+      response.setCatalogLeader(group.getLeader());
+      for (String former : FormerName.formerNames(FormerName.Kind.STATUS_FIELD, "catalog_leader")) {
+        response.setField(
+            GetStatusResponse.getDescriptor().findFieldByName(former), group.getLeader());
+      }
+    }
+    List<Integer> missing =
+        group.getReplicasList().stream()
+            .filter(replica -> !replica.getReachable())
+            .map(Replica::getNode)
+            .toList();
+    List<Integer> others = missing.stream().filter(node -> !silent.contains(node)).toList();
+    String name = ClusterStatus.Group.name(group.getId());
+    if (!isAvailable(group)) {
+      response.setHealth(Health.HEALTH_UNAVAILABLE);
+      addFailure(
+          response,
+          Kind.NO_LEADER,
+          group,
+          group.hasLeader()
+              ? name + " has no majority: " + replicas(missing, "is", "are") + " unreachable"
+              : name
+                  + " has no leader: "
+                  + (missing.isEmpty()
+                      ? "an election is in progress"
+                      : replicas(missing, "is", "are") + " unreachable"));
+    } else if (!others.isEmpty()) {
+      addFailure(
+          response,
+          Kind.NODE_UNREACHABLE,
+          group,
+          name + " is degraded: " + replicas(others, "is", "are") + " unreachable");
+    }
+    List<Integer> behind =
+        group.getReplicasList().stream()
+            .filter(replica -> group.getMembersList().contains(replica.getNode()))
+            .filter(replica -> replica.getReachable() && !isUpToDate(replica, group))
+            .map(Replica::getNode)
+            .toList();
+    if (!behind.isEmpty()) {
+      addFailure(
+          response,
+          Kind.REPLICA_CATCHING_UP,
+          group,
+          name + " is degraded: " + replicas(behind, "catches", "catch") + " up");
+    }
+  }
+
+  /** The subject of a sentence, and its verb. */
+  private static String replicas(List<Integer> nodes, String verbOfOne, String verbOfMany) {
+    return nodes.size() == 1
+        ? "its replica on node %d %s".formatted(nodes.get(0), verbOfOne)
+        : "its replicas on the nodes %s %s"
+            .formatted(
+                nodes.stream().map(String::valueOf).collect(Collectors.joining(", ")), verbOfMany);
+  }
+
+  /**
+   * How many more replicas may fail until the group has no majority. It has to be one of up-to-date
+   * Raft members. Of a member that is to lose its replica, only its node is known.
+   */
+  private int replicasToLose(Shard group, List<Problem> problems) {
+    Map<Integer, Replica> replicas =
+        group.getReplicasList().stream().collect(Collectors.toMap(Replica::getNode, r -> r));
+    Collection<Integer> voters =
+        group.getMembersCount() > 0 ? group.getMembersList() : replicas.keySet();
+    long usable =
+        voters.stream()
+            .filter(node -> !Problem.isReplicaOut(problems, node, group.getId()))
+            .filter(node -> !status.isSittingOut(node, group.getId()))
+            .filter(
+                node -> {
+                  Replica replica = replicas.get(node);
+                  return replica == null ? status.isReachable(node) : isUpToDate(replica, group);
+                })
+            .count();
+    return ClusterStatus.replicasToLose(usable, voters.size());
+  }
+
+  private static boolean isUpToDate(Replica replica, Shard group) {
+    return replica.getReachable()
+        && replica.getAppliedIndex() + ClusterStatus.MAX_LAG_ENTRIES >= group.getCommitIndex();
+  }
+
+  private static boolean isAvailable(Shard group) {
+    long reachable = group.getReplicasList().stream().filter(Replica::getReachable).count();
+    return group.hasLeader() && reachable * 2 > group.getReplicasCount();
+  }
+}

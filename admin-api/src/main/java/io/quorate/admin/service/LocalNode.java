@@ -1,0 +1,46 @@
+package io.quorate.admin.service;
+
+import io.quorate.raftqueue.api.ClientConnections;
+import java.util.List;
+import java.util.Map;
+
+/** What the HTTP API asks its own node. Thread-safe; nothing here blocks. */
+public interface LocalNode {
+
+  String clusterName();
+
+  ClientConnections connections();
+
+  List<Listener> listeners();
+
+  Figures figures();
+
+  /**
+   * An open port.
+   *
+   * @param protocol as RabbitMQ names it, such as {@code amqp/ssl}
+   */
+  record Listener(String protocol, String host, int port) {}
+
+  /**
+   * @param memoryLimit from which on the node blocks publishers
+   * @param diskLimit below which the node blocks publishers
+   * @param messages totals since the start, by the names that RabbitMQ has in {@code message_stats}
+   * @param maxConnections of AMQP clients
+   * @param churn opened and closed connections and channels, by the names of {@code churn_rates}
+   * @param logins of AMQP clients that were accepted and refused
+   */
+  record Figures(
+      long uptimeMs,
+      long memoryUsed,
+      long memoryLimit,
+      long diskFree,
+      long diskLimit,
+      long openFiles,
+      long maxFiles,
+      int threads,
+      int maxConnections,
+      Map<String, Long> messages,
+      Map<String, Long> churn,
+      Map<String, Long> logins) {}
+}

@@ -1,0 +1,205 @@
+package io.quorate.admin.service;
+
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ClusterStatus.Group;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds the statistics of their leaders to queues. If a leader does not reply, the result has its
+ * queues without statistics.
+ */
+public final class QueueStatsCollector {
+
+  /**
+   * A queue.
+   *
+   * @param leader number of the node that leads it; null if its shard has no leader
+   * @param stats null if the leader did not reply in time
+   * @param problem why there are no statistics; empty if there are
+   */
+  public record Figures(
+      QueueDefinition queue,
+      @Nullable Integer leader,
+      @Nullable QueueStats stats,
+      String problem) {}
+
+  /** Maximum concurrent queries of one call to one shard. */
+  static final int QUERIES_PER_SHARD = 16;
+
+  /** Queues in one query. */
+  private static final int PART = 500;
+
+  /** Queues whose statistics are in memory while a filter is applied. */
+  private static final int FILTERED = 10_000;
+
+  private final GroupViews groups;
+  private final Broker broker;
+  private final Executor executor;
+
+  public QueueStatsCollector(GroupViews groups, Broker broker, Executor executor) {
+    this.groups = groups;
+    this.broker = broker;
+    this.executor = executor;
+  }
+
+  /** In the same order, without queues that were deleted meanwhile. Never fails. */
+  public CompletableFuture<List<Figures>> of(List<QueueDefinition> queues, long timeoutMs) {
+    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    Map<Integer, List<QueueDefinition>> byShard =
+        queues.stream().collect(Collectors.groupingBy(queue -> queue.ref().shard()));
+    List<CompletableFuture<List<Optional<Figures>>>> parts = new ArrayList<>();
+    byShard.forEach(
+        (shard, all) -> {
+          Integer leader = leader(shard);
+          for (int from = 0; from < all.size(); from += PART) {
+            List<QueueDefinition> part = all.subList(from, Math.min(all.size(), from + PART));
+            parts.add(query(shard, leader, part, endNanos));
+          }
+        });
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> inOrder(queues, parts));
+  }
+
+  private static List<Figures> inOrder(
+      List<QueueDefinition> queues, List<CompletableFuture<List<Optional<Figures>>>> parts) {
+    Map<Long, Figures> byId =
+        parts.stream()
+            .map(CompletableFuture::join)
+            .flatMap(Collection::stream)
+            .flatMap(Optional::stream)
+            .collect(Collectors.toMap(one -> one.queue().ref().id(), one -> one));
+    return queues.stream()
+        .flatMap(queue -> Optional.ofNullable(byId.get(queue.ref().id())).stream())
+        .toList();
+  }
+
+  private @Nullable Integer leader(int shard) {
+    if (shard < 0) {
+      return QueueRef.nodeOfLocalShard(shard);
+    }
+    Group group = groups.local(shard);
+    return group == null ? null : group.leader();
+  }
+
+  /**
+   * The queues that match a filter, in the same order. Never fails: queues without statistics match
+   * no figure.
+   */
+  public CompletableFuture<List<QueueDefinition>> filter(
+      List<QueueDefinition> queues, QueueFilter filter, long timeoutMs) {
+    List<QueueDefinition> chosen = queues.stream().filter(filter::mayMatch).toList();
+    return filter.needsFigures()
+        ? filter(chosen, 0, filter, timeoutMs, new ArrayList<>())
+        : CompletableFuture.completedFuture(chosen);
+  }
+
+  private CompletableFuture<List<QueueDefinition>> filter(
+      List<QueueDefinition> queues,
+      int from,
+      QueueFilter filter,
+      long timeoutMs,
+      List<QueueDefinition> found) {
+    if (from >= queues.size()) {
+      return CompletableFuture.completedFuture(found);
+    }
+    int to = Math.min(queues.size(), from + FILTERED);
+    return of(queues.subList(from, to), timeoutMs)
+        .thenComposeAsync(
+            figures -> {
+              figures.stream().filter(filter::matches).forEach(one -> found.add(one.queue()));
+              return filter(queues, to, filter, timeoutMs, found);
+            },
+            executor);
+  }
+
+  /** One request for all of them, or one for each if the leader runs an earlier release. */
+  private CompletableFuture<List<Optional<Figures>>> query(
+      int shard, @Nullable Integer leader, List<QueueDefinition> queues, long endNanos) {
+    long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+    if (queues.size() == 1 || leader == null || leftMs <= 0) {
+      return queryEach(leader, queues, endNanos);
+    }
+    return broker
+        .stats(shard, queues.stream().map(queue -> queue.ref().id()).toList())
+        .copy()
+        .orTimeout(leftMs, TimeUnit.MILLISECONDS)
+        .handle(
+            (found, error) -> {
+              if (found != null && found.isEmpty()) {
+                return queryEach(leader, queues, endNanos);
+              }
+              List<Optional<Figures>> figures = new ArrayList<>(queues.size());
+              for (QueueDefinition queue : queues) {
+                QueueStats stats = found == null ? null : found.get(queue.ref().id());
+                figures.add(
+                    found != null && stats == null
+                        ? Optional.empty()
+                        : figures(queue, leader, stats, error));
+              }
+              return CompletableFuture.completedFuture(figures);
+            })
+        .thenCompose(figures -> figures);
+  }
+
+  private CompletableFuture<List<Optional<Figures>>> queryEach(
+      @Nullable Integer leader, List<QueueDefinition> queues, long endNanos) {
+    return ConcurrentCalls.all(
+        queues, QUERIES_PER_SHARD, executor, queue -> query(queue, leader, endNanos));
+  }
+
+  private CompletableFuture<Optional<Figures>> query(
+      QueueDefinition queue, @Nullable Integer leader, long endNanos) {
+    if (leader == null) {
+      return CompletableFuture.completedFuture(
+          Optional.of(new Figures(queue, null, null, noLeader(queue.ref().shard()))));
+    }
+    long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+    if (leftMs <= 0) {
+      return CompletableFuture.completedFuture(
+          Optional.of(new Figures(queue, leader, null, noReply(leader))));
+    }
+    return broker
+        .stats(queue.ref())
+        .copy()
+        .orTimeout(leftMs, TimeUnit.MILLISECONDS)
+        .handle((stats, error) -> figures(queue, leader, stats, error));
+  }
+
+  /** Empty if the queue was deleted. */
+  private static Optional<Figures> figures(
+      QueueDefinition queue, int leader, @Nullable QueueStats stats, @Nullable Throwable error) {
+    if (stats != null) {
+      return Optional.of(new Figures(queue, leader, stats, ""));
+    }
+    if (RefusedException.is(error, RefusedException.Reason.NOT_FOUND)) {
+      return Optional.empty();
+    }
+    Throwable cause = RefusedException.cause(Objects.requireNonNull(error));
+    String text =
+        cause instanceof TimeoutException ? noReply(leader) : String.valueOf(cause.getMessage());
+    return Optional.of(new Figures(queue, leader, null, text));
+  }
+
+  private static String noLeader(int shard) {
+    return "shard " + shard + " has no leader";
+  }
+
+  private static String noReply(int leader) {
+    return "its leader, node " + leader + ", did not reply in time";
+  }
+}

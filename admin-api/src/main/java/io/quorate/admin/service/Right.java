@@ -1,0 +1,43 @@
+package io.quorate.admin.service;
+
+import io.quorate.raftqueue.api.UserDefinition;
+import java.util.Locale;
+import java.util.Set;
+
+/**
+ * What a user's tags allow, for the methods of gRPC and the endpoints of HTTP alike. Queues,
+ * exchanges, bindings and messages need the permissions of AMQP too.
+ */
+public enum Right {
+  /** Everyone has it, without a login. */
+  OPEN(Set.of()),
+  /** To see virtual hosts with permissions, and the user's own connections. */
+  MANAGEMENT(Set.of("management", "policymaker", "monitoring")),
+  /** To see and change the policies of these virtual hosts. */
+  POLICYMAKER(Set.of("policymaker")),
+  /** To see all virtual hosts, nodes and connections. */
+  MONITORING(Set.of("monitoring")),
+  ADMINISTRATOR(Set.of());
+
+  private final Set<String> tags;
+
+  Right(Set<String> tags) {
+    this.tags = tags;
+  }
+
+  /** Whether a user has a tag for it. Administrators have all rights. */
+  public boolean isOf(UserDefinition user) {
+    return user.tags().contains(UserDefinition.ADMINISTRATOR)
+        || user.tags().stream().anyMatch(tags::contains);
+  }
+
+  /** The tag that gives this right and the fewest others. */
+  public String tag() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Whether a user may see a virtual host. */
+  public static boolean canSee(UserDefinition user, String vhost) {
+    return user.permissions().containsKey(vhost) || MONITORING.isOf(user);
+  }
+}

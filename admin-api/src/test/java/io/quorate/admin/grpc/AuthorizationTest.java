@@ -1,0 +1,36 @@
+package io.quorate.admin.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.admin.v1.AccessServiceGrpc;
+import io.quorate.admin.v1.ClientServiceGrpc;
+import io.quorate.admin.v1.ClusterServiceGrpc;
+import io.quorate.admin.v1.DefinitionsServiceGrpc;
+import io.quorate.admin.v1.ExchangeServiceGrpc;
+import io.quorate.admin.v1.MessageServiceGrpc;
+import io.quorate.admin.v1.PolicyServiceGrpc;
+import io.quorate.admin.v1.QueueServiceGrpc;
+import io.quorate.admin.v1.ShardServiceGrpc;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class AuthorizationTest {
+
+  @Test
+  void eachMethodHasALine() {
+    assertThat(
+            Stream.of(
+                    AccessServiceGrpc.getServiceDescriptor(),
+                    ClientServiceGrpc.getServiceDescriptor(),
+                    ClusterServiceGrpc.getServiceDescriptor(),
+                    DefinitionsServiceGrpc.getServiceDescriptor(),
+                    ExchangeServiceGrpc.getServiceDescriptor(),
+                    MessageServiceGrpc.getServiceDescriptor(),
+                    PolicyServiceGrpc.getServiceDescriptor(),
+                    QueueServiceGrpc.getServiceDescriptor(),
+                    ShardServiceGrpc.getServiceDescriptor())
+                .flatMap(service -> service.getMethods().stream())
+                .map(method -> method.getFullMethodName().replace("quorate.admin.v1.", "")))
+        .containsExactlyInAnyOrderElementsOf(Authorization.RIGHTS.keySet());
+  }
+}

@@ -1,0 +1,117 @@
+package io.quorate.admin.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import com.google.protobuf.ByteString;
+import io.quorate.admin.definitions.CatalogBroker;
+import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.UserDefinition;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Closes connections of two nodes: the user {@code shop} has the connections n1 and n2. */
+class ClientsTest {
+
+  private static final UserDefinition ADMINISTRATOR =
+      new UserDefinition("root", null, Set.of(UserDefinition.ADMINISTRATOR), Map.of(), Map.of(), 1);
+
+  private final Map<Integer, Function<ByteString, CompletableFuture<ByteString>>> nodes =
+      new HashMap<>();
+  private final List<String> closed = new ArrayList<>();
+
+  /** The clients as node 1 sees them, while node 2 does not reply to some requests. */
+  private Clients withoutReplyTo(String... unanswered) {
+    for (int node = 1; node <= 2; node++) {
+      JsonElement connections =
+          JsonParser.parseString("[{\"name\":\"n%d\",\"user\":\"shop\"}]".formatted(node));
+      Map<String, NodeReports.Reporter> reporters = new HashMap<>();
+      reporters.put(Clients.CONNECTIONS, details -> CompletableFuture.completedFuture(connections));
+      reporters.put(
+          Clients.CLOSE,
+          details -> {
+            closed.add(details.get("name") + " " + details.get("reason"));
+            return CompletableFuture.completedFuture(new JsonPrimitive(true));
+          });
+      if (node == 2) {
+        Set.of(unanswered)
+            .forEach(name -> reporters.put(name, details -> new CompletableFuture<>()));
+      }
+      new NodeReports(status(node), Runnable::run).replyWith(reporters);
+    }
+    return new Clients(new CatalogBroker().broker, new NodeReports(status(1), Runnable::run));
+  }
+
+  @SuppressWarnings("unchecked")
+  private ClusterStatus status(int self) {
+    return (ClusterStatus)
+        Proxy.newProxyInstance(
+            ClusterStatus.class.getClassLoader(),
+            new Class<?>[] {ClusterStatus.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "nodes" -> List.of(node(1), node(2));
+                  case "isReachable" -> true;
+                  case "ask" -> nodes.get((Integer) arguments[0]).apply((ByteString) arguments[1]);
+                  case "onAsked" ->
+                      nodes.put(
+                          self, (Function<ByteString, CompletableFuture<ByteString>>) arguments[0]);
+                  default -> throw new UnsupportedOperationException(method.getName());
+                });
+  }
+
+  private static ClusterStatus.Node node(int id) {
+    return new ClusterStatus.Node(
+        id, "127.0.0.1", 6670 + id, Membership.State.ACTIVE, true, null, List.of());
+  }
+
+  private static List<String> close(Clients clients, String name, int expected) {
+    return clients
+        .close(
+            ADMINISTRATOR,
+            one -> Clients.text(one, "name").startsWith(name),
+            expected,
+            "maintenance",
+            200)
+        .join()
+        .stream()
+        .map((JsonObject one) -> Clients.text(one, "name"))
+        .toList();
+  }
+
+  @Test
+  void connectionsAreClosedAtTheirNodes() {
+    assertThat(close(withoutReplyTo(), "n", Integer.MAX_VALUE)).containsExactly("n1", "n2");
+    assertThat(closed).containsExactly("n1 maintenance", "n2 maintenance");
+  }
+
+  @Test
+  void aNodeThatDoesNotReplyMayStillHaveTheConnection() {
+    Clients clients = withoutReplyTo(Clients.CLOSE);
+    assertThatThrownBy(() -> close(clients, "n", Integer.MAX_VALUE))
+        .hasMessageContaining(
+            "UNAVAILABLE: nodes 2 did not reply: their connections may still be open; try again");
+    assertThat(closed).as("the others").containsExactly("n1 maintenance");
+  }
+
+  @Test
+  void aConnectionThatIsNotFoundMayBeOfANodeThatDoesNotReply() {
+    Clients clients = withoutReplyTo(Clients.CONNECTIONS);
+    assertThat(close(clients, "n1", 1)).containsExactly("n1");
+    assertThatThrownBy(() -> close(clients, "n2", 1)).hasMessageContaining("UNAVAILABLE: nodes 2");
+    assertThatThrownBy(() -> close(clients, "n", Integer.MAX_VALUE))
+        .hasMessageContaining("UNAVAILABLE: nodes 2");
+  }
+}

@@ -1,0 +1,97 @@
+package io.quorate.admin.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.admin.service.QueueStatsCollector.Figures;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
+import java.lang.reflect.Proxy;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class QueueFilterTest {
+
+  /** Without policies. */
+  private static final Catalog CATALOG =
+      (Catalog)
+          Proxy.newProxyInstance(
+              Catalog.class.getClassLoader(),
+              new Class<?>[] {Catalog.class},
+              (proxy, method, arguments) ->
+                  method.getName().equals("settings") ? QueueSettings.NONE : null);
+
+  private static final QueueDefinition QUEUE =
+      new QueueDefinition(
+          new QueueRef(1, 0),
+          "my shop",
+          "orders:EU",
+          true,
+          false,
+          false,
+          null,
+          Map.of("x-queue-type", "quorum"));
+
+  private static final QueueStats STATS =
+      new QueueStats(1000, 5, 0, 0, 0, 0, 0, QueueStats.Dropped.NONE);
+
+  private static boolean matches(String filter, @Nullable QueueStats stats) {
+    QueueFilter parsed = QueueFilter.parse(filter, CATALOG);
+    return parsed.mayMatch(QUEUE) && parsed.matches(new Figures(QUEUE, 1, stats, ""));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', true",
+    "ready>999, true",
+    "ready>1000, false",
+    "ready>=1000 consumers=0, true",
+    "ready>=1000 consumers!=0, false",
+    "messages:1005, true",
+    "unacked<5, false",
+    "unacked<=5 in=0, true",
+    "type:quorum, true",
+    "type!=quorum, false",
+    "'vhost:\"my shop\"', true",
+    "vhost:my, false",
+    "policy:, true",
+    "state:running, true",
+    "state!=running, false",
+    "problem:yes, true",
+    "problem:no, false",
+    "eu ORD, true",
+    "eu us, false",
+    "orders:eu, true",
+    "READY>1 orders, true"
+  })
+  void allConditionsHaveToHold(String filter, boolean expected) {
+    assertThat(matches(filter, STATS)).isEqualTo(expected);
+  }
+
+  @Test
+  void aQueueWithoutStatisticsMatchesNoFigure() {
+    assertThat(matches("ready<1", null)).isFalse();
+    assertThat(matches("ready>=0", null)).isFalse();
+    assertThat(matches("state:down", null)).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ready>many | expected a number, got 'many'",
+        "redy>1 | expected one of bytes, consumers, in, messages, out, ready, unacked, got 'redy'",
+        "vhost>a | expected vhost:VALUE or vhost!=VALUE",
+        "state:up | expected down or running, got 'up'",
+        "problem:some | expected yes or no, got 'some'"
+      })
+  void anInvalidConditionSaysWhatIsExpected(String filter, String expected) {
+    assertThatThrownBy(() -> QueueFilter.parse(filter, CATALOG)).hasMessageContaining(expected);
+  }
+}

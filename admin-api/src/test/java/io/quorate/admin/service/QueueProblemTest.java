@@ -1,0 +1,109 @@
+package io.quorate.admin.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.admin.service.QueueStatsCollector.Figures;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.QueueStats.Dropped;
+import io.quorate.raftqueue.api.QueueStats.Traffic;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class QueueProblemTest {
+
+  private static final QueueDefinition QUEUE =
+      new QueueDefinition(new QueueRef(1, 0), "/", "q", true, false, false, null, Map.of());
+
+  private static String of(@Nullable QueueStats stats, String problem) {
+    return QueueProblem.of(new Figures(QUEUE, 1, stats, problem), QueueSettings.NONE);
+  }
+
+  private static String of(
+      long ready,
+      long unacked,
+      int consumers,
+      double published,
+      double acked,
+      double requeued,
+      long idleMs) {
+    return of(
+        new QueueStats(
+            ready,
+            unacked,
+            0,
+            0,
+            consumers,
+            0,
+            0,
+            Dropped.NONE,
+            new Traffic(0, published),
+            new Traffic(0, acked + requeued),
+            new Traffic(0, acked),
+            requeued,
+            idleMs,
+            false),
+        "");
+  }
+
+  private static String dropping(Dropped.Rates rates) {
+    return of(new QueueStats(0, 0, 0, 0, 1, 0, 0, new Dropped(0, 0, 0, 0, 0, rates)), "");
+  }
+
+  @Test
+  void aQueueInUseHasNone() {
+    assertThat(of(0, 0, 0, 0, 0, 0, 0)).isEmpty();
+    assertThat(of(900, 20, 1, 500, 100, 0, 300)).isEmpty();
+    assertThat(of(5_000, 20, 1, 100, 500, 1, 300)).isEmpty();
+    assertThat(of(0, 1, 1, 0, 0, 0, 59_000)).as("a long task").isEmpty();
+    assertThat(dropping(new Dropped.Rates(5, 0, 0, 5))).as("as intended").isEmpty();
+  }
+
+  @Test
+  void messagesWaitForAConsumer() {
+    assertThat(of(1, 0, 0, 0, 0, 0, 0)).isEqualTo("No consumer reads the queue. 1 message waits.");
+    assertThat(of(1_205, 0, 0, 10, 0, 0, 0))
+        .isEqualTo("No consumer reads the queue. 1,205 messages wait.");
+  }
+
+  @Test
+  void aConsumerIsStuck() {
+    assertThat(of(390, 20, 1, 6, 0, 0, 21_000))
+        .isEqualTo(
+            "A consumer has not acknowledged a message for at least 21 s. 390 messages wait.");
+    assertThat(of(0, 20, 3, 50, 50, 0, 150_000))
+        .as("one of several")
+        .isEqualTo("A consumer has not acknowledged a message for at least 2 min.");
+  }
+
+  @Test
+  void consumersReturnWhatTheyGet() {
+    assertThat(of(551, 50, 1, 17, 0, 48, 300))
+        .isEqualTo(
+            "The consumers requeue what they get: 48/s are requeued, 0/s acknowledged."
+                + " 551 messages wait.");
+  }
+
+  @Test
+  void publishersAreFaster() {
+    assertThat(of(1_100, 50, 2, 17, 3.5, 0, 300))
+        .isEqualTo("Publishers are faster than consumers: 17/s in, 3.5/s acknowledged.");
+  }
+
+  @Test
+  void messagesAreNotKept() {
+    assertThat(dropping(new Dropped.Rates(0, 16, 0, 0)))
+        .isEqualTo("The queue is full: 16/s are dropped, the oldest first.");
+    assertThat(dropping(new Dropped.Rates(0, 0, 2, 0)))
+        .startsWith("Consumers fail: 2.0/s reach the delivery limit");
+  }
+
+  @Test
+  void theLeaderDoesNotReply() {
+    assertThat(of(null, "shard 3 has no leader"))
+        .isEqualTo("It cannot be used: shard 3 has no leader.");
+  }
+}
