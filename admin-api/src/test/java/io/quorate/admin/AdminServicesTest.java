@@ -414,15 +414,7 @@ class AdminServicesTest {
   void reportsThePortInUse() {
     int taken = cluster.servers.get(0).port();
     assertThatThrownBy(
-            () ->
-                AdminServer.start(
-                    "127.0.0.1",
-                    SettingValues.DEFAULTS.with(AdminSettings.PORT, taken),
-                    null,
-                    cluster.state.store(1),
-                    cluster.state.status(1),
-                    TestCluster.NO_MESSAGES,
-                    OperatorKey.read(cluster.key)))
+            () -> cluster.start(SettingValues.DEFAULTS.with(AdminSettings.PORT, taken), 1))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("127.0.0.1:" + taken)
         .hasMessageContaining("in use");

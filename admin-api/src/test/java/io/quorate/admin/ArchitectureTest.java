@@ -26,7 +26,7 @@ class ArchitectureTest {
                   "are in raft-queue, outside of api and settings",
                   type ->
                       type.getPackageName().startsWith("io.quorate.raftqueue")
-                          && !type.getPackageName().equals("io.quorate.raftqueue.api")
+                          && !type.getPackageName().startsWith("io.quorate.raftqueue.api")
                           && !type.getPackageName().equals("io.quorate.raftqueue.settings")))
           .because("the admin API must not depend on how queues are replicated");
 
@@ -38,7 +38,9 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               JavaClass.Predicates.resideInAnyPackage(
-                      "io.quorate.admin.grpc..", "io.quorate.raftqueue..")
+                      "io.quorate.admin.grpc..",
+                      "io.quorate.admin.service..",
+                      "io.quorate.raftqueue..")
                   .and(
                       DescribedPredicate.not(
                           JavaClass.Predicates.type(ClusterKey.class)
@@ -54,9 +56,40 @@ class ArchitectureTest {
   static final ArchRule serverKnowsNoCli =
       noClasses()
           .that()
-          .resideInAPackage("io.quorate.admin.grpc..")
+          .resideOutsideOfPackage("io.quorate.admin.cli..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.quorate.admin.cli..", "picocli..")
           .because("the services run in a node, the command line in its own process");
+
+  @ArchTest
+  static final ArchRule servicesKnowNoTransport =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.quorate.admin.service..", "io.quorate.admin.definitions..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "io.quorate.admin.grpc..", "io.quorate.admin.http..", "io.grpc..", "io.vertx..")
+          .because("both APIs share them");
+
+  @ArchTest
+  static final ArchRule grpcNeedsNoJson =
+      noClasses()
+          .that()
+          .resideInAPackage("io.quorate.admin.grpc..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.quorate.admin.http..", "com.google.gson..")
+          .because("the results of the services have types");
+
+  @ArchTest
+  static final ArchRule httpKnowsNoGrpc =
+      noClasses()
+          .that()
+          .resideInAPackage("io.quorate.admin.http..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.quorate.admin.grpc..", "io.grpc..")
+          .because("what both APIs need is in the services");
 }

@@ -7,6 +7,8 @@ import io.quorate.admin.cli.Quorate;
 import io.quorate.admin.definitions.CatalogBroker;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.QueueDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -23,25 +25,26 @@ class DefinitionsCommandTest {
 
   @TempDir Path directory;
   private final CatalogBroker cluster = new CatalogBroker();
+  private Services services;
   private AdminServer server;
 
   @BeforeEach
   void start() throws Exception {
     Path key = Files.writeString(directory.resolve("operator.key"), "secret");
-    server =
-        AdminServer.start(
-            "127.0.0.1",
+    services =
+        Services.create(
             TestCluster.ANY_PORT.with(AdminSettings.DEFINITIONS_BYTES, 100_000L),
-            null,
             cluster.broker,
             new InMemoryCluster().status(1),
             TestCluster.NO_MESSAGES,
             OperatorKey.read(key));
+    server = AdminServer.start("127.0.0.1", null, services);
   }
 
   @AfterEach
   void stop() {
     server.close();
+    services.close();
   }
 
   private TestCluster.Result quorate(String... args) {
@@ -118,5 +121,14 @@ class DefinitionsCommandTest {
     assertThat(quorate("definitions", "export", "--vhost", "none").err())
         .contains("no vhost 'none'");
     assertThat(quorate("definitions", "import", EXPORT.toString()).code()).isZero();
+  }
+
+  @Test
+  void aReservedQueueNameIsRefusedAsInAmqp() {
+    assertThat(quorate("queue", "declare", "amq.mine").err())
+        .isEqualToIgnoringNewLines(
+            "quorate: queue name 'amq.mine' contains reserved prefix 'amq.*'");
+    assertThat(quorate("queue", "declare", "mine").code()).isZero();
+    assertThat(cluster.catalog.queues()).extracting(QueueDefinition::name).containsExactly("mine");
   }
 }

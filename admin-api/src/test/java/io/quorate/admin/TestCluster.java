@@ -4,6 +4,7 @@ import io.quorate.admin.cli.Quorate;
 import io.quorate.admin.cli.Terminal;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
@@ -39,6 +40,7 @@ final class TestCluster implements AutoCloseable {
 
   final InMemoryCluster state = new InMemoryCluster();
   final List<AdminServer> servers = new ArrayList<>();
+  private final List<Services> services = new ArrayList<>();
   final Path key = Files.createTempFile("operator", ".key");
 
   TestCluster() throws IOException {
@@ -53,14 +55,15 @@ final class TestCluster implements AutoCloseable {
   }
 
   AdminServer start(SettingValues settings, int node) throws IOException {
-    return AdminServer.start(
-        "127.0.0.1",
-        settings,
-        null,
-        state.store(node),
-        state.status(node),
-        NO_MESSAGES,
-        OperatorKey.read(key));
+    return AdminServer.start("127.0.0.1", null, services(settings, node));
+  }
+
+  private Services services(SettingValues settings, int node) throws IOException {
+    Services created =
+        Services.create(
+            settings, state.store(node), state.status(node), NO_MESSAGES, OperatorKey.read(key));
+    services.add(created);
+    return created;
   }
 
   /** All endpoints, node 1 first. */
@@ -99,6 +102,7 @@ final class TestCluster implements AutoCloseable {
   @Override
   public void close() {
     servers.forEach(AdminServer::close);
+    services.forEach(Services::close);
     key.toFile().delete();
   }
 }

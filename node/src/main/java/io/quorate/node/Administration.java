@@ -1,5 +1,7 @@
 package io.quorate.node;
 
+import io.quorate.admin.service.LocalReports;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.OperatorKey;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.http.HttpApi;
@@ -25,6 +27,7 @@ final class Administration implements AutoCloseable {
   private final @Nullable ServerTls tls;
   private final ClusterMember member;
   private final RunningNode node;
+  private @Nullable Services services;
   private @Nullable AdminServer admin;
   private @Nullable HttpApi api;
   private boolean isClosed;
@@ -58,20 +61,13 @@ final class Administration implements AutoCloseable {
     String host = settings.get(NodeSettings.BIND_HOST);
     OperatorKey key = OperatorKey.readOrCreate(operatorKey);
     AdminMessages messages = new AdminMessages(member.broker(), settings.settings());
-    admin =
-        AdminServer.start(
-            host, settings.settings(), tls, member.broker(), member.status(), messages, key);
-    HttpApi started =
-        HttpApi.start(
-            host,
-            settings.settings(),
-            tls,
-            settings.get(NodeSettings.HTTP_MAX_CONNECTIONS),
-            member.broker(),
-            member.status(),
-            messages,
-            key,
-            node);
+    Services shared =
+        Services.create(settings.settings(), member.broker(), member.status(), messages, key);
+    services = shared;
+    new LocalReports(shared, node).start();
+    admin = AdminServer.start(host, tls, shared);
+    int maxConnections = settings.get(NodeSettings.HTTP_MAX_CONNECTIONS);
+    HttpApi started = HttpApi.start(host, tls, maxConnections, shared, node);
     node.addListener(tls == null ? "http" : "https", host, started.port());
     api = started;
   }
@@ -108,6 +104,9 @@ final class Administration implements AutoCloseable {
     }
     if (admin != null) {
       admin.close();
+    }
+    if (services != null) {
+      services.close();
     }
   }
 }

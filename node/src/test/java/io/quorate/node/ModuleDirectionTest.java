@@ -1,5 +1,8 @@
 package io.quorate.node;
 
+import java.util.List;
+import io.quorate.raftqueue.api.Broker;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
@@ -137,4 +140,32 @@ class ModuleDirectionTest {
               resideInAnyPackage("io.quorate..")
                   .and(resideOutsideOfPackages("io.quorate.node.http..")))
           .because("the node gives it the pages");
+
+  @ArchTest
+  static final ArchRule adminApisCallTheCoreForMessagesAndQueues =
+      noClasses()
+          .that()
+          .resideInAPackage("io.quorate.admin..")
+          .should()
+          .accessTargetWhere(ofBroker("publish", "commit", "consume", "get", "purge", "delete"))
+          .because("Messages and VhostOperations have the rules of clients");
+
+  @ArchTest
+  static final ArchRule onlyTheServicesOfAdminChangeTheCatalog =
+      noClasses()
+          .that()
+          .resideInAPackage("io.quorate.admin..")
+          .and()
+          .resideOutsideOfPackages("io.quorate.admin.service..", "io.quorate.admin.definitions..")
+          .should()
+          .accessTargetWhere(ofBroker("changeCatalog"))
+          .because("gRPC and HTTP only translate");
+
+  private static DescribedPredicate<JavaAccess<?>> ofBroker(String... methods) {
+    return DescribedPredicate.describe(
+        "is one of these methods of the broker: " + String.join(", ", methods),
+        call ->
+            call.getTargetOwner().isAssignableTo(Broker.class)
+                && List.of(methods).contains(call.getName()));
+  }
 }

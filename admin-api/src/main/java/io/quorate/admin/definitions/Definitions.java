@@ -145,11 +145,6 @@ public final class Definitions {
    * @param item as in that section
    */
   public CompletableFuture<Void> put(String section, JsonObject item) {
-    return put(section, item, false);
-  }
-
-  /** As the other {@code put}; with {@code isPlan} it only fails as the change would. */
-  public CompletableFuture<Void> put(String section, JsonObject item, boolean isPlan) {
     JsonObject file = new JsonObject();
     JsonArray items = new JsonArray();
     items.add(item);
@@ -162,13 +157,8 @@ public final class Definitions {
               last.set(report);
               return read(file.toString(), report);
             },
-            isPlan)
-        .thenRun(
-            () -> {
-              if (!isPlan) {
-                log(Objects.requireNonNull(last.get()));
-              }
-            });
+            false)
+        .thenRun(() -> log(Objects.requireNonNull(last.get())));
   }
 
   /** The change of a file with one definition. */

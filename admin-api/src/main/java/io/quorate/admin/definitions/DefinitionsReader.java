@@ -21,6 +21,8 @@ import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;
@@ -83,10 +85,9 @@ final class DefinitionsReader {
   private static final Set<String> OF_ORIGIN = Set.of("tags", "limits");
 
   private static final String INTERNAL = " is left out: the broker declares it when it needs it";
-  private static final String QUEUE_TYPE = "x-queue-type";
 
   /** How RabbitMQ writes a value that is not set. */
-  private static final String UNDEFINED = "undefined";
+  static final String UNDEFINED = "undefined";
 
   private static final Pattern POSITION = Pattern.compile("(.*?) at (line \\d+ column \\d+)");
 
@@ -100,8 +101,8 @@ final class DefinitionsReader {
   /** Small sections, which refer to each other, in the order in which they are handled. */
   private final Map<String, List<JsonItem>> later = new HashMap<>();
 
-  /** The queues that are classic by their key "type" only, as virtual host and name. */
-  private final Set<List<String>> classicQueues = new HashSet<>();
+  /** The queues that are classic by their key "type" only, by virtual host and name. */
+  private final Map<List<String>, QueueItem> classicQueues = new HashMap<>();
 
   /** The exchanges and queues of the file that are not among its definitions. */
   private final Set<Resource> leftOut = new HashSet<>();
@@ -506,51 +507,34 @@ final class DefinitionsReader {
   private void readQueue(JsonItem item) {
     String in = vhost(item);
     String name = item.text("name");
-    boolean durable = item.flag("durable", true);
-    Map<String, Object> arguments = item.item("arguments").table();
-    String type = item.text("type", "");
-    arguments.remove(QUEUE_TYPE, UNDEFINED);
-    if (type.equals("classic")) {
-      classicQueues.add(List.of(in, name));
-    } else if (!type.isEmpty() && !type.equals(UNDEFINED)) { // Terraform sends an empty one
-      arguments.putIfAbsent(QUEUE_TYPE, type);
+    QueueItem queue = QueueItem.of(item);
+    if (queue.isClassic()) {
+      classicQueues.put(List.of(in, name), queue);
     }
     String text = "queue '%s' in vhost '%s'".formatted(name, in);
     if (name.startsWith(RESERVED)) {
       report.addWarning(text + " is left out: a client declares it when it needs it");
       return;
     }
-    if (InternalQueues.includes(name, arguments)) {
+    if (InternalQueues.includes(name, queue.arguments())) {
       report.addWarning(text + INTERNAL);
       return;
     }
-    add(
-        Definition.Kind.QUEUES,
-        text,
-        new CatalogChange.DeclareQueue(
-            in,
-            name,
-            durable,
-            false,
-            item.flag("auto_delete", false),
-            null,
-            durable ? broker.placeQueue(true) : broker.localShard(),
-            arguments));
+    NewQueue declared =
+        new NewQueue(name, queue.durable(), false, queue.autoDelete(), queue.arguments());
+    add(Definition.Kind.QUEUES, text, new QueueDeclarations(broker).place(in, declared, null));
   }
 
-  /**
-   * A new classic queue must not get another default type from its virtual host: it would get a
-   * delivery limit and other policies.
-   */
+  /** The default type of a virtual host is known only after the whole file. */
   private Definition withClassicType(Definition definition) {
-    if (!(definition.change() instanceof CatalogChange.DeclareQueue c)
-        || !classicQueues.contains(List.of(c.vhost(), c.name()))
-        || !"quorum".equals(known(c.vhost()).defaultQueueType())
-        || broker.catalog().queue(c.vhost(), c.name()) != null) {
+    if (!(definition.change() instanceof CatalogChange.DeclareQueue c)) {
       return definition;
     }
-    Map<String, Object> typed = new LinkedHashMap<>(c.arguments());
-    typed.putIfAbsent(QUEUE_TYPE, "classic");
+    QueueItem classic = classicQueues.get(List.of(c.vhost(), c.name()));
+    if (classic == null || broker.catalog().queue(c.vhost(), c.name()) != null) {
+      return definition;
+    }
+    Map<String, Object> typed = classic.newArguments(known(c.vhost()));
     return new Definition(
         definition.kind(),
         definition.name(),

@@ -1,7 +1,5 @@
 package io.quorate.admin.definitions;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -136,32 +134,5 @@ public final class ImportReport {
   /** What is left out or has no effect, and why. */
   public List<String> warnings() {
     return warnings.all();
-  }
-
-  /** With the names of the methods as keys. */
-  public JsonObject toJson() {
-    JsonObject json = new JsonObject();
-    json.addProperty("applied", applied);
-    JsonObject numbers = new JsonObject();
-    counts()
-        .forEach(
-            (kind, number) -> {
-              JsonObject one = new JsonObject();
-              one.addProperty("created", number.created);
-              one.addProperty("changed", number.changed);
-              one.addProperty("unchanged", number.unchanged);
-              numbers.add(kind, one);
-            });
-    json.add("counts", numbers);
-    json.add("changed", array(changed()));
-    json.add("refused", array(refused()));
-    json.add("warnings", array(warnings()));
-    return json;
-  }
-
-  private static JsonArray array(List<String> texts) {
-    JsonArray array = new JsonArray(texts.size());
-    texts.forEach(array::add);
-    return array;
   }
 }

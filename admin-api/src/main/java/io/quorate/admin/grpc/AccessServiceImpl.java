@@ -2,9 +2,9 @@ package io.quorate.admin.grpc;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.AdminSettings;
-import io.quorate.admin.service.QueueStatsCollector;
-import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.AccessServiceGrpc;
 import io.quorate.admin.v1.DeletePermissionsRequest;
 import io.quorate.admin.v1.DeletePermissionsResponse;
@@ -34,7 +34,6 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
-import io.quorate.raftqueue.settings.SettingValues;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +41,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,22 +49,15 @@ import org.jspecify.annotations.Nullable;
 final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
 
   private final Replies replies;
+  private final Services services;
   private final Broker broker;
   private final CatalogChanges changes;
-  private final QueueStatsCollector stats;
-  private final int maxPageSize;
 
-  AccessServiceImpl(
-      Replies replies,
-      Broker broker,
-      CatalogChanges changes,
-      QueueStatsCollector stats,
-      SettingValues settings) {
+  AccessServiceImpl(Replies replies, Services services) {
     this.replies = replies;
-    this.broker = broker;
-    this.changes = changes;
-    this.stats = stats;
-    this.maxPageSize = settings.get(AdminSettings.MAX_PAGE_SIZE);
+    this.services = services;
+    this.broker = services.broker();
+    this.changes = services.changes();
   }
 
   // ---- users
@@ -133,7 +126,8 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
 
   private static UserDefinition changed(
       UserDefinition user, PutUserRequest request, @Nullable PasswordHash password) {
-    UserDefinition changed = user.withLimits(merged(user.limits(), request.getLimitsMap()));
+    UserDefinition changed =
+        user.withLimits(Accounts.changeLimits(user.limits(), request.getLimitsMap()));
     if (request.hasTags()) {
       changed = changed.withTags(Set.copyOf(request.getTags().getValuesList()));
     }
@@ -164,13 +158,6 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
     }
   }
 
-  private static Map<String, Long> merged(Map<String, Long> limits, Map<String, Long> changes) {
-    Map<String, Long> merged = new HashMap<>(limits);
-    merged.putAll(changes);
-    merged.values().removeIf(limit -> limit < 0);
-    return Map.copyOf(merged);
-  }
-
   @Override
   public void deleteUser(DeleteUserRequest request, StreamObserver<DeleteUserResponse> observer) {
     replies.replyWith(
@@ -186,8 +173,9 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
                       if (user != null) {
                         response.addAllVhosts(new TreeSet<>(user.permissions().keySet()));
                       }
-                      return changes
-                          .make(new CatalogChange.DeleteUser(request.getName()), request.getPlan())
+                      return services
+                          .accounts()
+                          .deleteUser(request.getName(), request.getPlan())
                           .thenApply(done -> response.build());
                     }));
   }
@@ -291,8 +279,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
                     refreshed ->
                         ListVhostsResponse.newBuilder()
                             .addAllVhosts(
-                                broker.catalog().vhosts().stream()
-                                    .filter(vhost -> Right.canSee(call.user(), vhost.name()))
+                                services.accounts().vhostsVisibleTo(call.user()).stream()
                                     .map(AccessServiceImpl::toMessage)
                                     .toList())
                             .build()));
@@ -316,27 +303,21 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         call ->
             broker
                 .refreshCatalog()
-                .thenCompose(refreshed -> putVhost(request, call.user().name()))
+                .thenCompose(refreshed -> putVhost(request, call.user()))
                 .thenApply(done -> PutVhostResponse.getDefaultInstance()));
   }
 
-  private CompletableFuture<?> putVhost(PutVhostRequest request, String creator) {
+  private CompletableFuture<?> putVhost(PutVhostRequest request, UserDefinition caller) {
     String type = request.getDefaultQueueType();
     if (request.hasDefaultQueueType() && !type.equals("classic") && !type.equals("quorum")) {
       throw Replies.invalid(
           "invalid default_queue_type: expected classic or quorum, got '" + type + "'");
     }
-    boolean exists = broker.catalog().vhost(request.getName()) != null;
-    CompletableFuture<?> put =
-        changes.changeLatest(() -> new CatalogChange.PutVhost(changed(request)), request.getPlan());
-    return request.getPlan() || exists || broker.catalog().user(creator) == null
-        ? put
-        : put.thenCompose(
-            done ->
-                changes.changeUser(
-                    creator,
-                    user -> user.withPermissions(request.getName(), Permissions.ALL),
-                    false));
+    boolean isPlan = request.getPlan();
+    Supplier<CatalogChange> change = () -> new CatalogChange.PutVhost(changed(request));
+    return services
+        .accounts()
+        .putVhost(caller, request.getName(), isPlan, () -> changes.changeLatest(change, isPlan));
   }
 
   private VhostDefinition changed(PutVhostRequest request) {
@@ -344,7 +325,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
     VhostDefinition old = known == null ? new VhostDefinition(request.getName(), Map.of()) : known;
     return new VhostDefinition(
         old.name(),
-        merged(old.limits(), request.getLimitsMap()),
+        Accounts.changeLimits(old.limits(), request.getLimitsMap()),
         request.hasDescription() ? request.getDescription() : old.description(),
         request.hasTags() ? List.copyOf(request.getTags().getValuesList()) : old.tags(),
         request.hasDefaultQueueType() ? request.getDefaultQueueType() : old.defaultQueueType(),
@@ -365,9 +346,9 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
                 .thenCompose(refreshed -> describe(request, call))
                 .thenCompose(
                     response ->
-                        changes
-                            .make(
-                                new CatalogChange.DeleteVhost(request.getName()), request.getPlan())
+                        services
+                            .accounts()
+                            .deleteVhost(request.getName(), request.getPlan())
                             .thenApply(done -> response)));
   }
 
@@ -381,10 +362,12 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         DeleteVhostResponse.newBuilder()
             .setMissing(broker.catalog().vhost(request.getName()) == null)
             .setQueues(queues.size());
-    if (!request.getPlan() || queues.size() > maxPageSize) {
+    if (!request.getPlan()
+        || queues.size() > services.settings().get(AdminSettings.MAX_PAGE_SIZE)) {
       return CompletableFuture.completedFuture(response.build());
     }
-    return stats
+    return services
+        .stats()
         .of(queues, call.statsMs())
         .thenApply(
             all -> {

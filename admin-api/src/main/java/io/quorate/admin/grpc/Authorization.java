@@ -9,31 +9,24 @@ import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import io.grpc.ServerCall.Listener;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.quorate.admin.Credentials;
 import io.quorate.admin.OperatorKey;
 import io.quorate.admin.service.AdminLogin;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Right;
-import io.quorate.raftqueue.api.Access;
+import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.AuditLog;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.ServerTls;
 import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.settings.SettingValues;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
@@ -43,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * Decides who may call which method: a user by its tags, or the operator of a node by its {@link
  * OperatorKey}. The node reads the request of a call only then, so strangers take no memory.
  */
-public final class Authorization implements ServerInterceptor {
+final class Authorization implements ServerInterceptor {
 
   /** What a user needs to call a method. A method without a line is refused. */
   static final Map<String, Right> RIGHTS =
@@ -121,20 +114,15 @@ public final class Authorization implements ServerInterceptor {
   private static final Context.Key<AtomicReference<@Nullable Message>> REQUEST =
       Context.key("request");
 
-  private final SettingValues settings;
-  private final AdminLogin login;
+  private final Services services;
   private final @Nullable ServerTls tls;
-  private final Executor executor;
 
   /**
    * @param tls null without encryption
    */
-  Authorization(
-      SettingValues settings, AdminLogin login, @Nullable ServerTls tls, Executor executor) {
+  Authorization(Services services, @Nullable ServerTls tls) {
+    this.services = services;
     this.tls = tls;
-    this.settings = settings;
-    this.login = login;
-    this.executor = executor;
   }
 
   @Override
@@ -160,11 +148,12 @@ public final class Authorization implements ServerInterceptor {
                     Contexts.interceptCall(context.withValue(USER, user), call, headers, next));
               } else {
                 call.close(
-                    Replies.status(error, settings.millis(AdminSettings.REQUEST_TIMEOUT)),
+                    Replies.status(
+                        error, services.settings().millis(AdminSettings.REQUEST_TIMEOUT)),
                     new Metadata());
               }
             },
-            executor);
+            services.executor());
     return listener;
   }
 
@@ -251,9 +240,12 @@ public final class Authorization implements ServerInterceptor {
    * a tag for the method.
    */
   private CompletableFuture<UserDefinition> require(Caller caller) {
-    return login
-        .authenticate(caller.client(), caller.method(), caller.isChange() && caller.isOfCatalog())
-        .thenCompose(user -> requireTag(caller, user));
+    Right right = RIGHTS.get(caller.method());
+    boolean isStrict = caller.isChange() && caller.isOfCatalog();
+    return right == null
+        ? RefusedException.future(
+            RefusedException.Reason.ACCESS_REFUSED, "unknown method " + caller.method())
+        : services.login().authorize(caller.client(), caller.method(), right, isStrict);
   }
 
   /** Notes the outcome of the current call, if it is a change. */
@@ -283,76 +275,5 @@ public final class Authorization implements ServerInterceptor {
         .forEach(shown::clearField);
     String text = TextFormat.printer().emittingSingleLine(true).printToString(shown);
     return text.substring(0, Math.min(text.length(), MAX_DETAILS));
-  }
-
-  private static CompletableFuture<UserDefinition> requireTag(Caller caller, UserDefinition user) {
-    Right right = RIGHTS.get(caller.method());
-    if (right != null && right.isOf(user)) {
-      return CompletableFuture.completedFuture(user);
-    }
-    return AdminLogin.refuse(
-        caller.client(),
-        caller.method(),
-        Status.PERMISSION_DENIED,
-        "user '%s' may not call %s: expected the tag %s"
-            .formatted(
-                user.name(), caller.method(), (right == null ? Right.ADMINISTRATOR : right).tag()));
-  }
-
-  /**
-   * A policymaker changes the policies of its virtual hosts.
-   *
-   * @throws io.grpc.StatusRuntimeException PERMISSION_DENIED if the user may not
-   */
-  public static void requirePolicies(UserDefinition user, String vhost, boolean isOperatorPolicy) {
-    if (!Right.ADMINISTRATOR.isOf(user)
-        && (isOperatorPolicy || !user.permissions().containsKey(vhost))) {
-      throw Status.PERMISSION_DENIED
-          .withDescription(
-              "user '%s' may not change %s of vhost '%s': expected %s"
-                  .formatted(
-                      user.name(),
-                      isOperatorPolicy ? "operator policies" : "policies",
-                      vhost,
-                      isOperatorPolicy ? "the tag administrator" : "permissions in it"))
-          .asRuntimeException();
-    }
-  }
-
-  /** The caller as a client: a user has its permissions, and the operator all. */
-  static UserDefinition asClient(UserDefinition caller, String vhost) {
-    return caller.name().isEmpty() ? caller.withPermissions(vhost, Permissions.ALL) : caller;
-  }
-
-  /**
-   * What the caller's connections could do in a virtual host.
-   *
-   * @throws io.grpc.StatusRuntimeException PERMISSION_DENIED if it may not use it
-   */
-  static Access access(Catalog catalog, UserDefinition caller, String vhost) {
-    Access access = Access.of(catalog, asClient(caller, vhost), vhost);
-    if (access == null) {
-      throw refused(caller, vhost);
-    }
-    return access;
-  }
-
-  /**
-   * Requires that the caller may see a virtual host.
-   *
-   * @param vhost empty for all that it sees
-   * @throws io.grpc.StatusRuntimeException PERMISSION_DENIED if it may not
-   */
-  static void requireVisible(UserDefinition caller, String vhost) {
-    if (!vhost.isEmpty() && !Right.canSee(caller, vhost)) {
-      throw refused(caller, vhost);
-    }
-  }
-
-  private static StatusRuntimeException refused(UserDefinition caller, String vhost) {
-    return Status.PERMISSION_DENIED
-        .withDescription(
-            "access to vhost '%s' refused for user '%s'".formatted(vhost, caller.name()))
-        .asRuntimeException();
   }
 }

@@ -1,16 +1,15 @@
 package io.quorate.admin.grpc;
 
-import static io.quorate.admin.service.Clients.text;
-
-import com.google.gson.JsonObject;
 import io.grpc.stub.StreamObserver;
+import io.quorate.admin.service.ChannelView;
 import io.quorate.admin.service.Clients;
-import io.quorate.admin.v1.Channel;
+import io.quorate.admin.service.ConnectionView;
+import io.quorate.admin.service.ConsumerView;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.ClientServiceGrpc;
 import io.quorate.admin.v1.CloseConnectionsRequest;
 import io.quorate.admin.v1.CloseConnectionsResponse;
-import io.quorate.admin.v1.Connection;
-import io.quorate.admin.v1.Consumer;
 import io.quorate.admin.v1.ListChannelsRequest;
 import io.quorate.admin.v1.ListChannelsResponse;
 import io.quorate.admin.v1.ListConnectionsRequest;
@@ -22,12 +21,14 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Lists the clients of all nodes, and closes connections. */
 final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
@@ -37,32 +38,41 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
   private final Replies replies;
   private final Broker broker;
   private final Clients clients;
-  private final Executor executor;
 
-  ClientServiceImpl(Replies replies, Broker broker, Clients clients, Executor executor) {
+  ClientServiceImpl(Replies replies, Services services) {
     this.replies = replies;
-    this.broker = broker;
-    this.clients = clients;
-    this.executor = executor;
+    this.broker = services.broker();
+    this.clients = services.clients();
   }
 
-  /** The first items of a list, and whether there are more. */
-  private record Items<T>(List<T> list, boolean isTruncated) {
+  /**
+   * The first items of a list, in the order of a text.
+   *
+   * @param requested the maximum, or 0
+   */
+  private static <T> List<T> first(List<T> found, int requested, Function<T, String> order) {
+    int max = requested <= 0 ? MAX_ITEMS : Math.min(requested, MAX_ITEMS);
+    return found.stream().sorted(Comparator.comparing(order)).limit(max).toList();
+  }
 
-    /**
-     * @param order by which text they are sorted
-     * @param requested the maximum, or 0
-     */
-    static <T> Items<T> of(
-        List<JsonObject> found,
-        Function<JsonObject, String> order,
-        int requested,
-        Function<JsonObject, T> describe) {
-      int max = requested <= 0 ? MAX_ITEMS : Math.min(requested, MAX_ITEMS);
-      return new Items<>(
-          found.stream().sorted(Comparator.comparing(order)).limit(max).map(describe).toList(),
-          found.size() > max);
+  /** A request without a value wants all. */
+  private static boolean isWanted(String wanted, String value) {
+    return wanted.isEmpty() || wanted.equals(value);
+  }
+
+  /** The number in a name such as {@code quorate-2@host}. */
+  private static int node(String name) {
+    return Integer.parseInt(name.substring(name.indexOf('-') + 1, name.indexOf('@')));
+  }
+
+  /** The first of these client properties that is set and no table or list; else empty. */
+  private static String firstText(@Nullable Object... properties) {
+    for (Object value : properties) {
+      if (value != null && !(value instanceof Map) && !(value instanceof List)) {
+        return value.toString();
+      }
     }
+    return "";
   }
 
   // ---- connections
@@ -70,69 +80,36 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
   @Override
   public void listConnections(
       ListConnectionsRequest request, StreamObserver<ListConnectionsResponse> observer) {
+    Predicate<ConnectionView> isChosen =
+        one -> isWanted(request.getVhost(), one.vhost()) && isWanted(request.getUser(), one.user());
     replies.replyWith(
         observer,
         call ->
             clients
-                .list(call.user(), Clients.CONNECTIONS, call.statsMs())
-                .thenApply(
-                    found -> {
-                      Items<Connection> connections =
-                          Items.of(
-                              found.stream()
-                                  .filter(is("vhost", request.getVhost()))
-                                  .filter(is("user", request.getUser()))
-                                  .toList(),
-                              one -> text(one, "vhost") + "\n" + text(one, "name"),
-                              request.getMaxItems(),
-                              ClientServiceImpl::toConnection);
-                      return ListConnectionsResponse.newBuilder()
-                          .addAllConnections(connections.list())
-                          .setTruncated(connections.isTruncated())
-                          .build();
-                    }));
+                .connections(call.user(), isChosen, call.statsMs())
+                .thenApply(found -> toConnections(found, request.getMaxItems())));
   }
 
-  private static Predicate<JsonObject> is(String field, String wanted) {
-    return one -> wanted.isEmpty() || text(one, field).equals(wanted);
-  }
-
-  private static Connection toConnection(JsonObject json) {
-    return Connection.newBuilder()
-        .setName(text(json, "name"))
-        .setUser(text(json, "user"))
-        .setVhost(text(json, "vhost"))
-        .setNode(node(json))
-        .setState(text(json, "state"))
-        .setClient(
-            firstText(json.getAsJsonObject("client_properties"), "connection_name", "product"))
-        .setProtocol(text(json, "protocol"))
-        .setEncrypted(json.get("ssl").getAsBoolean())
-        .setChannels(json.get("channels").getAsInt())
-        .setConnectedAtMs(json.get("connected_at").getAsLong())
-        .setReceivedBytesPerSecond(rate(json, "recv_oct_details"))
-        .setSentBytesPerSecond(rate(json, "send_oct_details"))
-        .build();
-  }
-
-  /** The first of these fields that the client has set; empty if there is none. */
-  private static String firstText(JsonObject json, String... fields) {
-    for (String field : fields) {
-      if (json.has(field) && json.get(field).isJsonPrimitive()) {
-        return json.get(field).getAsString();
-      }
+  private static ListConnectionsResponse toConnections(List<ConnectionView> found, int max) {
+    ListConnectionsResponse.Builder response = ListConnectionsResponse.newBuilder();
+    for (ConnectionView one : first(found, max, view -> view.vhost() + "\n" + view.name())) {
+      Map<String, @Nullable Object> properties = one.clientProperties();
+      response
+          .addConnectionsBuilder()
+          .setName(one.name())
+          .setUser(one.user())
+          .setVhost(one.vhost())
+          .setNode(node(one.node()))
+          .setState(one.state())
+          .setClient(firstText(properties.get("connection_name"), properties.get("product")))
+          .setProtocol(one.protocol())
+          .setEncrypted(one.ssl())
+          .setChannels(one.channels())
+          .setConnectedAtMs(one.connectedAt())
+          .setReceivedBytesPerSecond(one.recvOctDetails().rate())
+          .setSentBytesPerSecond(one.sendOctDetails().rate());
     }
-    return "";
-  }
-
-  private static double rate(JsonObject json, String field) {
-    return json.getAsJsonObject(field).get("rate").getAsDouble();
-  }
-
-  /** Of {@code quorate-2@host}. */
-  private static int node(JsonObject json) {
-    String name = text(json, "node");
-    return Integer.parseInt(name.substring(name.indexOf('-') + 1, name.indexOf('@')));
+    return response.setTruncated(found.size() > response.getConnectionsCount()).build();
   }
 
   @Override
@@ -156,19 +133,17 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
                   closed ->
                       CloseConnectionsResponse.newBuilder()
                           .addAllConnections(
-                              closed.stream().map(one -> text(one, "name")).sorted().toList())
+                              closed.stream().map(ConnectionView::name).sorted().toList())
                           .build());
         });
   }
 
-  private static Predicate<JsonObject> isNamed(CloseConnectionsRequest request) {
+  private static Predicate<ConnectionView> isNamed(CloseConnectionsRequest request) {
     Set<String> names = new HashSet<>(request.getNamesList());
-    return one -> {
-      String name = text(one, "name");
-      return names.contains(name)
-          || names.contains(name.split(" ", 2)[0])
-          || text(one, "user").equals(request.getUser());
-    };
+    return one ->
+        names.contains(one.name())
+            || names.contains(one.name().split(" ", 2)[0])
+            || one.user().equals(request.getUser());
   }
 
   // ---- channels
@@ -180,36 +155,29 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
         observer,
         call ->
             clients
-                .list(call.user(), Clients.CHANNELS, call.statsMs())
-                .thenApply(
-                    found -> {
-                      Items<Channel> channels =
-                          Items.of(
-                              found.stream().filter(is("vhost", request.getVhost())).toList(),
-                              one -> text(one, "vhost") + "\n" + text(one, "name"),
-                              request.getMaxItems(),
-                              ClientServiceImpl::toChannel);
-                      return ListChannelsResponse.newBuilder()
-                          .addAllChannels(channels.list())
-                          .setTruncated(channels.isTruncated())
-                          .build();
-                    }));
+                .channels(
+                    call.user(), one -> isWanted(request.getVhost(), one.vhost()), call.statsMs())
+                .thenApply(found -> toChannels(found, request.getMaxItems())));
   }
 
-  private static Channel toChannel(JsonObject json) {
-    return Channel.newBuilder()
-        .setConnection(text(json.getAsJsonObject("connection_details"), "name"))
-        .setNumber(json.get("number").getAsInt())
-        .setUser(text(json, "user"))
-        .setVhost(text(json, "vhost"))
-        .setNode(node(json))
-        .setPrefetch(json.get("prefetch_count").getAsInt())
-        .setConsumers(json.get("consumer_count").getAsInt())
-        .setUnacked(json.get("messages_unacknowledged").getAsInt())
-        .setUnconfirmed(json.get("messages_unconfirmed").getAsInt())
-        .setConfirms(json.get("confirm").getAsBoolean())
-        .setTransactional(json.get("transactional").getAsBoolean())
-        .build();
+  private static ListChannelsResponse toChannels(List<ChannelView> found, int max) {
+    ListChannelsResponse.Builder response = ListChannelsResponse.newBuilder();
+    for (ChannelView one : first(found, max, view -> view.vhost() + "\n" + view.name())) {
+      response
+          .addChannelsBuilder()
+          .setConnection(one.connectionDetails().name())
+          .setNumber(one.number())
+          .setUser(one.user())
+          .setVhost(one.vhost())
+          .setNode(node(one.node()))
+          .setPrefetch(one.prefetchCount())
+          .setConsumers(one.consumerCount())
+          .setUnacked(one.messagesUnacknowledged())
+          .setUnconfirmed(one.messagesUnconfirmed())
+          .setConfirms(one.confirm())
+          .setTransactional(one.transactional());
+    }
+    return response.setTruncated(found.size() > response.getChannelsCount()).build();
   }
 
   // ---- consumers
@@ -219,44 +187,29 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
       ListConsumersRequest request, StreamObserver<ListConsumersResponse> observer) {
     replies.replyWith(
         observer,
-        call ->
-            consumers(request, call)
-                .thenApply(
-                    consumers ->
-                        ListConsumersResponse.newBuilder()
-                            .addAllConsumers(
-                                consumers.list().stream()
-                                    .map(ClientServiceImpl::toConsumer)
-                                    .toList())
-                            .setTruncated(consumers.isTruncated())
-                            .build()));
+        call -> request.getQueue().isEmpty() ? ofAllQueues(request, call) : ofQueue(request, call));
   }
 
-  private CompletableFuture<Items<JsonObject>> consumers(
+  /** Asks for the oldest messages only of the consumers in the reply. */
+  private CompletableFuture<ListConsumersResponse> ofAllQueues(
       ListConsumersRequest request, Replies.Call call) {
-    if (request.getQueue().isEmpty()) {
-      Predicate<JsonObject> isListed = is("vhost", request.getVhost());
-      long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.statsMs());
-      return clients
-          .list(call.user(), Clients.CONSUMERS, call.statsMs())
-          .thenApply(
-              found ->
-                  sorted(
-                      found.stream()
-                          .filter(one -> isListed.test(one.getAsJsonObject("queue")))
-                          .toList(),
-                      request))
-          .thenCompose(
-              listed ->
-                  clients
-                      .withOldest(
-                          listed.list(),
-                          executor,
-                          TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime()))
-                      .thenApply(consumers -> new Items<>(consumers, listed.isTruncated())));
-    }
+    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.statsMs());
+    return clients
+        .consumers(
+            call.user(), one -> isWanted(request.getVhost(), one.queue().vhost()), call.statsMs())
+        .thenCompose(
+            found -> {
+              long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+              return clients
+                  .withOldest(firstConsumers(found, request), leftMs)
+                  .thenApply(listed -> toConsumers(listed, found.size()));
+            });
+  }
+
+  private CompletableFuture<ListConsumersResponse> ofQueue(
+      ListConsumersRequest request, Replies.Call call) {
     String vhost = Replies.vhost(request.getVhost());
-    Authorization.requireVisible(call.user(), vhost);
+    Right.requireVisible(call.user(), vhost);
     return broker
         .refreshCatalog()
         .thenCompose(
@@ -265,43 +218,38 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
               if (queue == null) {
                 throw Replies.noQueue(broker.catalog(), call.user(), vhost, request.getQueue());
               }
-              return clients
-                  .consumersOf(call.user(), queue, call.statsMs())
-                  .thenApply(found -> sorted(found, request));
-            });
+              return clients.consumersOf(call.user(), queue, call.statsMs());
+            })
+        .thenApply(found -> toConsumers(firstConsumers(found, request), found.size()));
   }
 
-  private static Items<JsonObject> sorted(List<JsonObject> found, ListConsumersRequest request) {
-    return Items.of(
-        found,
-        one -> {
-          JsonObject queue = one.getAsJsonObject("queue");
-          return text(queue, "vhost") + "\n" + text(queue, "name");
-        },
-        request.getMaxItems(),
-        consumer -> consumer);
+  private static List<ConsumerView> firstConsumers(
+      List<ConsumerView> found, ListConsumersRequest request) {
+    return first(
+        found, request.getMaxItems(), one -> one.queue().vhost() + "\n" + one.queue().name());
   }
 
-  private static Consumer toConsumer(JsonObject json) {
-    JsonObject queue = json.getAsJsonObject("queue");
-    JsonObject channel = json.getAsJsonObject("channel_details");
-    Consumer.Builder consumer =
-        Consumer.newBuilder()
-            .setVhost(text(queue, "vhost"))
-            .setQueue(text(queue, "name"))
-            .setTag(text(json, "consumer_tag"))
-            .setConnection(text(channel, "connection_name"))
-            .setClient(firstText(channel, "user_provided_name"))
-            .setChannel(channel.get("number").getAsInt())
-            .setUser(text(channel, "user"))
-            .setNode(node(channel))
-            .setPrefetch(json.get("prefetch_count").getAsInt())
-            .setUnacked(json.get("messages_unacknowledged").getAsInt())
-            .setAutoAck(!json.get("ack_required").getAsBoolean())
-            .setExclusive(json.get("exclusive").getAsBoolean());
-    if (json.has("oldest_unacknowledged_ms")) {
-      consumer.setOldestUnackedMs(json.get("oldest_unacknowledged_ms").getAsLong());
+  private static ListConsumersResponse toConsumers(List<ConsumerView> listed, int total) {
+    ListConsumersResponse.Builder response = ListConsumersResponse.newBuilder();
+    for (ConsumerView one : listed) {
+      ConsumerView.ChannelDetails channel = one.channelDetails();
+      var consumer =
+          response
+              .addConsumersBuilder()
+              .setVhost(one.queue().vhost())
+              .setQueue(one.queue().name())
+              .setTag(one.consumerTag())
+              .setConnection(channel.connectionName())
+              .setClient(firstText(channel.userProvidedName()))
+              .setChannel(channel.number())
+              .setUser(channel.user())
+              .setNode(node(channel.node()))
+              .setPrefetch(one.prefetchCount())
+              .setUnacked(one.messagesUnacknowledged())
+              .setAutoAck(!one.ackRequired())
+              .setExclusive(one.exclusive());
+      Optional.ofNullable(one.oldestUnacknowledgedMs()).ifPresent(consumer::setOldestUnackedMs);
     }
-    return consumer.build();
+    return response.setTruncated(total > listed.size()).build();
   }
 }

@@ -1,13 +1,10 @@
 package io.quorate.admin.grpc;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.admin.service.ClusterSummary;
-import io.quorate.admin.service.GroupViews;
-import io.quorate.admin.service.Maintenance;
 import io.quorate.admin.service.NodeReports;
+import io.quorate.admin.service.NodeUsage;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.BackupRequest;
 import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
@@ -18,43 +15,18 @@ import io.quorate.admin.v1.SetNodeStateRequest;
 import io.quorate.admin.v1.SetNodeStateResponse;
 import io.quorate.admin.v1.UpgradeRequest;
 import io.quorate.admin.v1.UpgradeResponse;
-import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ClusterStatus;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Upgrade;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /** Summarizes the state of the nodes and the Raft groups. */
 final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   private final Replies replies;
-  private final GroupViews groups;
-  private final Broker broker;
-  private final ClusterStatus status;
-  private final Executor executor;
-  private final ClusterSummary summary;
-  private final Maintenance maintenance;
-  private final NodeReports reports;
+  private final Services services;
 
-  ClusterServiceImpl(
-      Replies replies,
-      GroupViews groups,
-      Broker broker,
-      ClusterStatus status,
-      Maintenance maintenance,
-      NodeReports reports,
-      Executor executor) {
-    this.reports = reports;
-    this.executor = executor;
+  ClusterServiceImpl(Replies replies, Services services) {
     this.replies = replies;
-    this.groups = groups;
-    this.broker = broker;
-    this.status = status;
-    this.maintenance = maintenance;
-    this.summary = new ClusterSummary(broker, status);
+    this.services = services;
   }
 
   @Override
@@ -62,28 +34,30 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     replies.replyWith(
         observer,
         call -> {
-          CompletableFuture<Map<Integer, JsonElement>> usage =
+          CompletableFuture<Map<Integer, NodeUsage>> usage =
               request.getUsage()
-                  ? reports.all(new NodeReports.Request(NodeReports.NODE, Map.of()), call.statsMs())
+                  ? services.reports().all(NodeReports.USAGE, call.statsMs())
                   : CompletableFuture.completedFuture(Map.of());
-          return groups
+          return services
+              .groups()
               .all(call.statsMs())
-              .thenCombine(usage, (all, found) -> withUsage(summary.of(all), found));
+              .thenCombine(usage, (all, found) -> withUsage(services.summary().of(all), found));
         });
   }
 
   private static GetStatusResponse withUsage(
-      GetStatusResponse status, Map<Integer, JsonElement> reports) {
+      GetStatusResponse status, Map<Integer, NodeUsage> usage) {
     GetStatusResponse.Builder response = status.toBuilder();
     for (Node.Builder node : response.getNodesBuilderList()) {
-      if (reports.get(node.getId()) instanceof JsonObject report) {
+      NodeUsage report = usage.get(node.getId());
+      if (report != null) {
         node.getUsageBuilder()
-            .setUptimeMs(report.get("uptime").getAsLong())
-            .setMemoryBytes(report.get("mem_used").getAsLong())
-            .setMemoryLimitBytes(report.get("mem_limit").getAsLong())
-            .setDiskFreeBytes(report.get("disk_free").getAsLong())
-            .setDiskLimitBytes(report.get("disk_free_limit").getAsLong())
-            .setConnections(report.get("connections").getAsInt());
+            .setUptimeMs(report.uptime())
+            .setMemoryBytes(report.memUsed())
+            .setMemoryLimitBytes(report.memLimit())
+            .setDiskFreeBytes(report.diskFree())
+            .setDiskLimitBytes(report.diskFreeLimit())
+            .setConnections(report.connections());
       }
     }
     return response.build();
@@ -92,40 +66,20 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   @Override
   public void setNodeState(
       SetNodeStateRequest request, StreamObserver<SetNodeStateResponse> observer) {
-    replies.replyWith(observer, call -> maintenance.setNodeState(request));
+    replies.replyWith(observer, call -> services.maintenance().setNodeState(request));
   }
 
   @Override
   public void backup(BackupRequest request, StreamObserver<BackupResponse> observer) {
-    new BackupStream((ServerCallStreamObserver<BackupResponse>) observer, status.backup(), executor)
+    new BackupStream(
+            (ServerCallStreamObserver<BackupResponse>) observer,
+            services.status().backup(),
+            services.executor())
         .start();
   }
 
   @Override
   public void upgrade(UpgradeRequest request, StreamObserver<UpgradeResponse> observer) {
-    replies.replyWith(observer, timeouts -> upgrade(request.getPlan()));
-  }
-
-  private CompletableFuture<UpgradeResponse> upgrade(boolean plan) {
-    Membership current = broker.catalog().membership();
-    Upgrade upgrade = Upgrade.of(current.level(), status.nodes());
-    UpgradeResponse response =
-        UpgradeResponse.newBuilder()
-            .setPreviousLevel(upgrade.from())
-            .setLevel(upgrade.to())
-            .build();
-    if (!upgrade.isPending()) {
-      return CompletableFuture.completedFuture(response);
-    }
-    if (!upgrade.isPossible()) {
-      throw Replies.precondition(
-          "the cluster stays at level %d: %s"
-              .formatted(upgrade.from(), String.join(", ", upgrade.obstacles())));
-    }
-    return plan
-        ? CompletableFuture.completedFuture(response)
-        : broker
-            .changeCatalog(new CatalogChange.PutMembership(current.withLevel(upgrade.to())))
-            .thenApply(done -> response);
+    replies.replyWith(observer, timeouts -> services.maintenance().upgrade(request.getPlan()));
   }
 }

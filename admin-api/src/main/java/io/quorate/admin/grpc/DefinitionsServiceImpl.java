@@ -8,13 +8,13 @@ import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.DefinitionsText;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
 import io.quorate.admin.v1.ExportDefinitionsResponse;
 import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
-import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.StringReader;
@@ -47,10 +47,10 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
   /** Whether a file is being received or imported: each takes memory. */
   private final AtomicBoolean importing = new AtomicBoolean();
 
-  DefinitionsServiceImpl(Definitions definitions, SettingValues settings, Executor executor) {
-    this.definitions = definitions;
-    this.maxBytes = settings.get(AdminSettings.DEFINITIONS_BYTES);
-    this.executor = executor;
+  DefinitionsServiceImpl(Services services) {
+    this.definitions = services.definitions();
+    this.maxBytes = services.settings().get(AdminSettings.DEFINITIONS_BYTES);
+    this.executor = services.executor();
   }
 
   @Override

@@ -1,8 +1,8 @@
 package io.quorate.admin.grpc;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.AddBindingRequest;
 import io.quorate.admin.v1.AddBindingResponse;
 import io.quorate.admin.v1.Binding;
@@ -18,17 +18,14 @@ import io.quorate.admin.v1.ListExchangesRequest;
 import io.quorate.admin.v1.ListExchangesResponse;
 import io.quorate.admin.v1.RemoveBindingRequest;
 import io.quorate.admin.v1.RemoveBindingResponse;
-import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.ExclusiveAccess;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
@@ -38,13 +35,13 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
   private static final int MAX_BINDINGS = 10_000;
 
   private final Replies replies;
+  private final Services services;
   private final Broker broker;
-  private final CatalogChanges changes;
 
-  ExchangeServiceImpl(Replies replies, Broker broker, CatalogChanges changes) {
+  ExchangeServiceImpl(Replies replies, Services services) {
     this.replies = replies;
-    this.broker = broker;
-    this.changes = changes;
+    this.services = services;
+    this.broker = services.broker();
   }
 
   /**
@@ -54,7 +51,7 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
    */
   private <T> CompletableFuture<T> read(
       Replies.Call call, String vhost, BiFunction<Catalog, List<String>, T> read) {
-    Authorization.requireVisible(call.user(), vhost);
+    Right.requireVisible(call.user(), vhost);
     return broker
         .refreshCatalog()
         .thenApply(
@@ -66,12 +63,15 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
               return read.apply(
                   catalog,
                   vhost.isEmpty()
-                      ? catalog.vhosts().stream()
+                      ? services.accounts().vhostsVisibleTo(call.user()).stream()
                           .map(VhostDefinition::name)
-                          .filter(name -> Right.canSee(call.user(), name))
                           .toList()
                       : List.of(vhost));
             });
+  }
+
+  private VhostOperations operations(Replies.Call call, String vhost, boolean isPlan) {
+    return services.operations(call.asClient(vhost), vhost, isPlan);
   }
 
   // ---- exchanges
@@ -115,21 +115,16 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
         call -> {
           Exchange given = request.getExchange();
           String vhost = Replies.vhost(given.getVhost());
-          Map<String, Object> arguments = Structs.toMap(given.getArguments());
-          Authorization.access(broker.catalog(), call.user(), vhost)
-              .declareExchange(given.getName(), arguments);
-          return changes
-              .make(
-                  new CatalogChange.DeclareExchange(
-                      new ExchangeDefinition(
-                          vhost,
-                          given.getName(),
-                          given.getType().isEmpty() ? "direct" : given.getType(),
-                          given.getDurable(),
-                          given.getAutoDelete(),
-                          given.getInternal(),
-                          arguments)),
-                  request.getPlan())
+          return operations(call, vhost, request.getPlan())
+              .declareExchange(
+                  new ExchangeDefinition(
+                      vhost,
+                      given.getName(),
+                      given.getType().isEmpty() ? "direct" : given.getType(),
+                      given.getDurable(),
+                      given.getAutoDelete(),
+                      given.getInternal(),
+                      Structs.toMap(given.getArguments())))
               .thenApply(done -> DeclareExchangeResponse.getDefaultInstance());
         });
   }
@@ -142,17 +137,10 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
         call -> {
           String vhost = Replies.vhost(request.getVhost());
           String name = request.getName();
-          Authorization.access(broker.catalog(), call.user(), vhost).deleteExchange(name);
+          VhostOperations operations = operations(call, vhost, request.getPlan());
           return read(call, vhost, (catalog, vhosts) -> describe(catalog, vhost, name))
               .thenCompose(
-                  response ->
-                      response.getMissing()
-                          ? CompletableFuture.completedFuture(response)
-                          : changes
-                              .make(
-                                  new CatalogChange.DeleteExchange(vhost, name, false),
-                                  request.getPlan())
-                              .thenApply(done -> response));
+                  response -> operations.deleteExchange(name, false).thenApply(done -> response));
         });
   }
 
@@ -223,14 +211,17 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
         .build();
   }
 
+  /** Asks the latest catalog: the queue may just have been declared again, as exclusive. */
   @Override
   public void addBinding(AddBindingRequest request, StreamObserver<AddBindingResponse> observer) {
     replies.replyWith(
         observer,
         call -> {
-          BindingDefinition binding = binding(request.getBinding(), call);
-          return ExclusiveAccess.requireShared(broker, binding)
-              .thenCompose(shared -> changes.make(binding.toBind(), request.getPlan()))
+          BindingDefinition binding = binding(request.getBinding());
+          VhostOperations operations = operations(call, binding.vhost(), request.getPlan());
+          return broker
+              .refreshCatalog()
+              .thenCompose(refreshed -> operations.bind(binding))
               .thenApply(done -> AddBindingResponse.getDefaultInstance());
         });
   }
@@ -241,32 +232,25 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
     replies.replyWith(
         observer,
         call -> {
-          BindingDefinition binding = binding(request.getBinding(), call);
-          return ExclusiveAccess.requireShared(broker, binding)
-              .thenCompose(shared -> changes.make(binding.toUnbind(), request.getPlan()))
+          BindingDefinition binding = binding(request.getBinding());
+          VhostOperations operations = operations(call, binding.vhost(), request.getPlan());
+          return broker
+              .refreshCatalog()
+              .thenCompose(refreshed -> operations.unbind(binding))
               .thenApply(done -> RemoveBindingResponse.getDefaultInstance());
         });
   }
 
-  /** Checks that the caller may change it. */
-  private BindingDefinition binding(Binding given, Replies.Call call) {
+  private static BindingDefinition binding(Binding given) {
     if (given.getSource().isEmpty()) {
       throw Replies.invalid("missing source: the bindings of the default exchange cannot change");
     }
-    BindingDefinition binding =
-        new BindingDefinition(
-            Replies.vhost(given.getVhost()),
-            given.getSource(),
-            !given.getToExchange(),
-            given.getDestination(),
-            given.getRoutingKey(),
-            Structs.toMap(given.getArguments()));
-    Access access = Authorization.access(broker.catalog(), call.user(), binding.vhost());
-    if (binding.toQueue()) {
-      access.bindQueue(binding.destination(), binding.source(), binding.routingKey());
-    } else {
-      access.bindExchange(binding.destination(), binding.source(), binding.routingKey());
-    }
-    return binding;
+    return new BindingDefinition(
+        Replies.vhost(given.getVhost()),
+        given.getSource(),
+        !given.getToExchange(),
+        given.getDestination(),
+        given.getRoutingKey(),
+        Structs.toMap(given.getArguments()));
   }
 }

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.GetMessagesRequest;
 import io.quorate.admin.v1.GetMessagesResponse;
 import io.quorate.admin.v1.GetTransformedMessageRequest;
@@ -18,12 +19,10 @@ import io.quorate.admin.v1.PublishMessageRequest;
 import io.quorate.admin.v1.PublishMessageResponse;
 import io.quorate.admin.v1.ReleaseMode;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -38,15 +37,13 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
   private static final int MAX_NAMES = 100;
 
   private final Replies replies;
-  private final Broker broker;
+  private final Services services;
   private final Messages messages;
-  private final long getBytes;
 
-  MessageServiceImpl(Replies replies, Broker broker, Messages messages, SettingValues settings) {
+  MessageServiceImpl(Replies replies, Services services) {
     this.replies = replies;
-    this.broker = broker;
-    this.messages = messages;
-    this.getBytes = settings.get(AdminSettings.GET_BYTES);
+    this.services = services;
+    this.messages = services.messages();
   }
 
   @Override
@@ -71,7 +68,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
                   bodyBytes);
           String vhost = Replies.vhost(request.getVhost());
           return messages
-              .peek(Authorization.asClient(call.user(), vhost), vhost, request.getQueue(), options)
+              .peek(call.asClient(vhost), vhost, request.getQueue(), options)
               .thenApply(
                   page ->
                       PeekMessagesResponse.newBuilder()
@@ -90,7 +87,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
           String vhost = Replies.vhost(request.getVhost());
           return messages
               .publish(
-                  Authorization.asClient(call.user(), vhost),
+                  call.asClient(vhost),
                   vhost,
                   request.getExchange(),
                   request.getRoutingKey(),
@@ -110,7 +107,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
   /** Without those that were deleted meanwhile. */
   private List<String> names(List<QueueRef> queues) {
     return queues.stream()
-        .flatMap(queue -> Stream.ofNullable(broker.catalog().queue(queue.id())))
+        .flatMap(queue -> Stream.ofNullable(services.catalog().queue(queue.id())))
         .map(QueueDefinition::name)
         .sorted()
         .limit(MAX_NAMES)
@@ -132,11 +129,11 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
           String vhost = Replies.vhost(request.getVhost());
           return messages
               .get(
-                  Authorization.asClient(call.user(), vhost),
+                  call.asClient(vhost),
                   vhost,
                   request.getQueue(),
                   Math.max(1, max),
-                  getBytes,
+                  services.settings().get(AdminSettings.GET_BYTES),
                   release(request.getRelease()),
                   isAwaited(call))
               .thenApply(

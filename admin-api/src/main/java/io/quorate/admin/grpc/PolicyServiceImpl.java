@@ -1,8 +1,8 @@
 package io.quorate.admin.grpc;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.admin.definitions.CatalogChanges;
-import io.quorate.admin.service.Right;
+import io.quorate.admin.service.PolicyChanges;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.DeletePolicyRequest;
 import io.quorate.admin.v1.DeletePolicyResponse;
 import io.quorate.admin.v1.ListPoliciesRequest;
@@ -14,28 +14,24 @@ import io.quorate.admin.v1.SetPolicyRequest;
 import io.quorate.admin.v1.SetPolicyResponse;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /** Lists and changes policies. */
 final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
 
   private final Replies replies;
+  private final Services services;
   private final Broker broker;
-  private final CatalogChanges changes;
-  private final Executor executor;
+  private final PolicyChanges policies;
 
-  PolicyServiceImpl(Replies replies, Broker broker, CatalogChanges changes, Executor executor) {
+  PolicyServiceImpl(Replies replies, Services services) {
     this.replies = replies;
-    this.broker = broker;
-    this.changes = changes;
-    this.executor = executor;
+    this.services = services;
+    this.broker = services.broker();
+    this.policies = services.policies();
   }
 
   @Override
@@ -50,8 +46,7 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
                     refreshed ->
                         ListPoliciesResponse.newBuilder()
                             .addAllPolicies(
-                                broker.catalog().policies().stream()
-                                    .filter(one -> Right.canSee(call.user(), one.vhost()))
+                                policies.visibleTo(call.user()).stream()
                                     .map(PolicyServiceImpl::toMessage)
                                     .toList())
                             .build()));
@@ -63,15 +58,14 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
         observer,
         call -> {
           PolicyDefinition policy = toDefinition(request.getPolicy());
-          Authorization.requirePolicies(call.user(), policy.vhost(), policy.operator());
-          return changes
-              .make(new CatalogChange.PutPolicy(policy), request.getPlan())
+          return policies
+              .put(call.user(), policy, request.getPlan())
               .thenApplyAsync(
                   done ->
                       SetPolicyResponse.newBuilder()
                           .setQueues(broker.catalog().queuesOf(policy).size())
                           .build(),
-                  executor);
+                  services.executor());
         });
   }
 
@@ -82,37 +76,34 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
         observer,
         call -> {
           String vhost = Replies.vhost(request.getVhost());
-          Authorization.requirePolicies(call.user(), vhost, request.getOperator());
+          PolicyChanges.requireRight(call.user(), vhost, request.getOperator()); // before the scan
           return broker
               .refreshCatalog()
-              .thenApplyAsync(refreshed -> describe(vhost, request), executor)
+              .thenApplyAsync(refreshed -> describe(vhost, request), services.executor())
               .thenCompose(
                   response ->
-                      changes
-                          .make(
-                              new CatalogChange.DeletePolicy(
-                                  vhost, request.getName(), request.getOperator()),
+                      policies
+                          .delete(
+                              call.user(),
+                              vhost,
+                              request.getName(),
+                              request.getOperator(),
                               request.getPlan())
                           .thenApply(done -> response));
         });
   }
 
   private DeletePolicyResponse describe(String vhost, DeletePolicyRequest request) {
-    Predicate<@Nullable PolicyDefinition> isMeant =
-        policy ->
-            policy != null
-                && policy.vhost().equals(vhost)
-                && policy.name().equals(request.getName())
-                && policy.operator() == request.getOperator();
+    PolicyDefinition policy = policies.find(vhost, request.getName(), request.getOperator());
+    if (policy == null) {
+      return DeletePolicyResponse.newBuilder().setMissing(true).build();
+    }
     Catalog catalog = broker.catalog();
-    return DeletePolicyResponse.newBuilder()
-        .setMissing(catalog.policies().stream().noneMatch(isMeant))
-        .setQueues(
-            (int)
-                catalog.queues().stream()
-                    .filter(queue -> isMeant.test(catalog.policy(queue, request.getOperator())))
-                    .count())
-        .build();
+    long queues =
+        catalog.queues().stream()
+            .filter(queue -> policy.equals(catalog.policy(queue, policy.operator())))
+            .count();
+    return DeletePolicyResponse.newBuilder().setQueues((int) queues).build();
   }
 
   private static PolicyDefinition toDefinition(Policy policy) {

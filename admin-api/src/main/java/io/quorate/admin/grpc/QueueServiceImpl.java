@@ -1,15 +1,12 @@
 package io.quorate.admin.grpc;
 
-import com.google.gson.Gson;
-import com.google.gson.JsonObject;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.quorate.admin.definitions.Definitions;
-import io.quorate.admin.service.GroupViews;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueProblem;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.DeclareQueueRequest;
 import io.quorate.admin.v1.DeclareQueueResponse;
 import io.quorate.admin.v1.DeleteQueueRequest;
@@ -26,21 +23,22 @@ import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.Shard;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ClusterStatus.Group;
 import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.ExclusiveAccess;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 
 /** Lists, shows, purges and deletes queues. */
@@ -50,31 +48,15 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
   private static final int LISTED_VHOSTS = 10;
 
   private final Replies replies;
-  private final GroupViews groups;
+  private final Services services;
   private final Broker broker;
-  private final ClusterStatus status;
   private final SettingValues settings;
-  private final Executor executor;
-  private final QueueStatsCollector stats;
-  private final Definitions definitions;
 
-  QueueServiceImpl(
-      Replies replies,
-      GroupViews groups,
-      Broker broker,
-      ClusterStatus status,
-      Definitions definitions,
-      QueueStatsCollector stats,
-      SettingValues settings,
-      Executor executor) {
+  QueueServiceImpl(Replies replies, Services services) {
     this.replies = replies;
-    this.groups = groups;
-    this.broker = broker;
-    this.status = status;
-    this.settings = settings;
-    this.executor = executor;
-    this.stats = stats;
-    this.definitions = definitions;
+    this.services = services;
+    this.broker = services.broker();
+    this.settings = services.settings();
   }
 
   @Override
@@ -83,13 +65,16 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
         observer,
         call -> {
           QueuePage.check(request, settings);
-          Authorization.requireVisible(call.user(), request.getVhost());
+          Right.requireVisible(call.user(), request.getVhost());
           QueueFilter filter = QueueFilter.parse(request.getFilter(), broker.catalog());
           return requireVhost(request.getVhost())
               .thenComposeAsync(
                   known -> {
-                    QueuePage page = QueuePage.of(queuesOf(call.user()), request, filter, settings);
-                    return stats
+                    QueuePage page =
+                        QueuePage.of(
+                            services.queuesVisibleTo(call.user()), request, filter, settings);
+                    return services
+                        .stats()
                         .of(page.queues(), call.statsMs())
                         .thenApply(
                             queues ->
@@ -97,16 +82,8 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
                                     toMessages(queues.stream().filter(filter::matches).toList()),
                                     page.nextToken()));
                   },
-                  executor);
+                  services.executor());
         });
-  }
-
-  /** Those that a user sees. */
-  private List<QueueDefinition> queuesOf(UserDefinition user) {
-    List<QueueDefinition> all = broker.catalog().queues();
-    return Right.MONITORING.isOf(user)
-        ? all
-        : all.stream().filter(queue -> Right.canSee(user, queue.vhost())).toList();
   }
 
   private static ListQueuesResponse response(List<Queue> queues, String nextToken) {
@@ -120,11 +97,12 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
         call -> {
           String vhost = Replies.vhost(request.getVhost());
           String name = request.getName();
-          Authorization.requireVisible(call.user(), vhost);
+          Right.requireVisible(call.user(), vhost);
           if (name.isEmpty()) {
             throw Replies.invalid("missing name: expected the name of a queue");
           }
-          return find(call.user(), vhost, name).thenComposeAsync(q -> show(q, call), executor);
+          return find(call.user(), vhost, name)
+              .thenComposeAsync(q -> show(q, call), services.executor());
         });
   }
 
@@ -136,17 +114,11 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
         call -> {
           String vhost = Replies.vhost(request.getVhost());
           Map<String, Object> arguments = Structs.toMap(request.getArguments());
-          Authorization.access(broker.catalog(), call.user(), vhost)
-              .declareQueue(request.getName(), arguments);
-          JsonObject queue = new JsonObject();
-          queue.addProperty("vhost", vhost);
-          queue.addProperty("name", request.getName());
-          queue.addProperty("auto_delete", request.getAutoDelete());
-          queue.add("arguments", new Gson().toJsonTree(arguments));
-          boolean exists = broker.catalog().queue(vhost, request.getName()) != null;
-          return definitions
-              .put("queues", queue, request.getPlan())
-              .thenApply(done -> DeclareQueueResponse.newBuilder().setCreated(!exists).build());
+          return services
+              .operations(call.asClient(vhost), vhost, request.getPlan())
+              .putQueue(
+                  new NewQueue(request.getName(), true, false, request.getAutoDelete(), arguments))
+              .thenApply(isNew -> DeclareQueueResponse.newBuilder().setCreated(isNew).build());
         });
   }
 
@@ -156,14 +128,19 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
         observer,
         call -> {
           String vhost = Replies.vhost(request.getVhost());
-          Authorization.access(broker.catalog(), call.user(), vhost).readQueue(request.getName());
-          return find(call.user(), vhost, request.getName())
-              .thenApply(ExclusiveAccess::requireShared)
-              .thenCompose(
-                  queue ->
-                      request.getPlan()
-                          ? statsOf(queue, call).thenApply(QueueServiceImpl::ready)
-                          : broker.purge(queue.ref()))
+          String name = request.getName();
+          VhostOperations operations = services.operations(call.asClient(vhost), vhost, false);
+          CompletableFuture<Long> purged =
+              request.getPlan()
+                  ? operations.readableQueue(name).thenCompose(queue -> countReady(queue, call))
+                  : operations.purgeQueue(name);
+          return purged
+              .exceptionallyCompose(
+                  failure ->
+                      CompletableFuture.failedFuture(
+                          RefusedException.is(failure, RefusedException.Reason.NOT_FOUND)
+                              ? noQueue(call.user(), vhost, name)
+                              : failure))
               .thenApply(ready -> PurgeQueueResponse.newBuilder().setMessages(ready).build());
         });
   }
@@ -179,7 +156,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
                         new QueueRef(request.getNumber(), request.getShard()))
                     : find(call.user(), Replies.vhost(request.getVhost()), request.getName())
                         .thenApply(QueueDefinition::ref))
-                .thenCompose(status::quarantine)
+                .thenCompose(services.status()::quarantine)
                 .thenApply(
                     nodes ->
                         QuarantineQueueResponse.newBuilder().addAllRestartNodes(nodes).build()));
@@ -193,36 +170,49 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
         call -> {
           String vhost = Replies.vhost(request.getVhost());
           String name = request.getName();
-          Authorization.access(broker.catalog(), call.user(), vhost).deleteQueue(name);
+          VhostOperations operations = services.operations(call.asClient(vhost), vhost, false);
           return broker
               .refreshCatalog()
               .thenCompose(
-                  refreshed -> {
-                    QueueDefinition queue = broker.catalog().queue(vhost, name);
-                    return queue == null
-                        ? CompletableFuture.completedFuture(
-                            DeleteQueueResponse.newBuilder().setMissing(true).build())
-                        : delete(ExclusiveAccess.requireShared(queue), request.getPlan(), call);
-                  });
+                  refreshed ->
+                      request.getPlan()
+                          ? operations
+                              .deletableQueue(name)
+                              .thenCompose(queue -> planDeletion(queue, call))
+                          : operations
+                              .deleteQueue(name, DeleteCondition.NONE)
+                              .thenApply(QueueServiceImpl::deleted));
         });
   }
 
-  private CompletableFuture<DeleteQueueResponse> delete(
-      QueueDefinition queue, boolean plan, Replies.Call call) {
-    return plan
-        ? statsOf(queue, call)
-            .thenApply(
-                known -> {
-                  DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
-                  QueueStats counts = known.stats();
-                  if (counts != null) {
-                    response.setConsumers(counts.consumers()).setMessages(counts.messages());
-                  }
-                  return response.build();
-                })
-        : broker
-            .delete(queue.ref(), DeleteCondition.NONE)
-            .thenApply(ready -> DeleteQueueResponse.newBuilder().setMessages(ready).build());
+  /**
+   * @param ready empty if there was no such queue
+   */
+  private static DeleteQueueResponse deleted(Optional<Long> ready) {
+    DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
+    ready.ifPresent(response::setMessages);
+    return response.setMissing(ready.isEmpty()).build();
+  }
+
+  private CompletableFuture<DeleteQueueResponse> planDeletion(
+      Optional<QueueDefinition> queue, Replies.Call call) {
+    if (queue.isEmpty()) {
+      return CompletableFuture.completedFuture(deleted(Optional.empty()));
+    }
+    return statsOf(queue.get(), call)
+        .thenApply(
+            known -> {
+              DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
+              QueueStats counts = known.stats();
+              if (counts != null) {
+                response.setConsumers(counts.consumers()).setMessages(counts.messages());
+              }
+              return response.build();
+            });
+  }
+
+  private CompletableFuture<Long> countReady(QueueDefinition queue, Replies.Call call) {
+    return statsOf(queue, call).thenApply(QueueServiceImpl::ready);
   }
 
   private static long ready(QueueStatsCollector.Figures queue) {
@@ -235,7 +225,8 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
 
   private CompletableFuture<QueueStatsCollector.Figures> statsOf(
       QueueDefinition queue, Replies.Call call) {
-    return stats
+    return services
+        .stats()
         .of(List.of(queue), call.statsMs())
         .thenApply(
             found -> {
@@ -248,22 +239,23 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
 
   /** Refreshes this node's catalog before it reports that the queue does not exist. */
   private CompletableFuture<QueueDefinition> find(UserDefinition user, String vhost, String name) {
-    return broker.find(
-        () -> broker.catalog().queue(vhost, name),
-        () ->
-            broker.catalog().vhost(vhost) == null
-                ? noVhost(vhost)
-                : Replies.noQueue(broker.catalog(), user, vhost, name));
+    return broker.find(() -> broker.catalog().queue(vhost, name), () -> noQueue(user, vhost, name));
+  }
+
+  private RuntimeException noQueue(UserDefinition user, String vhost, String name) {
+    return broker.catalog().vhost(vhost) == null
+        ? noVhost(vhost)
+        : Replies.noQueue(broker.catalog(), user, vhost, name);
   }
 
   private CompletableFuture<GetQueueResponse> show(QueueDefinition queue, Replies.Call call) {
     CompletableFuture<List<Queue>> queues =
-        stats.of(List.of(queue), call.statsMs()).thenApply(this::toMessages);
-    Group group = queue.ref().replicated() ? groups.local(queue.ref().shard()) : null;
+        services.stats().of(List.of(queue), call.statsMs()).thenApply(this::toMessages);
+    Group group = queue.ref().replicated() ? services.groups().local(queue.ref().shard()) : null;
     CompletableFuture<Shard> shard =
         group == null
             ? CompletableFuture.completedFuture(Shard.getDefaultInstance())
-            : groups.view(group, call.statsMs());
+            : services.groups().view(group, call.statsMs());
     return queues.thenCombine(
         shard,
         (found, view) -> {

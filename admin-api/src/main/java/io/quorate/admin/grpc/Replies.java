@@ -7,8 +7,10 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.Right;
 import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -28,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Sends the results of futures as gRPC replies, and failures as status codes. */
-public final class Replies {
+final class Replies {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replies.class);
 
@@ -52,7 +54,13 @@ public final class Replies {
    * @param callMs after which the call fails
    * @param statsMs after which the reply is sent without the missing statistics
    */
-  record Call(UserDefinition user, long callMs, long statsMs) {}
+  record Call(UserDefinition user, long callMs, long statsMs) {
+
+    /** The caller as a client: a user has its permissions, and the operator all. */
+    UserDefinition asClient(String vhost) {
+      return user.name().isEmpty() ? user.withPermissions(vhost, Permissions.ALL) : user;
+    }
+  }
 
   /** Runs a call and sends the result of its future. */
   <T> void replyWith(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
@@ -129,7 +137,7 @@ public final class Replies {
    *
    * @param callMs after which the call failed, if it did not end in time
    */
-  public static Status status(Throwable raw, long callMs) {
+  static Status status(Throwable raw, long callMs) {
     Status status = fullStatus(RefusedException.cause(raw), callMs);
     String text = status.getDescription();
     return text == null || text.length() <= MAX_TEXT
@@ -143,6 +151,9 @@ public final class Replies {
     }
     if (error instanceof RefusedException e) {
       return code(e.reason()).withDescription(e.getMessage());
+    }
+    if (error instanceof LoginRefusedException) {
+      return Status.UNAUTHENTICATED.withDescription(error.getMessage());
     }
     if (error instanceof TimeoutException) {
       return Status.DEADLINE_EXCEEDED.withDescription(
@@ -168,11 +179,11 @@ public final class Replies {
     return given.isEmpty() ? "/" : given;
   }
 
-  public static StatusRuntimeException invalid(String text) {
+  static StatusRuntimeException invalid(String text) {
     return Status.INVALID_ARGUMENT.withDescription(text).asRuntimeException();
   }
 
-  public static StatusRuntimeException notFound(String text) {
+  static StatusRuntimeException notFound(String text) {
     return Status.NOT_FOUND.withDescription(text).asRuntimeException();
   }
 
@@ -193,9 +204,5 @@ public final class Replies {
                     "queue '%s' does not exist in virtual host '%s', but in '%s': add --vhost %s"
                         .formatted(name, vhost, other, other)))
         .orElseGet(() -> noQueue(vhost, name));
-  }
-
-  public static StatusRuntimeException precondition(String text) {
-    return Status.FAILED_PRECONDITION.withDescription(text).asRuntimeException();
   }
 }

@@ -7,16 +7,17 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.quorate.admin.definitions.JsonItem;
-import io.quorate.admin.grpc.Authorization;
 import io.quorate.admin.service.Right;
-import io.quorate.raftqueue.api.Access;
-import io.quorate.raftqueue.api.Broker;
+import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *     and the reply
  */
 record Call(
-    Broker broker,
+    Services services,
     UserDefinition user,
     Map<String, String> path,
     Map<String, String> query,
@@ -77,7 +78,7 @@ record Call(
   }
 
   Catalog catalog() {
-    return broker.catalog();
+    return services.catalog();
   }
 
   /** Whether the user may see a virtual host. */
@@ -85,22 +86,31 @@ record Call(
     return Right.canSee(user, vhost);
   }
 
-  /** The rights that the user has in AMQP. */
-  Access access() {
-    Access access = Access.of(catalog(), user, vhost());
-    if (access == null) {
-      throw HttpError.notAuthorised(
-          "access to vhost '%s' refused for user '%s'".formatted(vhost(), user.name()));
-    }
-    return access;
+  /** Whether the user may see a virtual host, and the path names this one or none. */
+  boolean isAbout(String vhost) {
+    return sees(vhost) && matches("vhost", vhost);
   }
 
-  void requirePolicies(boolean isOperatorPolicy) {
-    Authorization.requirePolicies(user, vhost(), isOperatorPolicy);
+  /** Whether a named part of the path has a value, or the path has no such part. */
+  boolean matches(String name, String value) {
+    return path.getOrDefault(name, value).equals(value);
+  }
+
+  /** The virtual host in the path; without one, all that the user may see. */
+  Stream<VhostDefinition> vhosts() {
+    return catalog().vhosts().stream().filter(vhost -> isAbout(vhost.name()));
+  }
+
+  /**
+   * In the virtual host of the path, with the permissions that the user has in AMQP. The login for
+   * a change has just refreshed the catalog.
+   */
+  VhostOperations operations() {
+    return services.operations(user, vhost(), false);
   }
 
   /** Looks again in the latest catalog before it fails with 404. */
   <T> CompletableFuture<T> find(Supplier<@Nullable T> look, String reason) {
-    return broker.find(look, () -> HttpError.notFound(reason));
+    return services.broker().find(look, () -> HttpError.notFound(reason));
   }
 }

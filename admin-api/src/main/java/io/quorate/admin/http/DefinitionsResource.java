@@ -1,24 +1,27 @@
 package io.quorate.admin.http;
 
+import static io.quorate.admin.service.Right.ADMINISTRATOR;
+
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.Services;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Export and import of definitions, in RabbitMQ's format. */
-final class DefinitionsResource {
+record DefinitionsResource(Services services) implements Routes.Resource {
 
-  static final Schema DEFINITIONS =
-      Schema.of(
-          "Definitions",
+  /** A file is written as a stream, so it has no record. */
+  private static final List<String> FIELDS =
+      List.of(
           "rabbit_version string",
           "rabbitmq_version string",
           "product_name string",
@@ -43,35 +46,46 @@ final class DefinitionsResource {
           "metadata object?",
           "limits array?");
 
-  static final Schema REPORT =
-      Schema.of(
-          "ImportReport",
-          "applied boolean",
-          "counts object",
-          "changed array",
-          "refused array",
-          "warnings array");
+  record ImportReportView(
+      boolean applied,
+      Map<String, Counts> counts,
+      List<String> changed,
+      List<String> refused,
+      List<String> warnings) {}
+
+  record Counts(int created, int changed, int unchanged) {}
 
   private static final String WARNINGS = "Quorate-Warnings";
 
   /** Proxies refuse replies with more than 4 KiB of headers. */
   private static final int MAX_HEADER = 2_000;
 
-  private final Services services;
-
-  DefinitionsResource(Services services) {
-    this.services = services;
+  @Override
+  public void addTo(Routes routes) {
+    Schema file = new Schema("Definitions", false, null, FIELDS);
+    String one = "/definitions/:vhost";
+    routes
+        .get("/definitions", ADMINISTRATOR, "exports definitions")
+        .query("download string")
+        .object(file, this::export);
+    routes
+        .get(one, ADMINISTRATOR, "exports a virtual host")
+        .query("download string")
+        .object(file, this::export);
+    addImport(routes, "/definitions", "imports definitions");
+    addImport(routes, one, "imports into a virtual host");
   }
 
-  CompletableFuture<Reply> export(Call call) {
-    return export(call, null);
+  private void addImport(Routes routes, String path, String summary) {
+    routes
+        .post(path, ADMINISTRATOR, summary + "; with dry_run only says what would happen")
+        .query("dry_run boolean", "skip_refused boolean")
+        .body(FIELDS.stream().map(field -> field.replace("?", "") + "?").toArray(String[]::new))
+        .reply(Map.of(204, Schema.NONE, 200, Schema.of(ImportReportView.class)), this::put);
   }
 
-  CompletableFuture<Reply> exportVhost(Call call) {
-    return export(call, call.vhost());
-  }
-
-  private CompletableFuture<Reply> export(Call call, @Nullable String vhost) {
+  private CompletableFuture<Reply> export(Call call) {
+    String vhost = call.path().get("vhost");
     return services
         .broker()
         .refreshCatalog()
@@ -98,22 +112,25 @@ final class DefinitionsResource {
     return "attachment; filename=\"" + name.replaceAll("[^\\w .-]", "_") + "\"";
   }
 
-  CompletableFuture<Reply> put(Call call) {
-    return put(call, null);
-  }
-
-  CompletableFuture<Reply> putVhost(Call call) {
-    return put(call, call.vhost());
-  }
-
-  private CompletableFuture<Reply> put(Call call, @Nullable String vhost) {
+  private CompletableFuture<Reply> put(Call call) {
+    String vhost = call.path().get("vhost");
     boolean isPlan = call.flag("dry_run");
     return services
         .definitions()
         .importFrom(
             new StringReader(call.text()),
             new Definitions.Options(vhost, isPlan, call.flag("skip_refused")))
-        .thenApply(report -> isPlan ? Reply.ok(report.toJson()) : applied(report));
+        .thenApply(report -> isPlan ? Reply.ok(describe(report)) : applied(report));
+  }
+
+  private static ImportReportView describe(ImportReport report) {
+    Map<String, Counts> counts = new LinkedHashMap<>();
+    report
+        .counts()
+        .forEach(
+            (kind, n) -> counts.put(kind, new Counts(n.created(), n.changed(), n.unchanged())));
+    return new ImportReportView(
+        report.isApplied(), counts, report.changed(), report.refused(), report.warnings());
   }
 
   private static Reply applied(ImportReport report) {
@@ -125,7 +142,7 @@ final class DefinitionsResource {
         Stream.concat(report.refused().stream(), report.warnings().stream()).toList();
     return omitted.isEmpty()
         ? Reply.NO_CONTENT
-        : new Reply(204, null, null, Map.of(WARNINGS, header(omitted)));
+        : Reply.NO_CONTENT.withHeader(WARNINGS, header(omitted));
   }
 
   /** Clients of RabbitMQ expect no body, so a header has the warnings, as far as they fit. */

@@ -5,9 +5,10 @@ import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One line of the table of endpoints.
+ * A method and a path, with what docs/openapi.json says about them. {@link Routes} makes them.
  *
  * @param path below {@code /api}. The virtual host that {@code :vhost} names has to exist, and the
  *     user to have rights in it
@@ -33,22 +34,25 @@ record Endpoint(
   }
 
   /**
-   * The fields of a reply.
+   * The body of a reply.
    *
-   * @param name of the schema in openapi.json; empty for a reply without a body
+   * @param name in openapi.json; empty for a reply without a body
    * @param isList whether the reply is an array of such objects
-   * @param fields as in {@code body}; types are those of JSON schema, and {@code rate}
+   * @param type the record that is sent; null for a file, which has {@code fields} instead
+   * @param fields as in {@code body}
    */
-  record Schema(String name, boolean isList, List<String> fields) {
+  record Schema(
+      String name, boolean isList, @Nullable Class<? extends Record> type, List<String> fields) {
 
-    static final Schema NONE = new Schema("", false, List.of());
+    static final Schema NONE = new Schema("", false, null, List.of());
 
-    static Schema of(String name, String... fields) {
-      return new Schema(name, false, List.of(fields));
+    /** The record {@code QueueView} is the schema {@code Queue}. */
+    static Schema of(Class<? extends Record> type) {
+      return new Schema(type.getSimpleName().replace("View", ""), false, type, List.of());
     }
 
     Schema list() {
-      return new Schema(name, true, fields);
+      return new Schema(name, true, type, fields);
     }
   }
 

@@ -1,7 +1,14 @@
 package io.quorate.admin.http;
 
+import static io.quorate.admin.service.Right.MANAGEMENT;
+import static io.quorate.admin.service.Right.OPEN;
+
 import com.google.gson.JsonObject;
 import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.Json;
+import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ClusterStatus.Group;
 import io.quorate.raftqueue.api.Problem;
@@ -19,27 +26,76 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Health checks: the status is 200, or 503 with a reason. */
-final class HealthResource {
+record HealthResource(Services services, LocalNode local, @Nullable ServerTls tls)
+    implements Routes.Resource {
 
-  static final Schema STATUS =
-      Schema.of(
-          "Status",
-          "status string",
-          "port integer?",
-          "protocol string?",
-          "connections integer?",
-          "limit integer?");
+  record StatusView(
+      String status,
+      @Nullable Integer port,
+      @Nullable String protocol,
+      @Nullable Integer connections,
+      @Nullable Integer limit) {}
 
-  static final Schema FAILURE = Schema.of("FailedCheck", "status string", "reason string");
+  /** Each check adds its own details. */
+  record FailedCheckView(String status, String reason) {}
 
-  private final Services services;
+  private static final StatusView OK = new StatusView("ok", null, null, null, null);
 
-  HealthResource(Services services) {
-    this.services = services;
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get("/aliveness-test/:vhost", MANAGEMENT, "whether queues can be used")
+        .oneLater(StatusView.class, this::aliveness);
+    check(routes, "alarms", MANAGEMENT, "no node has an alarm", this::alarms);
+    check(routes, "local-alarms", MANAGEMENT, "this node has no alarm", this::localAlarms);
+    // a virtual host is in the catalog, so none can be down by itself
+    check(routes, "virtual-hosts", MANAGEMENT, "all virtual hosts run", call -> healthy(OK));
+    check(
+        routes,
+        "node-is-quorum-critical",
+        MANAGEMENT,
+        "this node can be stopped",
+        this::quorumCritical);
+    check(
+        routes,
+        "port-listener/:port",
+        MANAGEMENT,
+        "this node has an open port",
+        this::portListener);
+    check(
+        routes,
+        "protocol-listener/:protocol",
+        MANAGEMENT,
+        "this node speaks a protocol",
+        this::protocolListener);
+    check(routes, "ready-to-serve-clients", OPEN, "this node accepts clients", this::ready);
+    check(routes, "is-in-service", OPEN, "this node accepts clients", this::ready);
+    check(routes, "reached-target-cluster-size", OPEN, "all nodes are reachable", this::allNodes);
+    check(
+        routes,
+        "below-node-connection-limit",
+        OPEN,
+        "this node accepts another connection",
+        this::belowConnectionLimit);
+    check(
+        routes,
+        "certificate-expiration/:within/:unit",
+        MANAGEMENT,
+        "the certificate of this node is valid for so many days, weeks, months or years",
+        this::certificate);
+  }
+
+  private static void check(
+      Routes routes, String name, Right right, String summary, Endpoint.Action action) {
+    routes
+        .get("/health/checks/" + name, right, summary)
+        .reply(
+            Map.of(200, Schema.of(StatusView.class), 503, Schema.of(FailedCheckView.class)),
+            action);
   }
 
   /** Whether queues can be declared and used: the catalog and all shards have a leader. */
-  CompletableFuture<Reply> aliveness(Call call) {
+  private CompletableFuture<StatusView> aliveness(Call call) {
     return services
         .broker()
         .refreshCatalog()
@@ -50,15 +106,15 @@ final class HealthResource {
                   throw HttpError.unavailable(group.name() + " has no leader");
                 }
               }
-              return Reply.ok(Json.object("status", "ok"));
+              return OK;
             });
   }
 
-  CompletableFuture<Reply> alarms(Call call) {
+  private CompletableFuture<Reply> alarms(Call call) {
     return alarms(services.status().nodes());
   }
 
-  CompletableFuture<Reply> localAlarms(Call call) {
+  private CompletableFuture<Reply> localAlarms(Call call) {
     return alarms(
         services.status().nodes().stream()
             .filter(node -> node.id() == services.status().nodeId())
@@ -71,28 +127,21 @@ final class HealthResource {
       node.alarms()
           .forEach(alarm -> alarms.add(Json.object("node", node.name(), "resource", alarm)));
     }
-    return alarms.isEmpty() ? healthy() : failed("alarms block publishers", "alarms", alarms);
+    return alarms.isEmpty() ? healthy(OK) : failed("alarms block publishers", "alarms", alarms);
   }
 
-  private static CompletableFuture<Reply> healthy(@Nullable Object... details) {
-    JsonObject body = Json.object("status", "ok");
-    Json.object(details).asMap().forEach(body::add);
-    return CompletableFuture.completedFuture(Reply.ok(body));
+  private static CompletableFuture<Reply> healthy(StatusView status) {
+    return CompletableFuture.completedFuture(Reply.ok(status));
   }
 
   private static CompletableFuture<Reply> failed(String reason, @Nullable Object... details) {
-    JsonObject body = Json.object("status", "failed", "reason", reason);
+    JsonObject body = Json.ofRecord(new FailedCheckView("failed", reason));
     Json.object(details).asMap().forEach(body::add);
     return CompletableFuture.completedFuture(new Reply(503, body.toString(), null, Map.of()));
   }
 
-  /** A virtual host is in the catalog, so none can be down by itself. */
-  CompletableFuture<Reply> virtualHosts(Call call) {
-    return healthy();
-  }
-
   /** Whether shards would lose their majority with this node. */
-  CompletableFuture<Reply> quorumCritical(Call call) {
+  private CompletableFuture<Reply> quorumCritical(Call call) {
     int self = services.status().nodeId();
     List<Problem> problems = services.status().problems();
     List<JsonObject> critical = new ArrayList<>();
@@ -113,13 +162,13 @@ final class HealthResource {
       }
     }
     return critical.isEmpty()
-        ? healthy()
+        ? healthy(OK)
         : failed("queues would have no majority without this node", "queues", critical);
   }
 
-  CompletableFuture<Reply> portListener(Call call) {
+  private CompletableFuture<Reply> portListener(Call call) {
     List<Integer> open =
-        services.node().listeners().stream().map(LocalNode.Listener::port).distinct().toList();
+        local.listeners().stream().map(LocalNode.Listener::port).distinct().toList();
     int port;
     try {
       port = Integer.parseInt(call.path("port"));
@@ -127,11 +176,11 @@ final class HealthResource {
       throw HttpError.badRequest("invalid port: expected a number, got " + call.path("port"));
     }
     return open.contains(port)
-        ? healthy("port", port)
+        ? healthy(new StatusView("ok", port, null, null, null))
         : failed("no listener on this port", "missing", port, "ports", open);
   }
 
-  CompletableFuture<Reply> protocolListener(Call call) {
+  private CompletableFuture<Reply> protocolListener(Call call) {
     String given = call.path("protocol");
     String protocol =
         switch (given) {
@@ -140,38 +189,37 @@ final class HealthResource {
           default -> given;
         };
     List<String> open =
-        services.node().listeners().stream().map(LocalNode.Listener::protocol).distinct().toList();
+        local.listeners().stream().map(LocalNode.Listener::protocol).distinct().toList();
     return open.contains(protocol)
-        ? healthy("protocol", given)
+        ? healthy(new StatusView("ok", null, given, null, null))
         : failed("no listener for this protocol", "missing", List.of(given), "protocols", open);
   }
 
   /** Whether this node accepts clients. */
-  CompletableFuture<Reply> ready(Call call) {
-    return services.node().listeners().stream().anyMatch(one -> one.protocol().equals("amqp"))
-        ? healthy()
+  private CompletableFuture<Reply> ready(Call call) {
+    return local.listeners().stream().anyMatch(one -> one.protocol().equals("amqp"))
+        ? healthy(OK)
         : failed("the node does not accept clients yet");
   }
 
-  CompletableFuture<Reply> allNodes(Call call) {
+  private CompletableFuture<Reply> allNodes(Call call) {
     List<String> missing =
         services.status().nodes().stream()
             .filter(node -> !node.reachable())
             .map(ClusterStatus.Node::name)
             .toList();
-    return missing.isEmpty() ? healthy() : failed("nodes are unreachable", "missing", missing);
+    return missing.isEmpty() ? healthy(OK) : failed("nodes are unreachable", "missing", missing);
   }
 
-  CompletableFuture<Reply> belowConnectionLimit(Call call) {
-    int limit = services.node().figures().maxConnections();
-    return services
-        .node()
+  private CompletableFuture<Reply> belowConnectionLimit(Call call) {
+    int limit = local.figures().maxConnections();
+    return local
         .connections()
         .list()
         .thenCompose(
             open ->
                 open.size() < limit
-                    ? healthy("connections", open.size(), "limit", limit)
+                    ? healthy(new StatusView("ok", null, null, open.size(), limit))
                     : failed(
                         "the node has the maximum number of connections",
                         "connections",
@@ -181,20 +229,19 @@ final class HealthResource {
   }
 
   /** Whether the certificate of this node is valid for some time. */
-  CompletableFuture<Reply> certificate(Call call) {
-    ServerTls tls = services.tls();
+  private CompletableFuture<Reply> certificate(Call call) {
     Instant end = tls == null ? Instant.MAX : tls.expires();
     if (end.isAfter(later(call.path("within"), call.path("unit")))) {
-      return healthy();
+      return healthy(OK);
     }
     List<JsonObject> expired =
-        services.node().listeners().stream()
+        local.listeners().stream()
             .filter(one -> one.protocol().endsWith("/ssl") || one.protocol().startsWith("https"))
             .map(
                 one ->
                     Json.object(
                         "node",
-                        services.name(services.status().nodeId()),
+                        services.ownName(),
                         "protocol",
                         one.protocol(),
                         "port",

@@ -1,7 +1,5 @@
 package io.quorate.admin.http;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ClusterStatus;
@@ -26,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class History {
 
-  /** The report of a node with the totals of its messages. */
-  static final String MESSAGES = "messages";
-
   private static final long TIMEOUT_MS = 3_000;
 
   /** A queue that has not changed for so long can lose its history to one that has traffic. */
@@ -44,7 +39,7 @@ final class History {
   /** Messages since this node began to count, by name; and what each node had counted last. */
   private final Map<String, Long> sums = new HashMap<>();
 
-  private final Map<Integer, JsonObject> counts = new HashMap<>();
+  private final Map<Integer, Map<String, Long>> counts = new HashMap<>();
 
   /** By shard: a shard that does not reply counts as it was. */
   private final Map<Integer, QueueStats> totals = new HashMap<>();
@@ -80,7 +75,7 @@ final class History {
     long second = System.currentTimeMillis() / 1000;
     long step = second - second % Series.STEP;
     reports
-        .all(new NodeReports.Request(MESSAGES, Map.of()), TIMEOUT_MS)
+        .all(NodeReports.MESSAGES, TIMEOUT_MS)
         .thenAcceptBoth(busiest(maxQueues), (messages, shards) -> add(step, messages, shards));
   }
 
@@ -114,7 +109,9 @@ final class History {
   }
 
   private synchronized void add(
-      long second, Map<Integer, JsonElement> messages, Map<Integer, Map<Long, QueueStats>> shards) {
+      long second,
+      Map<Integer, Map<String, Long>> messages,
+      Map<Integer, Map<Long, QueueStats>> shards) {
     shards.forEach(
         (shard, found) -> {
           totals.put(shard, found.getOrDefault(0L, QueueStats.EMPTY));
@@ -138,17 +135,15 @@ final class History {
   }
 
   /** Adds what each node has counted since its last reply. */
-  private Map<String, Long> count(Map<Integer, JsonElement> messages) {
+  private Map<String, Long> count(Map<Integer, Map<String, Long>> messages) {
     boolean isFirst = sums.isEmpty();
     messages.forEach(
-        (node, reply) -> {
-          JsonObject now = reply.getAsJsonObject();
-          JsonObject known = counts.put(node, now);
-          JsonObject last = known != null ? known : isFirst ? new JsonObject() : now;
-          for (String name : now.keySet()) {
-            long counted = last.has(name) ? last.get(name).getAsLong() : 0;
-            sums.merge(name, increase(counted, now.get(name).getAsLong()), Long::sum);
-          }
+        (node, now) -> {
+          Map<String, Long> known = counts.put(node, now);
+          Map<String, Long> last = known != null ? known : isFirst ? Map.<String, Long>of() : now;
+          now.forEach(
+              (name, count) ->
+                  sums.merge(name, increase(last.getOrDefault(name, 0L), count), Long::sum));
         });
     return sums;
   }

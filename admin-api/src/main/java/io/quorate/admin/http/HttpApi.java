@@ -1,25 +1,13 @@
 package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
-import io.grpc.Status;
-import io.netty.util.concurrent.DefaultThreadFactory;
-import io.quorate.admin.OperatorKey;
-import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.DefinitionsText;
-import io.quorate.admin.service.AdminLogin;
 import io.quorate.admin.service.AdminSettings;
-import io.quorate.admin.service.Clients;
-import io.quorate.admin.service.GroupViews;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
-import io.quorate.admin.service.Maintenance;
-import io.quorate.admin.service.NodeReports;
-import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.AuditLog;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ClusterStatus;
-import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.ServerTls;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -27,13 +15,8 @@ import io.quorate.raftqueue.settings.SettingValues;
 import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.Cookie;
-import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.AllowForwardHeaders;
 import io.vertx.ext.web.RequestBody;
 import io.vertx.ext.web.Route;
@@ -42,17 +25,13 @@ import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
 import io.vertx.ext.web.handler.CorsHandler;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -62,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP API of a node, with the rules for all {@link Endpoints}: logins, rights, limits, errors.
+ * The HTTP API of a node, with the rules for all {@link Routes}: limits, timeouts, the audit log.
  * Every node replies for the whole cluster. Calls hold no thread while they wait for other nodes.
  * Thread-safe.
  */
@@ -70,83 +49,39 @@ public final class HttpApi implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
 
-  /** Enough to compute replies. */
-  private static final int THREADS = 2;
-
   private static final long SAMPLE_MS = Series.STEP * 1_000L;
 
   /** For the export or the import of all definitions. */
   private static final long FILE_TIMEOUT_MS = 300_000;
 
-  /** RabbitMQ's: some clients have their password for this realm only. */
-  private static final String REALM = "Basic realm=\"RabbitMQ Management\"";
-
   /** Characters of a request in the audit log. */
   private static final int MAX_DETAILS = 1_000;
 
-  private static final UserDefinition NO_USER =
-      new UserDefinition("", null, Set.of(), Map.of(), Map.of(), UserDefinition.NEW);
-
+  private final Services services;
   private final SettingValues settings;
-  private final @Nullable ServerTls tls;
-  private final AdminLogin login;
-  private final Broker broker;
+  private final Executor executor;
+  private final HttpLogin login;
   private final Semaphore permits;
-  private final ExecutorService executor =
-      Executors.newFixedThreadPool(THREADS, new DefaultThreadFactory("http-api", true));
   private final WebServer server = new WebServer();
   private final List<Endpoint> endpoints;
-  private final Sessions sessions;
   private int port;
 
-  private HttpApi(
-      SettingValues settings,
-      @Nullable ServerTls tls,
-      Broker broker,
-      ClusterStatus status,
-      Messages messages,
-      OperatorKey key,
-      LocalNode node) {
-    this.settings = settings;
-    this.tls = tls;
-    this.broker = broker;
-    this.login = new AdminLogin(settings, broker, key);
+  private HttpApi(@Nullable ServerTls tls, Services services, LocalNode node) {
+    this.services = services;
+    this.settings = services.settings();
+    this.executor = services.executor();
     this.permits = new Semaphore(settings.get(AdminSettings.MAX_CALLS));
-    Map<String, NodeReports.Reporter> reporters = new HashMap<>();
-    GroupViews groups = new GroupViews(status, executor);
-    NodeReports reports = new NodeReports(status, executor);
+    ClusterStatus status = services.status();
     History history =
-        new History(broker, status, reports, settings.get(HttpSettings.HISTORY_QUEUES));
-    Definitions definitions = new Definitions(broker, executor);
-    Services services =
-        new Services(
-            broker,
+        new History(
+            services.broker(),
             status,
-            groups,
-            new QueueStatsCollector(groups, broker, executor),
-            definitions,
-            definitions.changes(),
-            reports,
-            new Clients(broker, reports),
-            new Maintenance(groups, broker, status),
-            history,
-            node,
-            tls,
-            executor);
-    ClusterResource cluster = new ClusterResource(services);
-    ClientResource clients = new ClientResource(services);
-    reporters.putAll(cluster.reporters());
-    reporters.putAll(clients.reporters());
-    reports.replyWith(reporters);
-    this.sessions =
+            services.reports(),
+            settings.get(HttpSettings.HISTORY_QUEUES));
+    Sessions sessions =
         new Sessions(status.nodeId(), tls != null, settings.get(HttpSettings.SESSION).toNanos());
-    this.endpoints =
-        Endpoints.of(
-            services,
-            cluster,
-            clients,
-            new ConsoleResource(
-                services, messages, sessions, settings.get(AdminSettings.GET_BYTES)));
+    this.login = new HttpLogin(services.login(), sessions, tls);
+    this.endpoints = Routes.of(services, node, history, sessions, tls);
     long untilStep = SAMPLE_MS - System.currentTimeMillis() % SAMPLE_MS; // as on the other nodes
     server.vertx().setPeriodic(untilStep, SAMPLE_MS, timer -> executor.execute(history::sample));
   }
@@ -159,21 +94,13 @@ public final class HttpApi implements AutoCloseable {
    * @throws IOException if the port cannot be opened
    */
   public static HttpApi start(
-      String host,
-      SettingValues settings,
-      @Nullable ServerTls tls,
-      int maxConnections,
-      Broker broker,
-      ClusterStatus status,
-      Messages messages,
-      OperatorKey key,
-      LocalNode node)
+      String host, @Nullable ServerTls tls, int maxConnections, Services services, LocalNode node)
       throws IOException {
-    HttpApi api = new HttpApi(settings, tls, broker, status, messages, key, node);
+    HttpApi api = new HttpApi(tls, services, node);
     try {
       api.port =
           api.server.listen(
-              host, settings.get(HttpSettings.PORT), tls, maxConnections, api.router());
+              host, api.settings.get(HttpSettings.PORT), tls, maxConnections, api.router());
       LOG.info("HTTP API listens on {}:{}", host, api.port);
       return api;
     } catch (IOException e) {
@@ -194,7 +121,7 @@ public final class HttpApi implements AutoCloseable {
         BodyHandler.create(false).setBodyLimit(settings.get(HttpSettings.BODY_BYTES));
     BodyHandler file =
         BodyHandler.create(false).setBodyLimit(settings.get(AdminSettings.DEFINITIONS_BYTES));
-    Handler<RoutingContext> onFailure = HttpApi::onFailure;
+    Handler<RoutingContext> onFailure = Responses::onFailure;
     for (Endpoint endpoint : endpoints) {
       // one route for each step: Vert.x wants the body to be read first within a route
       Supplier<Route> route =
@@ -207,10 +134,13 @@ public final class HttpApi implements AutoCloseable {
       route.get().handler(context -> readBody(context, endpoint.isFile() ? file : body));
       route.get().handler(context -> run(context, endpoint));
     }
-    router.errorHandler(404, context -> fail(context, HttpError.notFound("Object Not Found")));
+    router.errorHandler(
+        404, context -> Responses.fail(context, HttpError.notFound("Object Not Found")));
     router.errorHandler(
         405,
-        context -> fail(context, new HttpError(405, "method_not_allowed", "Method Not Allowed")));
+        context ->
+            Responses.fail(
+                context, new HttpError(405, "method_not_allowed", "Method Not Allowed")));
     return router;
   }
 
@@ -240,7 +170,7 @@ public final class HttpApi implements AutoCloseable {
   /** Reads nothing of the body yet, so strangers take no memory. */
   private void authenticate(RoutingContext context, Endpoint endpoint) {
     if (!permits.tryAcquire()) {
-      fail(
+      Responses.fail(
           context,
           HttpError.unavailable(
               "too many concurrent calls: expected at most %d; try again, or use another node"
@@ -250,14 +180,7 @@ public final class HttpApi implements AutoCloseable {
     context.addEndHandler(ended -> permits.release());
     HttpServerRequest request = context.request();
     request.pause();
-    AdminLogin.Client client = client(request);
-    String name = endpoint.method() + " " + endpoint.path();
-    CompletableFuture<UserDefinition> user =
-        endpoint.right() == Right.OPEN
-            ? CompletableFuture.completedFuture(NO_USER)
-            : login
-                .authenticate(client, name, isStrict(endpoint))
-                .thenApply(known -> requireRight(client, name, known, endpoint));
+    CompletableFuture<UserDefinition> user = login.authorize(request, endpoint);
     Context loop = context.vertx().getOrCreateContext();
     user.whenComplete(
         (known, failure) ->
@@ -268,73 +191,10 @@ public final class HttpApi implements AutoCloseable {
                     context.put("user", known);
                     context.next();
                   } else {
-                    refuse(context, client, failure);
+                    login.challenge(context, failure);
+                    Responses.fail(context, HttpError.of(failure, timeoutMs()));
                   }
                 }));
-  }
-
-  /** Connections have to be closed without a leader of the catalog, too. */
-  private static boolean isStrict(Endpoint endpoint) {
-    return endpoint.isChange()
-        && !endpoint.path().startsWith("/connections")
-        && !endpoint.path().endsWith("/session");
-  }
-
-  private AdminLogin.Client client(HttpServerRequest request) {
-    String header = credentials(request);
-    InetSocketAddress from = address(request.remoteAddress());
-    return new AdminLogin.Client(
-        header,
-        header == null && tls != null && request.isSSL() ? tls.user(request.sslSession()) : null,
-        from,
-        AdminLogin.isLocal(from, address(request.localAddress())));
-  }
-
-  /** Of the request or, from the console, of its session. */
-  private @Nullable String credentials(HttpServerRequest request) {
-    String header = request.getHeader("authorization");
-    Cookie cookie = request.getCookie(sessions.cookie());
-    return header == null && cookie != null && isConsole(request)
-        ? sessions.use(cookie.getValue())
-        : header;
-  }
-
-  private static boolean isConsole(HttpServerRequest request) {
-    return request.headers().contains(Sessions.HEADER);
-  }
-
-  private static @Nullable InetSocketAddress address(@Nullable SocketAddress address) {
-    try {
-      return address == null
-          ? null
-          : new InetSocketAddress(
-              InetAddress.getByName(address.hostAddress()), address.port()); // no look-up
-    } catch (IOException e) {
-      return null;
-    }
-  }
-
-  private static UserDefinition requireRight(
-      AdminLogin.Client client, String name, UserDefinition user, Endpoint endpoint) {
-    if (endpoint.right().isOf(user)) {
-      return user;
-    }
-    String reason =
-        "user '%s' may not call %s: expected the tag %s"
-            .formatted(user.name(), name, endpoint.right().tag());
-    AuditLog.write(name, reason, user.name(), client.host(), "");
-    throw HttpError.notAuthorised(reason);
-  }
-
-  /** Browsers ask for a password after the header, and some clients send theirs only then. */
-  private void refuse(RoutingContext context, AdminLogin.Client client, Throwable failure) {
-    if (client.header() == null
-        && !isConsole(context.request())
-        && Status.fromThrowable(RefusedException.cause(failure)).getCode()
-            == Status.Code.UNAUTHENTICATED) {
-      context.response().putHeader("WWW-Authenticate", REALM);
-    }
-    fail(context, HttpError.of(failure, timeoutMs()));
   }
 
   private void run(RoutingContext context, Endpoint endpoint) {
@@ -342,7 +202,7 @@ public final class HttpApi implements AutoCloseable {
     try {
       call = call(context, endpoint);
     } catch (RefusedException e) { // a file in another encoding
-      fail(context, HttpError.of(e, timeoutMs()));
+      Responses.fail(context, HttpError.of(e, timeoutMs()));
       return;
     }
     Context loop = context.vertx().getOrCreateContext();
@@ -359,9 +219,9 @@ public final class HttpApi implements AutoCloseable {
               loop.runOnContext(
                   done -> {
                     if (error == null) {
-                      send(context, reply);
+                      Responses.send(context, reply, executor);
                     } else {
-                      fail(context, error);
+                      Responses.fail(context, error);
                     }
                   });
             });
@@ -377,7 +237,7 @@ public final class HttpApi implements AutoCloseable {
     Map<String, String> headers = new HashMap<>();
     MultiMap given = context.request().headers();
     given.forEach((name, value) -> headers.put(name.toLowerCase(Locale.ROOT), value));
-    String credentials = credentials(context.request());
+    String credentials = login.credentials(context.request());
     if (credentials != null) {
       headers.put("authorization", credentials);
     }
@@ -393,7 +253,7 @@ public final class HttpApi implements AutoCloseable {
             : body.asString();
     long lastStepNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs()) * 3 / 4;
     return new Call(
-        broker,
+        services,
         context.get("user"),
         Map.copyOf(context.pathParams()),
         query,
@@ -407,10 +267,7 @@ public final class HttpApi implements AutoCloseable {
     if (!endpoint.isOfVhost()) {
       return CompletableFuture.completedFuture(null);
     }
-    if (!call.sees(call.vhost())) {
-      throw HttpError.notAuthorised(
-          "access to vhost '%s' refused for user '%s'".formatted(call.vhost(), call.user().name()));
-    }
+    Right.requireVisible(call.user(), call.vhost());
     return call.find(() -> call.catalog().vhost(call.vhost()), "vhost_not_found");
   }
 
@@ -442,97 +299,6 @@ public final class HttpApi implements AutoCloseable {
     }
   }
 
-  // ---- replies
-
-  private void send(RoutingContext context, Reply reply) {
-    HttpServerResponse response = context.response().setStatusCode(reply.status());
-    reply.headers().forEach(response::putHeader);
-    Supplier<CompletableFuture<List<JsonObject>>> parts = reply.parts();
-    if (parts != null) {
-      asJson(response).setChunked(true);
-      sendParts(context, parts, "[");
-    } else if (reply.body() == null) {
-      response.end();
-    } else {
-      asJson(response).end(reply.body());
-    }
-  }
-
-  private static HttpServerResponse asJson(HttpServerResponse response) {
-    return response
-        .putHeader("Content-Type", "application/json")
-        .putHeader("Cache-Control", "no-cache");
-  }
-
-  /** Describes the next part when the client has read the one before. */
-  private void sendParts(
-      RoutingContext context,
-      Supplier<CompletableFuture<List<JsonObject>>> parts,
-      String separator) {
-    Context loop = context.vertx().getOrCreateContext();
-    CompletableFuture.supplyAsync(parts, executor)
-        .thenCompose(Function.identity())
-        .thenApplyAsync(part -> encode(part, separator), executor)
-        .whenComplete(
-            (text, failure) ->
-                loop.runOnContext(
-                    done -> {
-                      HttpServerResponse response = context.response();
-                      if (failure != null) {
-                        if (!(RefusedException.cause(failure)
-                            instanceof RejectedExecutionException)) {
-                          LOG.warn(
-                              "a list ends early: {}", RefusedException.cause(failure).toString());
-                        }
-                        context.request().connection().close(); // the client notices
-                      } else if (text == null) {
-                        response.end(separator.equals("[") ? "[]" : "]");
-                      } else if (!response.closed()) {
-                        response.write(text).onSuccess(written -> sendParts(context, parts, ","));
-                      }
-                    }));
-  }
-
-  /** Null after the last part. */
-  private static @Nullable Buffer encode(List<JsonObject> part, String separator) {
-    if (part.isEmpty()) {
-      return null;
-    }
-    StringBuilder text = new StringBuilder();
-    String before = separator;
-    for (JsonObject item : part) {
-      text.append(before).append(item);
-      before = ",";
-    }
-    return Buffer.buffer(text.toString());
-  }
-
-  private static void fail(RoutingContext context, HttpError error) {
-    if (!context.response().ended()) {
-      asJson(context.response())
-          .setStatusCode(error.status())
-          .end(Json.object("error", error.error(), "reason", error.reason()).toString());
-    }
-  }
-
-  /** Vert.x has refused the request, or a handler has failed. */
-  private static void onFailure(RoutingContext context) {
-    Throwable failure = context.failure();
-    int status = context.statusCode();
-    if (status == 413) {
-      fail(context, new HttpError(413, "bad_request", "the body is too large"));
-    } else if (status >= 400 && status < 500) {
-      fail(context, new HttpError(status, "bad_request", "invalid request"));
-    } else if (failure instanceof HttpClosedException || failure instanceof IOException) {
-      LOG.debug("the client of HTTP call {} has left", context.request().path());
-    } else {
-      LOG.error("HTTP call {} failed unexpectedly", context.request().path(), failure);
-      fail(
-          context,
-          new HttpError(500, "internal_server_error", "unexpected error; see the log of the node"));
-    }
-  }
-
   /** The TCP port. */
   public int port() {
     return port;
@@ -545,6 +311,5 @@ public final class HttpApi implements AutoCloseable {
     } catch (Exception e) {
       LOG.warn("the HTTP API failed to stop cleanly: {}", e.toString());
     }
-    executor.shutdown();
   }
 }

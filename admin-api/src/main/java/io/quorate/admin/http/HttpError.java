@@ -1,17 +1,19 @@
 package io.quorate.admin.http;
 
-import io.grpc.Status;
-import io.quorate.admin.grpc.Replies;
+import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** An error reply: the body is {@code {"error": …, "reason": …}}, as RabbitMQ has it. */
 final class HttpError extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  static final Endpoint.Schema SCHEMA =
-      Endpoint.Schema.of("Error", "error string", "reason string");
+  private static final Logger LOG = LoggerFactory.getLogger(HttpError.class);
+
+  record ErrorView(String error, String reason) {}
 
   private final int status;
   private final String error;
@@ -56,29 +58,24 @@ final class HttpError extends RuntimeException {
         case RESOURCE_LOCKED -> badRequest("RESOURCE_LOCKED - " + text);
         case PRECONDITION_FAILED, COMMAND_INVALID -> badRequest(text);
       };
+    } else if (failure instanceof LoginRefusedException) {
+      return new HttpError(401, "not_authorized", text);
     } else if (failure instanceof IllegalArgumentException) {
       return badRequest(text);
     } else if (failure instanceof TimeoutException) {
       return unavailable("no result within " + timeoutMs + " ms; try again");
     }
-    Status status = Replies.status(failure, timeoutMs);
-    String reason = String.valueOf(status.getDescription());
-    return switch (status.getCode()) {
-      case UNAUTHENTICATED -> new HttpError(401, "not_authorized", reason);
-      case PERMISSION_DENIED -> notAuthorised(reason);
-      case NOT_FOUND -> notFound(reason);
-      case INVALID_ARGUMENT, FAILED_PRECONDITION -> badRequest(reason);
-      case UNAVAILABLE, RESOURCE_EXHAUSTED, DEADLINE_EXCEEDED -> unavailable(reason);
-      default -> new HttpError(500, "internal_server_error", reason);
-    };
+    LOG.error("HTTP call failed unexpectedly", failure);
+    return new HttpError(
+        500, "internal_server_error", "unexpected error: " + failure + "; see the log of the node");
   }
 
   int status() {
     return status;
   }
 
-  String error() {
-    return error;
+  ErrorView body() {
+    return new ErrorView(error, reason);
   }
 
   String reason() {

@@ -3,6 +3,7 @@ package io.quorate.admin.http;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import io.quorate.admin.service.Json;
 import io.quorate.raftqueue.api.NamePattern;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -35,18 +36,18 @@ record Listing<T>(
     Function<List<T>, CompletableFuture<List<@Nullable JsonObject>>> describe,
     @Nullable Function<List<T>, CompletableFuture<List<@Nullable JsonElement>>> keys) {
 
-  /** Of lists and objects, as in the table of endpoints. */
-  static final String COLUMNS = "?columns string";
+  /** Of lists and objects. */
+  static final String COLUMNS = "columns string";
 
   /** Of all lists. */
   static final List<String> PARAMETERS =
       List.of(
-          "?page integer",
-          "?page_size integer",
-          "?name string",
-          "?use_regex boolean",
-          "?sort string",
-          "?sort_reverse boolean",
+          "page integer",
+          "page_size integer",
+          "name string",
+          "use_regex boolean",
+          "sort string",
+          "sort_reverse boolean",
           COLUMNS);
 
   private static final int DEFAULT_PAGE = 100;
@@ -62,8 +63,18 @@ record Listing<T>(
 
   private record Keyed<T>(T item, @Nullable JsonElement key) {}
 
-  /** A list whose items are JSON already. */
-  static CompletableFuture<Reply> of(Call call, List<JsonObject> items) {
+  private record Page(
+      int totalCount,
+      int filteredCount,
+      int itemCount,
+      int page,
+      int pageSize,
+      int pageCount,
+      List<JsonObject> items) {}
+
+  /** A list whose items are described already. */
+  static CompletableFuture<Reply> of(Call call, List<? extends Record> views) {
+    List<JsonObject> items = views.stream().map(Json::ofRecord).toList();
     return new Listing<>(
             call,
             items,
@@ -99,23 +110,8 @@ record Listing<T>(
         .thenCompose(describe::apply)
         .thenApply(this::withColumns)
         .thenApply(
-            described ->
-                Reply.ok(
-                    Json.object(
-                        "total_count",
-                        total,
-                        "filtered_count",
-                        filtered.size(),
-                        "item_count",
-                        described.size(),
-                        "page",
-                        page,
-                        "page_size",
-                        size,
-                        "page_count",
-                        pages,
-                        "items",
-                        described)));
+            shown ->
+                Reply.ok(new Page(total, filtered.size(), shown.size(), page, size, pages, shown)));
   }
 
   private int number(String parameter, int missing, int min, int max) {

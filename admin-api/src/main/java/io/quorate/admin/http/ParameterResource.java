@@ -1,9 +1,14 @@
 package io.quorate.admin.http;
 
+import static io.quorate.admin.service.Right.ADMINISTRATOR;
+import static io.quorate.admin.service.Right.POLICYMAKER;
+
 import com.google.gson.JsonObject;
-import io.quorate.admin.http.Endpoint.Schema;
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.admin.service.Json;
+import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,123 +20,103 @@ import java.util.concurrent.CompletableFuture;
  * What RabbitMQ keeps as parameters: the limits of virtual hosts, the operator policies, and the
  * name of the cluster. Quorate has no others.
  */
-final class ParameterResource {
+record ParameterResource(Services services, LocalNode node) implements Routes.Resource {
 
-  static final Schema PARAMETER =
-      Schema.of("Parameter", "vhost string", "component string", "name string", "value object");
+  record ParameterView(String vhost, String component, String name, Object value) {}
 
-  static final Schema GLOBAL = Schema.of("GlobalParameter", "name string", "value string");
+  record GlobalParameterView(String name, String value) {}
 
   private static final String VHOST_LIMITS = "vhost-limits";
-  private static final String OPERATOR_POLICY = "operator_policy";
+  static final String OPERATOR_POLICY = "operator_policy";
 
   /** The only parameter with the limits of a virtual host. */
   private static final String LIMITS = "limits";
 
   private static final String CLUSTER_NAME = "cluster_name";
 
-  private final Services services;
-
-  ParameterResource(Services services) {
-    this.services = services;
-  }
-
-  // ---- of virtual hosts
-
-  CompletableFuture<Reply> list(Call call) {
-    return Listing.of(call, all(call));
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get("/parameters", POLICYMAKER, "limits of virtual hosts and operator policies")
+        .list(ParameterView.class, this::all);
+    routes
+        .get("/parameters/:component", POLICYMAKER, "parameters of vhost-limits or operator_policy")
+        .list(ParameterView.class, this::all);
+    routes
+        .get("/parameters/:component/:vhost", POLICYMAKER, "parameters of a virtual host")
+        .list(ParameterView.class, this::all);
+    String one = "/parameters/:component/:vhost/:name";
+    routes.get(one, POLICYMAKER, "a parameter").oneLater(ParameterView.class, this::find);
+    routes.put(one, ADMINISTRATOR, "sets a parameter").body("value object").created(this::put);
+    routes.delete(one, ADMINISTRATOR, "deletes a parameter").done(this::delete);
+    routes
+        .get("/global-parameters", POLICYMAKER, "the name of the cluster")
+        .list(GlobalParameterView.class, call -> List.of(global(call)));
+    String global = "/global-parameters/:parameter";
+    routes
+        .get(global, POLICYMAKER, "the name of the cluster")
+        .one(GlobalParameterView.class, this::global);
+    for (String path : List.of(global, "/cluster-name")) {
+      routes.put(path, ADMINISTRATOR, "always refused").reply(Map.of(), this::changeGlobal);
+    }
   }
 
   /** Those that the user sees, and that the path names. */
-  private static List<JsonObject> all(Call call) {
-    List<JsonObject> all = new ArrayList<>();
+  private List<ParameterView> all(Call call) {
+    List<ParameterView> all = new ArrayList<>();
     for (VhostDefinition vhost : call.catalog().vhosts()) {
       if (!vhost.limits().isEmpty()) {
-        all.add(describe(vhost.name(), VHOST_LIMITS, LIMITS, new TreeMap<>(vhost.limits())));
+        all.add(
+            new ParameterView(vhost.name(), VHOST_LIMITS, LIMITS, new TreeMap<>(vhost.limits())));
       }
     }
     for (PolicyDefinition policy : call.catalog().policies()) {
       if (policy.operator()) {
-        JsonObject value = PolicyResource.describe(policy);
-        value.remove("vhost");
-        value.remove("name");
-        all.add(describe(policy.vhost(), OPERATOR_POLICY, policy.name(), value));
+        all.add(
+            new ParameterView(
+                policy.vhost(), OPERATOR_POLICY, policy.name(), PolicyResource.Rule.of(policy)));
       }
     }
-    all.removeIf(
-        one ->
-            !call.sees(one.get("vhost").getAsString())
-                || !isMeant(call, one, "component")
-                || !isMeant(call, one, "vhost")
-                || !isMeant(call, one, "name"));
-    return all;
+    return all.stream()
+        .filter(one -> call.isAbout(one.vhost()))
+        .filter(
+            one -> call.matches("component", one.component()) && call.matches("name", one.name()))
+        .toList();
   }
 
-  private static boolean isMeant(Call call, JsonObject parameter, String field) {
-    return call.path(field).isEmpty()
-        || call.path(field).equals(parameter.get(field).getAsString());
-  }
-
-  private static JsonObject describe(String vhost, String component, String name, Object value) {
-    return Json.object("vhost", vhost, "component", component, "name", name, "value", value);
-  }
-
-  CompletableFuture<Reply> get(Call call) {
-    return find(call).thenApply(Reply::ok);
-  }
-
-  private static CompletableFuture<JsonObject> find(Call call) {
+  private CompletableFuture<ParameterView> find(Call call) {
     return call.find(() -> all(call).stream().findFirst().orElse(null), "parameter_not_found");
   }
 
-  CompletableFuture<Reply> put(Call call) {
-    boolean exists = !all(call).isEmpty();
+  private CompletableFuture<Boolean> put(Call call) {
+    boolean isNew = all(call).isEmpty();
+    JsonObject value = call.body().require("value").item("value").json();
+    var parameter =
+        new ParameterView(call.vhost(), call.path("component"), call.path("name"), value);
     return services
         .definitions()
-        .put(
-            "parameters",
-            describe(
-                call.vhost(),
-                call.path("component"),
-                call.path("name"),
-                call.body().require("value").item("value").json()))
-        .thenApply(done -> exists ? Reply.NO_CONTENT : Reply.CREATED);
+        .put("parameters", Json.ofRecord(parameter))
+        .thenApply(done -> isNew);
   }
 
-  CompletableFuture<Reply> delete(Call call) {
-    return find(call)
-        .thenCompose(
-            found ->
-                call.path("component").equals(OPERATOR_POLICY)
-                    ? services
-                        .broker()
-                        .changeCatalog(
-                            new CatalogChange.DeletePolicy(call.vhost(), call.path("name"), true))
-                        .thenAccept(done -> {})
-                    : services
-                        .changes()
-                        .changeVhost(call.vhost(), vhost -> vhost.withLimits(Map.of()), false))
-        .thenApply(done -> Reply.NO_CONTENT);
+  private CompletableFuture<?> delete(Call call) {
+    return find(call).thenCompose(found -> delete(call.user(), found));
   }
 
-  // ---- of the cluster
-
-  CompletableFuture<Reply> globals(Call call) {
-    return Listing.of(call, List.of(clusterName()));
+  private CompletableFuture<?> delete(UserDefinition user, ParameterView found) {
+    return found.component().equals(OPERATOR_POLICY)
+        ? services.policies().delete(user, found.vhost(), found.name(), true, false)
+        : services.changes().changeVhost(found.vhost(), vhost -> vhost.withLimits(Map.of()), false);
   }
 
-  private JsonObject clusterName() {
-    return Json.object("name", CLUSTER_NAME, "value", services.node().clusterName());
-  }
-
-  CompletableFuture<Reply> global(Call call) {
-    if (!call.path("parameter").equals(CLUSTER_NAME)) {
+  private GlobalParameterView global(Call call) {
+    if (!call.matches("parameter", CLUSTER_NAME)) {
       throw HttpError.notFound("parameter_not_found");
     }
-    return CompletableFuture.completedFuture(Reply.ok(clusterName()));
+    return new GlobalParameterView(CLUSTER_NAME, node.clusterName());
   }
 
-  static CompletableFuture<Reply> changeGlobal(Call call) {
+  private CompletableFuture<Reply> changeGlobal(Call call) {
     throw HttpError.badRequest(
         "Quorate has no global parameters; the name of a cluster is the setting cluster.name");
   }

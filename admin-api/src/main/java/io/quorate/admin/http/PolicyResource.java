@@ -1,123 +1,106 @@
 package io.quorate.admin.http;
 
+import static io.quorate.admin.service.Right.ADMINISTRATOR;
+import static io.quorate.admin.service.Right.POLICYMAKER;
+
 import com.google.gson.JsonObject;
-import io.quorate.admin.http.Endpoint.Schema;
-import io.quorate.raftqueue.api.CatalogChange;
+import com.google.gson.annotations.SerializedName;
+import io.quorate.admin.service.Json;
+import io.quorate.admin.service.PolicyChanges;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 
 /** Policies, or operator policies. */
-final class PolicyResource {
+record PolicyResource(Services services, boolean isOperator) implements Routes.Resource {
 
-  static final Schema POLICY =
-      Schema.of(
-          "Policy",
-          "vhost string",
-          "name string",
-          "pattern string",
-          "apply-to string",
-          "priority integer",
-          "definition object");
+  record PolicyView(String vhost, String name, @Json.Inline Rule rule) {}
 
-  private final Services services;
-  private final boolean isOperator;
+  record Rule(
+      String pattern,
+      @SerializedName("apply-to") String applyTo,
+      int priority,
+      Map<String, Object> definition) {
 
-  PolicyResource(Services services, boolean isOperator) {
-    this.services = services;
-    this.isOperator = isOperator;
+    static Rule of(PolicyDefinition policy) {
+      return new Rule(
+          policy.pattern(),
+          policy.appliesTo(),
+          policy.priority(),
+          new TreeMap<>(policy.settings()));
+    }
   }
 
-  CompletableFuture<Reply> list(Call call) {
-    return list(call, policy -> call.sees(policy.vhost()));
+  @Override
+  public void addTo(Routes routes) {
+    String path = isOperator ? "/operator-policies" : "/policies";
+    String name = isOperator ? "operator policies" : "policies";
+    Right toChange = isOperator ? ADMINISTRATOR : POLICYMAKER;
+    String one = path + "/:vhost/:policy";
+    routes.get(path, POLICYMAKER, name).list(PolicyView.class, this::list);
+    routes
+        .get(path + "/:vhost", POLICYMAKER, name + " of a virtual host")
+        .list(PolicyView.class, this::list);
+    routes
+        .get(one, POLICYMAKER, "one of the " + name)
+        .oneLater(PolicyView.class, call -> find(call).thenApply(PolicyResource::describe));
+    routes
+        .put(one, toChange, "sets one of the " + name)
+        .body("pattern string", "definition object", "priority integer?", "apply-to string?")
+        .created(this::put);
+    routes.delete(one, toChange, "deletes one of the " + name).done(this::delete);
   }
 
-  CompletableFuture<Reply> listOfVhost(Call call) {
-    return list(call, policy -> policy.vhost().equals(call.vhost()));
-  }
-
-  private CompletableFuture<Reply> list(Call call, Predicate<PolicyDefinition> isChosen) {
-    return Listing.of(
-        call,
-        call.catalog().policies().stream()
-            .filter(policy -> policy.operator() == isOperator && isChosen.test(policy))
-            .map(PolicyResource::describe)
-            .toList());
-  }
-
-  CompletableFuture<Reply> get(Call call) {
-    return find(call).thenApply(policy -> Reply.ok(describe(policy)));
+  private List<PolicyView> list(Call call) {
+    return services.policies().visibleTo(call.user()).stream()
+        .filter(policy -> policy.operator() == isOperator && call.matches("vhost", policy.vhost()))
+        .map(PolicyResource::describe)
+        .toList();
   }
 
   private CompletableFuture<PolicyDefinition> find(Call call) {
     return call.find(
-        () ->
-            call.catalog().policies().stream()
-                .filter(one -> isMeant(call, one))
-                .findFirst()
-                .orElse(null),
+        () -> services.policies().find(call.vhost(), call.path("policy"), isOperator),
         "policy_not_found");
   }
 
-  private boolean isMeant(Call call, PolicyDefinition policy) {
-    return policy.operator() == isOperator
-        && policy.vhost().equals(call.vhost())
-        && policy.name().equals(call.path("policy"));
+  private static PolicyView describe(PolicyDefinition policy) {
+    return new PolicyView(policy.vhost(), policy.name(), Rule.of(policy));
   }
 
-  static JsonObject describe(PolicyDefinition policy) {
-    return Json.object(
-        "vhost",
-        policy.vhost(),
-        "name",
-        policy.name(),
-        "pattern",
-        policy.pattern(),
-        "apply-to",
-        policy.appliesTo(),
-        "priority",
-        policy.priority(),
-        "definition",
-        new TreeMap<>(policy.settings()));
-  }
-
-  CompletableFuture<Reply> put(Call call) {
-    call.requirePolicies(isOperator);
-    boolean exists = call.catalog().policies().stream().anyMatch(one -> isMeant(call, one));
+  private CompletableFuture<Boolean> put(Call call) {
+    PolicyChanges.requireRight(call.user(), call.vhost(), isOperator);
+    String name = call.path("policy");
+    boolean isNew = services.policies().find(call.vhost(), name, isOperator) == null;
     JsonObject item = call.body().json();
     if (!item.has("definition")) {
       throw HttpError.badRequest("'definition' is missing: expected an object");
     }
-    item.addProperty("name", call.path("policy"));
+    item.addProperty("name", name);
     item.addProperty("vhost", call.vhost());
-    return (isOperator
-            ? services
-                .definitions()
-                .put(
-                    "parameters",
-                    Json.object(
-                        "component",
-                        "operator_policy",
-                        "name",
-                        call.path("policy"),
-                        "vhost",
-                        call.vhost(),
-                        "value",
-                        item))
-            : services.definitions().put("policies", item))
-        .thenApply(done -> exists ? Reply.NO_CONTENT : Reply.CREATED);
+    if (isOperator) {
+      item =
+          Json.ofRecord(
+              new ParameterResource.ParameterView(
+                  call.vhost(), ParameterResource.OPERATOR_POLICY, name, item));
+    }
+    return services
+        .definitions()
+        .put(isOperator ? "parameters" : "policies", item)
+        .thenApply(done -> isNew);
   }
 
-  CompletableFuture<Reply> delete(Call call) {
-    call.requirePolicies(isOperator);
+  private CompletableFuture<?> delete(Call call) {
+    PolicyChanges.requireRight(call.user(), call.vhost(), isOperator); // before a 404
     return find(call)
         .thenCompose(
-            policy ->
+            one ->
                 services
-                    .broker()
-                    .changeCatalog(
-                        new CatalogChange.DeletePolicy(policy.vhost(), policy.name(), isOperator)))
-        .thenApply(done -> Reply.NO_CONTENT);
+                    .policies()
+                    .delete(call.user(), one.vhost(), one.name(), isOperator, false));
   }
 }

@@ -1,8 +1,8 @@
 package io.quorate.admin.http;
 
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.admin.service.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -26,8 +26,12 @@ record Reply(
 
   static final Reply CREATED = new Reply(201, null, null, Map.of());
 
-  static Reply ok(JsonElement body) {
-    return new Reply(200, body.toString(), null, Map.of());
+  static Reply ok(Object body) {
+    return new Reply(200, Json.of(body).toString(), null, Map.of());
+  }
+
+  Reply withHeader(String name, String value) {
+    return new Reply(status, body, parts, Map.of(name, value));
   }
 
   /** An object with the fields that the caller wants. */

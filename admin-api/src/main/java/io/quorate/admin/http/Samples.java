@@ -1,7 +1,8 @@
 package io.quorate.admin.http;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import io.quorate.admin.service.Rate;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,12 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 record Samples(long age, long step) {
 
-  /** As in the table of endpoints. */
   static final String[] PARAMETERS = {
-    "?lengths_age integer",
-    "?lengths_incr integer",
-    "?msg_rates_age integer",
-    "?msg_rates_incr integer"
+    "lengths_age integer", "lengths_incr integer", "msg_rates_age integer", "msg_rates_incr integer"
   };
 
   private static final int MAX = 500;
@@ -52,30 +49,27 @@ record Samples(long age, long step) {
    *
    * @param series null without a history
    */
-  JsonObject details(double perSecond, @Nullable Series series, String figure) {
-    JsonObject details = Json.rate(perSecond);
+  Rate details(double perSecond, @Nullable Series series, String figure) {
     if (age == 0) {
-      return details;
+      return Rate.of(perSecond);
     }
-    JsonArray samples = new JsonArray();
+    List<Rate.Sample> samples = new ArrayList<>();
     long sum = 0;
     long last = series == null ? 0 : series.last() - series.last() % step;
     for (long second = last; series != null && second >= last - age; second -= step) {
       Long value = series.at(figure, second);
       if (value != null) {
-        samples.add(Json.object("sample", value, "timestamp", second * 1000));
+        samples.add(new Rate.Sample(value, second * 1000));
         sum += value;
       }
     }
-    details.add("samples", samples);
-    if (samples.size() > 1) {
-      JsonObject newest = samples.get(0).getAsJsonObject();
-      JsonObject oldest = samples.get(samples.size() - 1).getAsJsonObject();
-      double change = newest.get("sample").getAsLong() - oldest.get("sample").getAsLong();
-      long ms = newest.get("timestamp").getAsLong() - oldest.get("timestamp").getAsLong();
-      details.addProperty("avg_rate", change * 1000 / ms);
-      details.addProperty("avg", (double) sum / samples.size());
+    if (samples.size() < 2) {
+      return new Rate(perSecond, samples, null, null);
     }
-    return details;
+    Rate.Sample newest = samples.get(0);
+    Rate.Sample oldest = samples.get(samples.size() - 1);
+    double change = newest.sample() - oldest.sample();
+    long ms = newest.timestamp() - oldest.timestamp();
+    return new Rate(perSecond, samples, change * 1000 / ms, (double) sum / samples.size());
   }
 }

@@ -1,10 +1,15 @@
 package io.quorate.admin.http;
 
+import static io.quorate.admin.service.Right.MANAGEMENT;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.http.Endpoint.Schema;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * scripts cannot read; the credentials stay here and are checked at each call, so a changed
  * password ends a session. Thread-safe.
  */
-final class Sessions {
+final class Sessions implements Routes.Resource {
 
   private static final int MAX = 1_000;
   private static final int TOKEN_BYTES = 32;
@@ -37,6 +42,30 @@ final class Sessions {
     this.cookie = "quorate-" + node;
     this.isEncrypted = isEncrypted;
     this.idleNanos = idleNanos;
+  }
+
+  @Override
+  public void addTo(Routes routes) {
+    String path = "/quorate/v1/session";
+    routes
+        .post(path, MANAGEMENT, "begins a session of the web console")
+        .reply(Map.of(204, Schema.NONE), this::logIn);
+    routes
+        .delete(path, MANAGEMENT, "ends the sessions of the user")
+        .reply(Map.of(204, Schema.NONE), this::logOut);
+  }
+
+  private CompletableFuture<Reply> logIn(Call call) {
+    String credentials = call.headers().get("authorization");
+    if (credentials == null) {
+      throw HttpError.badRequest("expected the header authorization");
+    }
+    return completedFuture(Reply.NO_CONTENT.withHeader("Set-Cookie", begin(credentials)));
+  }
+
+  private CompletableFuture<Reply> logOut(Call call) {
+    String credentials = call.headers().getOrDefault("authorization", "");
+    return completedFuture(Reply.NO_CONTENT.withHeader("Set-Cookie", end(credentials)));
   }
 
   String cookie() {

@@ -1,11 +1,11 @@
 package io.quorate.admin.service;
 
-import io.grpc.Status;
 import io.quorate.admin.Credentials;
 import io.quorate.admin.OperatorKey;
 import io.quorate.raftqueue.api.AuditLog;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ClientNetwork;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.net.InetSocketAddress;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out who makes a call, for gRPC and HTTP: a user, or the operator of a node by its {@link
- * OperatorKey}. Failures are gRPC statuses. Thread-safe.
+ * OperatorKey}. Thread-safe.
  */
 public final class AdminLogin {
 
@@ -75,7 +75,7 @@ public final class AdminLogin {
   private final Broker broker;
   private final OperatorKey key;
 
-  public AdminLogin(SettingValues settings, Broker broker, OperatorKey key) {
+  AdminLogin(SettingValues settings, Broker broker, OperatorKey key) {
     this.settings = settings;
     this.broker = broker;
     this.key = key;
@@ -89,14 +89,30 @@ public final class AdminLogin {
   }
 
   /**
-   * The user of a client; the operator has no name. Fails with UNAUTHENTICATED without valid
-   * credentials.
+   * The user of a client; the operator has no name. Fails with {@link LoginRefusedException}
+   * without valid credentials, and with ACCESS_REFUSED without a tag for the right.
    *
    * @param call for the audit log
    * @param isStrict whether a user that was just deleted must be refused, which needs a leader of
    *     the catalog
    */
-  public CompletableFuture<UserDefinition> authenticate(
+  public CompletableFuture<UserDefinition> authorize(
+      Client client, String call, Right right, boolean isStrict) {
+    return authenticate(client, call, isStrict)
+        .thenApply(
+            user -> {
+              if (right.isOf(user)) {
+                return user;
+              }
+              String reason =
+                  "user '%s' may not call %s: expected the tag %s"
+                      .formatted(user.name(), call, right.tag());
+              AuditLog.write(call, reason, user.name(), client.host(), "");
+              throw new RefusedException(RefusedException.Reason.ACCESS_REFUSED, reason);
+            });
+  }
+
+  private CompletableFuture<UserDefinition> authenticate(
       Client client, String call, boolean isStrict) {
     String header = client.header();
     if (header != null && header.startsWith(Credentials.OPERATOR)) {
@@ -106,17 +122,14 @@ public final class AdminLogin {
                   header.substring(Credentials.OPERATOR.length()), System.currentTimeMillis())
           ? CompletableFuture.completedFuture(OPERATOR_USER)
           : refuse(
-              client,
-              call,
-              Status.UNAUTHENTICATED,
-              "invalid operator key: expected the key of this node, on its machine");
+              client, call, "invalid operator key: expected the key of this node, on its machine");
     }
     String[] login = login(header);
     if (!client.isNamed() && CALLS_BEFORE_LOGINS.contains(call)) {
       return findAnonymous(client, call);
     }
     if (login == null && client.certified() == null) {
-      return refuse(client, call, Status.UNAUTHENTICATED, NO_CREDENTIALS);
+      return refuse(client, call, NO_CREDENTIALS);
     }
     CompletableFuture<UserDefinition> known = find(client, call, login);
     return isStrict
@@ -135,7 +148,6 @@ public final class AdminLogin {
         ? refuse(
             client,
             call,
-            Status.UNAUTHENTICATED,
             NO_CREDENTIALS + "; a client that cannot log in needs the setting admin.anonymous-user")
         : CompletableFuture.completedFuture(user);
   }
@@ -150,11 +162,7 @@ public final class AdminLogin {
     if (login == null) {
       UserDefinition user = isElsewhere ? null : broker.catalog().user(client.name());
       return user == null
-          ? refuse(
-              client,
-              call,
-              Status.UNAUTHENTICATED,
-              "no user for the certificate of '%s'".formatted(client.name()))
+          ? refuse(client, call, "no user for the certificate of '%s'".formatted(client.name()))
           : CompletableFuture.completedFuture(user);
     }
     return broker
@@ -163,17 +171,16 @@ public final class AdminLogin {
             answer -> {
               UserDefinition user = answer.user();
               return user == null
-                  ? refuse(
-                      client, call, Status.UNAUTHENTICATED, "invalid user or password: " + login[0])
+                  ? refuse(client, call, "invalid user or password: " + login[0])
                   : CompletableFuture.completedFuture(user);
             });
   }
 
-  public static <T> CompletableFuture<T> refuse(Client client, String call, Status status, String reason) {
+  private static <T> CompletableFuture<T> refuse(Client client, String call, String reason) {
     if (client.isNamed()) {
       AuditLog.write(call, reason, client.name(), client.host(), "");
     }
-    return CompletableFuture.failedFuture(status.withDescription(reason).asRuntimeException());
+    return CompletableFuture.failedFuture(new LoginRefusedException(reason));
   }
 
   /** Name and password; null if the header has none. */

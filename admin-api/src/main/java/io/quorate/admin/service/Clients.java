@@ -1,13 +1,11 @@
 package io.quorate.admin.service;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import io.grpc.Status;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.UserDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,82 +22,65 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections, channels and consumers of all nodes, as a caller may see them. Each node describes
- * its own in JSON, with the fields of the HTTP API. Thread-safe.
+ * Connections, channels and consumers of all nodes. As in RabbitMQ, users without the tag
+ * monitoring see their own connections and channels, and the consumers of their virtual hosts.
+ * Thread-safe.
  */
 public final class Clients {
-
-  /** What a node reports, by the name of the report. */
-  public static final String CONNECTIONS = "connections";
-
-  public static final String CHANNELS = "channels";
-  public static final String CONSUMERS = "consumers";
-
-  /** Closes the connection {@code name} if it is a node's own. */
-  public static final String CLOSE = "close";
 
   /** The reason that a client gets without another one; RabbitMQ's. */
   public static final String CLOSED = "Closed via management API";
 
   private final Broker broker;
   private final NodeReports reports;
+  private final Executor executor;
 
-  public Clients(Broker broker, NodeReports reports) {
+  Clients(Broker broker, NodeReports reports, Executor executor) {
     this.broker = broker;
     this.reports = reports;
+    this.executor = executor;
   }
 
-  /**
-   * As in RabbitMQ, users without the tag monitoring see their own connections and channels, and
-   * the consumers of their virtual hosts.
-   */
-  public CompletableFuture<List<JsonObject>> list(
-      UserDefinition user, String kind, long timeoutMs) {
-    return reports
-        .items(kind, timeoutMs)
-        .thenApply(found -> found.stream().filter(one -> isVisible(user, kind, one)).toList());
+  public CompletableFuture<List<ConnectionView>> connections(
+      UserDefinition user, Predicate<ConnectionView> isChosen, long timeoutMs) {
+    return reports.items(
+        NodeReports.CONNECTIONS, isChosen.and(one -> sees(user, one.user())), timeoutMs);
   }
 
-  private static boolean isVisible(UserDefinition user, String kind, JsonObject one) {
-    return kind.equals(CONSUMERS)
-        ? Right.canSee(user, text(one.getAsJsonObject("queue"), "vhost"))
-        : text(one, "user").equals(user.name()) || Right.MONITORING.isOf(user);
+  public CompletableFuture<List<ChannelView>> channels(
+      UserDefinition user, Predicate<ChannelView> isChosen, long timeoutMs) {
+    return reports.items(
+        NodeReports.CHANNELS, isChosen.and(one -> sees(user, one.user())), timeoutMs);
   }
 
-  /**
-   * The consumers of a queue. Those with unacknowledged messages have {@code
-   * oldest_unacknowledged_ms} too: it says which of them is stuck.
-   */
-  public CompletableFuture<List<JsonObject>> consumersOf(
+  public CompletableFuture<List<ConsumerView>> consumers(
+      UserDefinition user, Predicate<ConsumerView> isChosen, long timeoutMs) {
+    return reports.items(
+        NodeReports.CONSUMERS,
+        isChosen.and(one -> Right.canSee(user, one.queue().vhost())),
+        timeoutMs);
+  }
+
+  private static boolean sees(UserDefinition user, String owner) {
+    return owner.equals(user.name()) || Right.MONITORING.isOf(user);
+  }
+
+  /** The consumers of a queue, with the age of their oldest message: it says which one is stuck. */
+  public CompletableFuture<List<ConsumerView>> consumersOf(
       UserDefinition user, QueueDefinition queue, long timeoutMs) {
-    return list(user, CONSUMERS, timeoutMs)
-        .thenCombine(
-            consumerStats(queue.ref(), timeoutMs),
-            (consumers, stats) -> {
-              List<JsonObject> chosen = new ArrayList<>();
-              for (JsonObject consumer : consumers) {
-                JsonObject of = consumer.getAsJsonObject("queue");
-                if (text(of, "vhost").equals(queue.vhost())
-                    && text(of, "name").equals(queue.name())) {
-                  chosen.add(consumer);
-                }
-              }
-              return withOldest(chosen, stats);
-            });
+    var name = new ConsumerView.QueueName(queue.name(), queue.vhost());
+    return consumers(user, one -> one.queue().equals(name), timeoutMs)
+        .thenCombine(consumerStats(queue.ref(), timeoutMs), Clients::merge);
   }
 
-  /**
-   * Adds {@code oldest_unacknowledged_ms} to consumers of any queues, if the leaders of these
-   * queues reply in time.
-   */
-  public CompletableFuture<List<JsonObject>> withOldest(
-      List<JsonObject> consumers, Executor executor, long timeoutMs) {
+  /** Adds that age to consumers of any queues, if the leaders of these queues reply in time. */
+  public CompletableFuture<List<ConsumerView>> withOldest(
+      List<ConsumerView> consumers, long timeoutMs) {
     long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     Map<Integer, List<QueueRef>> byShard =
         consumers.stream()
-            .filter(one -> one.get("messages_unacknowledged").getAsInt() > 0)
-            .map(one -> one.getAsJsonObject("queue"))
-            .map(queue -> broker.catalog().queue(text(queue, "vhost"), text(queue, "name")))
+            .filter(one -> one.messagesUnacknowledged() > 0)
+            .map(one -> broker.catalog().queue(one.queue().vhost(), one.queue().name()))
             .filter(Objects::nonNull)
             .map(QueueDefinition::ref)
             .distinct()
@@ -120,7 +101,7 @@ public final class Clients {
     return CompletableFuture.allOf(shards.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             done ->
-                withOldest(
+                merge(
                     consumers,
                     shards.stream()
                         .flatMap(shard -> shard.join().stream())
@@ -140,21 +121,15 @@ public final class Clients {
             .exceptionally(failure -> List.of());
   }
 
-  private static List<JsonObject> withOldest(
-      List<JsonObject> consumers, List<QueueStats.OfConsumer> stats) {
+  private static List<ConsumerView> merge(
+      List<ConsumerView> consumers, List<QueueStats.OfConsumer> stats) {
     Map<String, Long> oldestMs = new HashMap<>();
     stats.forEach(one -> oldestMs.put(one.node() + "/" + one.consumer(), one.oldestMs()));
-    for (JsonObject consumer : consumers) {
-      Long age = oldestMs.get(text(consumer, "id"));
-      if (age != null) {
-        consumer.addProperty("oldest_unacknowledged_ms", age);
-      }
-    }
-    return consumers;
+    return consumers.stream().map(one -> one.withOldest(oldestMs.get(one.id()))).toList();
   }
 
   /** A connection and the number of its node. */
-  private record Located(int node, JsonObject connection) {}
+  private record Located(int node, ConnectionView connection) {}
 
   /**
    * Closes connections, each at its node. To see the connections of others is not enough. If a node
@@ -166,24 +141,23 @@ public final class Clients {
    *     reply may have another one
    * @param reason for the clients; null closes nothing
    * @return the closed connections, or those that would be closed
-   * @throws io.grpc.StatusRuntimeException PERMISSION_DENIED if the caller may not
+   * @throws RefusedException ACCESS_REFUSED if the caller may not
    */
-  public CompletableFuture<List<JsonObject>> close(
+  public CompletableFuture<List<ConnectionView>> close(
       UserDefinition user,
-      Predicate<JsonObject> isMeant,
+      Predicate<ConnectionView> isMeant,
       int expected,
       @Nullable String reason,
       long timeoutMs) {
     return reports
-        .all(new NodeReports.Request(CONNECTIONS, Map.of()), timeoutMs)
+        .all(NodeReports.CONNECTIONS, timeoutMs)
         .thenCompose(
             replies -> {
               List<Located> chosen = new ArrayList<>();
               replies.forEach(
                   (node, reply) -> {
-                    for (JsonElement one : (JsonArray) reply) {
-                      JsonObject connection = one.getAsJsonObject();
-                      if (isVisible(user, CONNECTIONS, connection) && isMeant.test(connection)) {
+                    for (ConnectionView connection : reply) {
+                      if (sees(user, connection.user()) && isMeant.test(connection)) {
                         chosen.add(new Located(node, connection));
                       }
                     }
@@ -206,49 +180,38 @@ public final class Clients {
 
   private CompletableFuture<Void> closeAll(
       List<Located> chosen, String reason, long timeoutMs, Set<Integer> silent) {
-    return CompletableFuture.allOf(
-        chosen.stream()
-            .map(
-                one ->
-                    reports
-                        .of(
-                            one.node(),
-                            new NodeReports.Request(
-                                CLOSE,
-                                Map.of("name", text(one.connection(), "name"), "reason", reason)),
-                            timeoutMs)
-                        .thenAccept(
-                            reply -> {
-                              if (reply == null) {
-                                silent.add(one.node());
-                              }
-                            }))
-            .toArray(CompletableFuture<?>[]::new));
+    List<CompletableFuture<?>> replies = new ArrayList<>();
+    for (Located one : chosen) {
+      Map<String, String> details = Map.of("name", one.connection().name(), "reason", reason);
+      replies.add(
+          reports
+              .of(one.node(), NodeReports.CLOSE, details, timeoutMs)
+              .thenAccept(
+                  reply -> {
+                    if (reply.isEmpty()) {
+                      silent.add(one.node());
+                    }
+                  }));
+    }
+    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new));
   }
 
   private static void requireReplies(Set<Integer> silent) {
     if (!silent.isEmpty()) {
-      throw Status.UNAVAILABLE
-          .withDescription(
-              "nodes %s did not reply: their connections may still be open; try again"
-                  .formatted(
-                      silent.stream().map(String::valueOf).collect(Collectors.joining(", "))))
-          .asRuntimeException();
+      throw new RefusedException(
+          Reason.UNAVAILABLE,
+          "nodes %s did not reply: their connections may still be open; try again"
+              .formatted(silent.stream().map(String::valueOf).collect(Collectors.joining(", "))));
     }
   }
 
   private static void requireClose(UserDefinition user, List<Located> chosen) {
     if (!Right.ADMINISTRATOR.isOf(user)
-        && chosen.stream().anyMatch(one -> !text(one.connection(), "user").equals(user.name()))) {
-      throw Status.PERMISSION_DENIED
-          .withDescription(
-              "user '%s' may not close connections of others: expected the tag administrator"
-                  .formatted(user.name()))
-          .asRuntimeException();
+        && chosen.stream().anyMatch(one -> !one.connection().user().equals(user.name()))) {
+      throw new RefusedException(
+          Reason.ACCESS_REFUSED,
+          "user '%s' may not close connections of others: expected the tag administrator"
+              .formatted(user.name()));
     }
-  }
-
-  public static String text(JsonObject json, String field) {
-    return json.get(field).getAsString();
   }
 }

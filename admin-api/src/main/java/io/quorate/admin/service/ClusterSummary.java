@@ -27,7 +27,7 @@ public final class ClusterSummary {
   private final Broker broker;
   private final ClusterStatus status;
 
-  public ClusterSummary(Broker broker, ClusterStatus status) {
+  ClusterSummary(Broker broker, ClusterStatus status) {
     this.broker = broker;
     this.status = status;
   }

@@ -32,7 +32,7 @@ public final class GroupViews {
   private final ClusterStatus status;
   private final Executor executor;
 
-  public GroupViews(ClusterStatus status, Executor executor) {
+  GroupViews(ClusterStatus status, Executor executor) {
     this.status = status;
     this.executor = executor;
   }

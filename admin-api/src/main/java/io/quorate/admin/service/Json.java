@@ -1,17 +1,59 @@
 package io.quorate.admin.service;
 
+import com.google.gson.FieldNamingPolicy;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import com.google.gson.ToNumberPolicy;
+import com.google.gson.annotations.SerializedName;
+import com.google.gson.reflect.TypeToken;
+import java.io.Reader;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.util.Date;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes JSON of Java values, AMQP tables included. */
+/**
+ * Makes JSON of Java values, AMQP tables included. A record of this module becomes an object with
+ * the names of its components in snake case. A component that is null is left out, since some
+ * clients fail on {@code null}.
+ */
 public final class Json {
+
+  /** Marks a component that is a record, whose fields take the place of the component. */
+  @Retention(RetentionPolicy.RUNTIME)
+  @Target(ElementType.RECORD_COMPONENT)
+  public @interface Inline {}
+
+  private record Field(String name, Method accessor, boolean isInline) {}
+
+  private static final ClassValue<List<Field>> FIELDS =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          return Stream.of(type.getRecordComponents()).map(Json::field).toList();
+        }
+      };
+
+  /** Numbers in tables keep their digits. */
+  private static final Gson READER =
+      new GsonBuilder()
+          .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
+          .setObjectToNumberStrategy(ToNumberPolicy.LAZILY_PARSED_NUMBER)
+          .create();
 
   private Json() {}
 
@@ -35,6 +77,8 @@ public final class Json {
   public static JsonElement of(@Nullable Object value) {
     if (value instanceof JsonElement json) {
       return json;
+    } else if (value instanceof Record record && isOwn(record)) {
+      return ofRecord(record);
     } else if (value instanceof Map<?, ?> map) {
       JsonObject object = new JsonObject();
       map.forEach((key, field) -> object.add(String.valueOf(key), of(field)));
@@ -58,9 +102,46 @@ public final class Json {
     return value == null ? JsonNull.INSTANCE : new JsonPrimitive(value.toString());
   }
 
-  /** How RabbitMQ shows a rate, in a field that ends with {@code _details}. */
-  public static JsonObject rate(double perSecond) {
-    return object("rate", perSecond);
+  /** A record in the table of a client is a value, such as an AMQP 1.0 symbol. */
+  private static boolean isOwn(Record record) {
+    return record.getClass().getName().startsWith("io.quorate.admin.");
+  }
+
+  public static JsonObject ofRecord(Record record) {
+    JsonObject object = new JsonObject();
+    for (Field field : FIELDS.get(record.getClass())) {
+      Object value;
+      try {
+        value = field.accessor().invoke(record);
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException("cannot read " + field.accessor(), e);
+      }
+      if (field.isInline() && value instanceof Record inlined) {
+        object.asMap().putAll(ofRecord(inlined).asMap());
+      } else if (value != null) {
+        object.add(field.name(), of(value));
+      }
+    }
+    return object;
+  }
+
+  private static Field field(RecordComponent component) {
+    Method accessor = component.getAccessor();
+    accessor.setAccessible(true);
+    return new Field(name(component), accessor, component.isAnnotationPresent(Inline.class));
+  }
+
+  /** The name of a component in JSON. */
+  public static String name(RecordComponent component) {
+    SerializedName given = component.getAccessor().getAnnotation(SerializedName.class);
+    return given != null
+        ? given.value()
+        : component.getName().replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
+  }
+
+  /** Reads what {@link #of} has made, without {@link Inline}. Ignores unknown fields. */
+  static <T> T read(Reader json, TypeToken<T> type) {
+    return READER.fromJson(json, type);
   }
 
   /** The value at a path such as {@code message_stats.publish_details.rate}; null without one. */

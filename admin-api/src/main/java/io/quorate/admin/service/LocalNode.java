@@ -4,7 +4,7 @@ import io.quorate.raftqueue.api.ClientConnections;
 import java.util.List;
 import java.util.Map;
 
-/** What the HTTP API asks its own node. Thread-safe; nothing here blocks. */
+/** What the administration asks its own node. Thread-safe; nothing here blocks. */
 public interface LocalNode {
 
   String clusterName();

@@ -1,7 +1,5 @@
 package io.quorate.admin.service;
 
-import io.grpc.Status;
-import io.quorate.admin.grpc.Replies;
 import io.quorate.admin.v1.Move;
 import io.quorate.admin.v1.Replica;
 import io.quorate.admin.v1.SetNodeStateRequest;
@@ -9,11 +7,15 @@ import io.quorate.admin.v1.SetNodeStateResponse;
 import io.quorate.admin.v1.Shard;
 import io.quorate.admin.v1.TransferLeaderRequest;
 import io.quorate.admin.v1.TransferLeaderResponse;
+import io.quorate.admin.v1.UpgradeResponse;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.ClusterStatus.Group;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Upgrade;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -22,14 +24,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Changes what nodes are to do, and which replicas lead. */
+/** Changes what nodes are to do, which replicas lead, and the feature level. */
 public final class Maintenance {
 
   private final GroupViews groups;
   private final Broker broker;
   private final ClusterStatus status;
 
-  public Maintenance(GroupViews groups, Broker broker, ClusterStatus status) {
+  Maintenance(GroupViews groups, Broker broker, ClusterStatus status) {
     this.groups = groups;
     this.broker = broker;
     this.status = status;
@@ -40,19 +42,22 @@ public final class Maintenance {
   /** Activates, drains or removes a node. Completes when the cluster has stored the change. */
   public CompletableFuture<SetNodeStateResponse> setNodeState(SetNodeStateRequest request) {
     if (!request.hasNode()) {
-      throw Replies.invalid("missing node: expected its number");
+      throw new RefusedException(Reason.COMMAND_INVALID, "missing node: expected its number");
     }
     Membership.State state =
         switch (request.getState()) {
           case NODE_STATE_ACTIVE -> Membership.State.ACTIVE;
           case NODE_STATE_DRAINING -> Membership.State.DRAINING;
           case NODE_STATE_LEAVING -> Membership.State.LEAVING;
-          default -> throw Replies.invalid("invalid state: expected active, draining or leaving");
+          default ->
+              throw new RefusedException(
+                  Reason.COMMAND_INVALID, "invalid state: expected active, draining or leaving");
         };
     Membership current = broker.catalog().membership();
     Membership.Node node = current.nodes().get(request.getNode());
     if (node == null) {
-      throw Replies.notFound(
+      throw new RefusedException(
+          Reason.NOT_FOUND,
           "node %d does not exist: expected one of %s"
               .formatted(
                   request.getNode(), current.present().stream().map(Membership.Node::id).toList()));
@@ -63,17 +68,22 @@ public final class Maintenance {
       return CompletableFuture.completedFuture(response.build());
     }
     if (node.state() == Membership.State.REMOVED) {
-      throw Replies.precondition("node " + node.id() + " was removed: start one with a new number");
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "node " + node.id() + " was removed: start one with a new number");
     }
     Membership changed = current.with(node.withState(state));
     if (changed.nodes().values().stream()
         .noneMatch(other -> other.state() == Membership.State.ACTIVE)) {
-      throw Replies.precondition("no other node is active: expected at least one that remains");
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "no other node is active: expected at least one that remains");
     }
     Membership outcome = status.outcome(changed);
     List<Integer> kept = outcome.shardsOf(node.id());
     if (state == Membership.State.LEAVING && !kept.isEmpty()) {
-      throw Replies.precondition(
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
           "node %d must stay: %s".formatted(node.id(), ClusterSummary.noRoom(kept)));
     }
     response.addAllMoves(moves(current, outcome)).setNodesToLose(nodesToLose(outcome));
@@ -135,14 +145,18 @@ public final class Maintenance {
 
   private Group group(TransferLeaderRequest request) {
     if (!request.hasShard()) {
-      throw Replies.invalid("missing shard: expected its number, or -1 for the catalog group");
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "missing shard: expected its number, or -1 for the catalog group");
     }
     if (!request.hasNode()) {
-      throw Replies.invalid("missing node: expected the number of the new leader");
+      throw new RefusedException(
+          Reason.COMMAND_INVALID, "missing node: expected the number of the new leader");
     }
     Group group = groups.local(request.getShard());
     if (group == null) {
-      throw Replies.notFound(
+      throw new RefusedException(
+          Reason.NOT_FOUND,
           "shard "
               + request.getShard()
               + " does not exist: expected one of "
@@ -160,7 +174,8 @@ public final class Maintenance {
             .findFirst()
             .orElseThrow(
                 () ->
-                    Replies.invalid(
+                    new RefusedException(
+                        Reason.COMMAND_INVALID,
                         "node "
                             + node
                             + " has no replica of "
@@ -177,7 +192,8 @@ public final class Maintenance {
       }
     }
     if (!target.getReachable()) {
-      throw Replies.precondition(
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
           "node "
               + node
               + " is unreachable and cannot lead "
@@ -190,9 +206,8 @@ public final class Maintenance {
                       .toList()));
     }
     if (!shard.hasLeader()) {
-      throw Status.UNAVAILABLE
-          .withDescription(name + " has no leader; try again after the election")
-          .asRuntimeException();
+      throw new RefusedException(
+          Reason.UNAVAILABLE, name + " has no leader; try again after the election");
     }
     if (plan) {
       return CompletableFuture.completedFuture(response.build());
@@ -206,5 +221,32 @@ public final class Maintenance {
     return numbers.isEmpty()
         ? "none"
         : numbers.stream().map(String::valueOf).collect(Collectors.joining(", "));
+  }
+
+  // ---- the feature level
+
+  /** Raises the level to the highest one that all nodes support. */
+  public CompletableFuture<UpgradeResponse> upgrade(boolean plan) {
+    Membership current = broker.catalog().membership();
+    Upgrade upgrade = Upgrade.of(current.level(), status.nodes());
+    UpgradeResponse response =
+        UpgradeResponse.newBuilder()
+            .setPreviousLevel(upgrade.from())
+            .setLevel(upgrade.to())
+            .build();
+    if (!upgrade.isPending()) {
+      return CompletableFuture.completedFuture(response);
+    }
+    if (!upgrade.isPossible()) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "the cluster stays at level %d: %s"
+              .formatted(upgrade.from(), String.join(", ", upgrade.obstacles())));
+    }
+    return plan
+        ? CompletableFuture.completedFuture(response)
+        : broker
+            .changeCatalog(new CatalogChange.PutMembership(current.withLevel(upgrade.to())))
+            .thenApply(done -> response);
   }
 }

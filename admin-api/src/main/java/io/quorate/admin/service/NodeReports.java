@@ -1,9 +1,8 @@
 package io.quorate.admin.service;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.gson.reflect.TypeToken;
 import com.google.protobuf.ByteString;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.RefusedException;
@@ -18,146 +17,132 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What only one node knows: its clients, its memory, its rates. A node replies to a request by name
- * with JSON, and every node can collect the replies of all. Thread-safe.
+ * What only one node knows: its clients, its memory, its rates. Every node can collect the reports
+ * of all. Requests and replies travel as JSON, which nodes of all releases read. Thread-safe.
  */
 public final class NodeReports {
 
-  /**
-   * A request to a node.
-   *
-   * @param name of the reporter
-   * @param details empty without any
-   */
-  public record Request(String name, Map<String, String> details) {}
+  /** A kind of report: its name in a request, and the type of the reply. */
+  public record Kind<T>(String name, TypeToken<T> type) {}
 
   /** Replies for this node, from the details of a request. */
-  @FunctionalInterface
-  public interface Reporter extends Function<Map<String, String>, CompletableFuture<JsonElement>> {}
+  record Reporter<T>(Kind<T> kind, Function<Map<String, String>, CompletableFuture<T>> reply) {}
 
-  /** The report with the memory, the disk and the clients of a node. */
-  public static final String NODE = "node";
+  private record Request(String name, Map<String, String> details) {}
+
+  public static final Kind<NodeUsage> USAGE = new Kind<>("node", TypeToken.get(NodeUsage.class));
+
+  /** The totals of {@link LocalNode.Figures#messages}. */
+  public static final Kind<Map<String, Long>> MESSAGES =
+      new Kind<>("messages", new TypeToken<Map<String, Long>>() {});
+
+  static final Kind<List<ConnectionView>> CONNECTIONS =
+      new Kind<>("connections", new TypeToken<List<ConnectionView>>() {});
+  static final Kind<List<ChannelView>> CHANNELS =
+      new Kind<>("channels", new TypeToken<List<ChannelView>>() {});
+  static final Kind<List<ConsumerView>> CONSUMERS =
+      new Kind<>("consumers", new TypeToken<List<ConsumerView>>() {});
+
+  /** Closes the connection {@code name} with a {@code reason}; replies whether it was open. */
+  static final Kind<Boolean> CLOSE = new Kind<>("close", TypeToken.get(Boolean.class));
 
   private final ClusterStatus status;
   private final Executor executor;
 
-  public NodeReports(ClusterStatus status, Executor executor) {
+  NodeReports(ClusterStatus status, Executor executor) {
     this.status = status;
     this.executor = executor;
   }
 
-  /**
-   * Sets what replies for this node.
-   *
-   * @param reporters by name
-   */
-  public void replyWith(Map<String, Reporter> reporters) {
+  /** Sets what replies for this node. */
+  void replyWith(List<Reporter<?>> reporters) {
     status.onAsked(
-        request ->
-            CompletableFuture.supplyAsync(() -> decode(request), executor)
-                .thenCompose(json -> report(reporters, json))
-                .thenApplyAsync(NodeReports::encode, executor));
+        bytes ->
+            CompletableFuture.supplyAsync(
+                    () -> decode(bytes, TypeToken.get(Request.class)), executor)
+                .thenCompose(request -> report(reporters, request)));
   }
 
-  private static CompletableFuture<JsonElement> report(
-      Map<String, Reporter> reporters, JsonElement json) {
-    JsonObject request = json.getAsJsonObject();
-    Map<String, String> details = new TreeMap<>();
-    request.getAsJsonObject("details").asMap().forEach((k, v) -> details.put(k, v.getAsString()));
-    var reporter = reporters.get(request.get("name").getAsString());
-    return reporter == null
-        ? RefusedException.future(Reason.UNAVAILABLE, "this release has no such report")
-        : reporter.apply(details);
+  private CompletableFuture<ByteString> report(List<Reporter<?>> reporters, Request request) {
+    for (Reporter<?> reporter : reporters) {
+      if (reporter.kind().name().equals(request.name())) {
+        return reporter
+            .reply()
+            .apply(request.details())
+            .thenApplyAsync(NodeReports::encode, executor);
+      }
+    }
+    return RefusedException.future(Reason.UNAVAILABLE, "this release has no such report");
   }
 
-  /** The reply of one node; null if it does not reply in time. */
-  public CompletableFuture<@Nullable JsonElement> of(int node, Request request, long timeoutMs) {
+  /** The reply of one node; empty if it does not reply in time. */
+  <T> CompletableFuture<Optional<T>> of(
+      int node, Kind<T> kind, Map<String, String> details, long timeoutMs) {
     if (!status.isReachable(node)) {
-      return CompletableFuture.completedFuture(null);
+      return completedFuture(Optional.empty());
     }
     return status
-        .ask(node, encode(toJson(request)))
+        .ask(node, encode(new Request(kind.name(), details)))
         .copy()
         .orTimeout(timeoutMs, TimeUnit.MILLISECONDS)
-        .thenApplyAsync(NodeReports::decode, executor)
-        .handle((reply, failure) -> failure == null ? reply : null);
+        .thenApplyAsync(reply -> Optional.of(decode(reply, kind.type())), executor)
+        .exceptionally(failure -> Optional.empty());
   }
 
   /** The replies of all nodes that reply in time, by node. */
-  public CompletableFuture<Map<Integer, JsonElement>> all(Request request, long timeoutMs) {
-    Map<Integer, CompletableFuture<@Nullable JsonElement>> replies = new TreeMap<>();
-    status.nodes().forEach(node -> replies.put(node.id(), of(node.id(), request, timeoutMs)));
-    return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              Map<Integer, JsonElement> found = new TreeMap<>();
-              replies.forEach(
-                  (node, reply) -> {
-                    JsonElement json = reply.join();
-                    if (json != null) {
-                      found.put(node, json);
-                    }
-                  });
-              return found;
-            });
+  public <T> CompletableFuture<Map<Integer, T>> all(Kind<T> kind, long timeoutMs) {
+    Map<Integer, T> found = new ConcurrentSkipListMap<>();
+    List<CompletableFuture<?>> replies = new ArrayList<>();
+    for (ClusterStatus.Node node : status.nodes()) {
+      replies.add(
+          of(node.id(), kind, Map.of(), timeoutMs)
+              .thenAccept(reply -> reply.ifPresent(one -> found.put(node.id(), one))));
+    }
+    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> found);
   }
 
   /** The nodes whose replies are missing. */
-  List<Integer> nodesWithout(Map<Integer, JsonElement> replies) {
+  List<Integer> nodesWithout(Map<Integer, ?> replies) {
     return status.nodes().stream()
         .map(ClusterStatus.Node::id)
         .filter(node -> !replies.containsKey(node))
         .toList();
   }
 
-  /** The items of all nodes that reply with arrays. */
-  public CompletableFuture<List<JsonObject>> items(String name, long timeoutMs) {
-    return all(new Request(name, Map.of()), timeoutMs)
-        .thenApply(
-            replies -> {
-              List<JsonObject> items = new ArrayList<>();
-              for (JsonElement reply : replies.values()) {
-                ((JsonArray) reply).forEach(item -> items.add(item.getAsJsonObject()));
-              }
-              return items;
-            });
-  }
-
-  private static JsonObject toJson(Request request) {
-    JsonObject details = new JsonObject();
-    request.details().forEach(details::addProperty);
-    JsonObject json = new JsonObject();
-    json.addProperty("name", request.name());
-    json.add("details", details);
-    return json;
+  /** The chosen items of all nodes that reply in time. */
+  <T> CompletableFuture<List<T>> items(Kind<List<T>> kind, Predicate<T> isChosen, long timeoutMs) {
+    return all(kind, timeoutMs)
+        .thenApply(all -> all.values().stream().flatMap(List::stream).filter(isChosen).toList());
   }
 
   // ---- packed, since descriptions of connections repeat themselves
 
-  private static ByteString encode(JsonElement json) {
+  private static ByteString encode(Object value) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (Writer out = new OutputStreamWriter(new GZIPOutputStream(bytes), StandardCharsets.UTF_8)) {
-      out.write(json.toString());
+      out.write(Json.of(value).toString());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return ByteString.copyFrom(bytes.toByteArray());
   }
 
-  private static JsonElement decode(ByteString bytes) {
+  private static <T> T decode(ByteString bytes, TypeToken<T> type) {
     try (InputStreamReader in =
         new InputStreamReader(new GZIPInputStream(bytes.newInput()), StandardCharsets.UTF_8)) {
-      return JsonParser.parseReader(in);
+      return Json.read(in, type);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,11 +1,12 @@
 package io.quorate.admin.service;
 
-import io.quorate.admin.grpc.Replies;
 import io.quorate.admin.service.QueueStatsCollector.Figures;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -58,11 +59,12 @@ public final class QueueFilter {
   /**
    * Reads conditions.
    *
-   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT with what was expected
+   * @throws RefusedException COMMAND_INVALID with what was expected
    */
   public static QueueFilter parse(String text, Catalog catalog) {
     if (text.length() > MAX_CHARACTERS) {
-      throw Replies.invalid(
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
           "invalid filter: expected at most %d characters, got %d"
               .formatted(MAX_CHARACTERS, text.length()));
     }
@@ -91,7 +93,8 @@ public final class QueueFilter {
     } else if (operator.equals(":") || operator.equals("=")) {
       addName(word); // names can have these characters
     } else {
-      throw Replies.invalid(
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
           "invalid filter '%s': expected one of %s, got '%s'"
               .formatted(word, String.join(", ", FIGURES.keySet()), field));
     }
@@ -108,7 +111,8 @@ public final class QueueFilter {
     try {
       wanted = Double.parseDouble(value);
     } catch (NumberFormatException e) {
-      throw Replies.invalid(
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
           "invalid filter '%s': expected a number, got '%s'".formatted(word, value));
     }
     figures.add(
@@ -131,7 +135,8 @@ public final class QueueFilter {
 
   private void addText(String word, String field, String operator, String value, Catalog catalog) {
     if (operator.contains("<") || operator.contains(">")) {
-      throw Replies.invalid(
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
           "invalid filter '%s': expected %s:VALUE or %s!=VALUE".formatted(word, field, field));
     }
     boolean isWanted = !operator.equals("!=");
@@ -163,7 +168,8 @@ public final class QueueFilter {
 
   private static boolean isFirst(String word, String value, String first, String second) {
     if (!value.equals(first) && !value.equals(second)) {
-      throw Replies.invalid(
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
           "invalid filter '%s': expected %s or %s, got '%s'".formatted(word, first, second, value));
     }
     return value.equals(first);

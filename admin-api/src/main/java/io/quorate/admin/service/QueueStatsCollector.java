@@ -51,7 +51,7 @@ public final class QueueStatsCollector {
   private final Broker broker;
   private final Executor executor;
 
-  public QueueStatsCollector(GroupViews groups, Broker broker, Executor executor) {
+  QueueStatsCollector(GroupViews groups, Broker broker, Executor executor) {
     this.groups = groups;
     this.broker = broker;
     this.executor = executor;

@@ -1,5 +1,6 @@
 package io.quorate.admin.service;
 
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import java.util.Locale;
 import java.util.Set;
@@ -39,5 +40,18 @@ public enum Right {
   /** Whether a user may see a virtual host. */
   public static boolean canSee(UserDefinition user, String vhost) {
     return user.permissions().containsKey(vhost) || MONITORING.isOf(user);
+  }
+
+  /** Throws ACCESS_REFUSED unless a user may see a virtual host. An empty name passes. */
+  public static void requireVisible(UserDefinition user, String vhost) {
+    if (!vhost.isEmpty() && !canSee(user, vhost)) {
+      throw refuseVhost(user, vhost);
+    }
+  }
+
+  static RefusedException refuseVhost(UserDefinition user, String vhost) {
+    return new RefusedException(
+        RefusedException.Reason.ACCESS_REFUSED,
+        "access to vhost '%s' refused for user '%s'".formatted(vhost, user.name()));
   }
 }

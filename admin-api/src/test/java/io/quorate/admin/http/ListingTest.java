@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import io.quorate.admin.definitions.CatalogBroker;
+import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Rate;
 import io.quorate.raftqueue.api.UserDefinition;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,9 +43,7 @@ class ListingTest {
     UserDefinition user = new UserDefinition("u", null, Set.of(), Map.of(), Map.of(), 1);
     Map<String, String> query =
         Map.of("page", "2", "page_size", "3", "sort", "size", "sort_reverse", "true");
-    Call call =
-        new Call(
-            new CatalogBroker().broker, user, Map.of(), query, Map.of(), "", 1_000, () -> true);
+    Call call = new Call(null, user, Map.of(), query, Map.of(), "", 1_000, () -> true);
     List<Integer> described = new ArrayList<>();
     Reply reply =
         new Listing<>(
@@ -72,7 +71,7 @@ class ListingTest {
   @Test
   void columnsKeepTheirPlaceInObjects() {
     JsonObject item =
-        Json.object("name", "q", "messages_details", Json.rate(1.5), "vhost", "/", "left", null);
+        Json.object("name", "q", "messages_details", Rate.of(1.5), "vhost", "/", "left", null);
     assertThat(item.has("left")).isFalse();
     assertThat(Listing.withColumns(item, new String[] {"messages_details.rate", "name", "none"}))
         .hasToString("{\"messages_details\":{\"rate\":1.5},\"name\":\"q\"}");

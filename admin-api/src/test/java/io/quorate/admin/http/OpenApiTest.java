@@ -7,6 +7,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Right;
+import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** The page docs/openapi.json describes the endpoints as the code has them. */
@@ -27,9 +29,9 @@ class OpenApiTest {
 
   /** Parameters of many endpoints, which the page describes once. */
   private static final List<String> SHARED =
-      Stream.concat(Listing.PARAMETERS.stream(), Stream.of(Samples.PARAMETERS))
-          .map(parameter -> parameter.substring(1))
-          .toList();
+      Stream.concat(Listing.PARAMETERS.stream(), Stream.of(Samples.PARAMETERS)).toList();
+
+  private static final Endpoint.Schema ERROR = Endpoint.Schema.of(HttpError.ErrorView.class);
 
   /** Replies of many endpoints, by name. */
   private static final Map<String, JsonObject> REPLIES =
@@ -37,8 +39,8 @@ class OpenApiTest {
           Map.of(
               "Created", reply("created", Endpoint.Schema.NONE),
               "Done", reply("done", Endpoint.Schema.NONE),
-              "Failed", reply("refused or failed", HttpError.SCHEMA),
-              "Unauthorized", reply("unknown user, or a right is missing", HttpError.SCHEMA)));
+              "Failed", reply("refused or failed", ERROR),
+              "Unauthorized", reply("unknown user, or a right is missing", ERROR)));
 
   @Test
   void pageIsUpToDate() throws Exception {
@@ -55,11 +57,7 @@ class OpenApiTest {
 
   @SuppressWarnings("NullAway") // the table alone is needed: no endpoint is called
   private static List<Endpoint> endpoints() {
-    return Endpoints.of(
-        null,
-        new ClusterResource(null),
-        new ClientResource(null),
-        new ConsoleResource(null, null, null, 0));
+    return Routes.of(null, null, null, new Sessions(1, false, 0), null);
   }
 
   private static JsonObject document() {
@@ -77,11 +75,11 @@ class OpenApiTest {
       paths.getAsJsonObject(path).add(method, operation(endpoint));
       for (Endpoint.Schema reply : endpoint.replies().values()) {
         if (!reply.name().isEmpty()) {
-          schemas.add(reply.name(), schema(reply.fields()));
+          schemas.add(reply.name(), schema(fields(reply)));
         }
       }
     }
-    schemas.add(HttpError.SCHEMA.name(), schema(HttpError.SCHEMA.fields()));
+    schemas.add(ERROR.name(), schema(fields(ERROR)));
     return Json.object(
         "openapi",
         "3.1.0",
@@ -187,6 +185,38 @@ class OpenApiTest {
 
   private static JsonObject content(JsonObject schema) {
     return Json.object("application/json", Json.object("schema", schema));
+  }
+
+  private static List<String> fields(Endpoint.Schema reply) {
+    return reply.type() == null ? reply.fields() : fields(reply.type(), false);
+  }
+
+  /** The fields that {@link Json} writes for a record. */
+  private static List<String> fields(Class<?> record, boolean areOptional) {
+    List<String> fields = new ArrayList<>();
+    for (RecordComponent component : record.getRecordComponents()) {
+      boolean isOptional =
+          areOptional || component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+      if (component.isAnnotationPresent(Json.Inline.class)) {
+        fields.addAll(fields(component.getType(), isOptional));
+      } else {
+        fields.add(
+            Json.name(component) + " " + type(component.getType()) + (isOptional ? "?" : ""));
+      }
+    }
+    return fields;
+  }
+
+  private static String type(Class<?> type) {
+    return switch (type.getSimpleName()) {
+      case "String" -> "string";
+      case "int", "Integer", "long", "Long" -> "integer";
+      case "double", "Double" -> "number";
+      case "boolean", "Boolean" -> "boolean";
+      case "List", "Set" -> "array";
+      case "Rate" -> "rate";
+      default -> "object";
+    };
   }
 
   private static JsonObject schema(List<String> fields) {

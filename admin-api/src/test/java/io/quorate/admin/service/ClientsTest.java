@@ -1,17 +1,17 @@
 package io.quorate.admin.service;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
-import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import io.quorate.admin.definitions.CatalogBroker;
+import io.quorate.admin.service.NodeReports.Reporter;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
+import java.io.StringReader;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Closes connections of two nodes: the user {@code shop} has the connections n1 and n2. */
@@ -33,25 +34,30 @@ class ClientsTest {
   private final List<String> closed = new ArrayList<>();
 
   /** The clients as node 1 sees them, while node 2 does not reply to some requests. */
-  private Clients withoutReplyTo(String... unanswered) {
+  private Clients withoutReplyTo(NodeReports.Kind<?>... unanswered) {
     for (int node = 1; node <= 2; node++) {
-      JsonElement connections =
-          JsonParser.parseString("[{\"name\":\"n%d\",\"user\":\"shop\"}]".formatted(node));
-      Map<String, NodeReports.Reporter> reporters = new HashMap<>();
-      reporters.put(Clients.CONNECTIONS, details -> CompletableFuture.completedFuture(connections));
-      reporters.put(
-          Clients.CLOSE,
-          details -> {
-            closed.add(details.get("name") + " " + details.get("reason"));
-            return CompletableFuture.completedFuture(new JsonPrimitive(true));
-          });
-      if (node == 2) {
-        Set.of(unanswered)
-            .forEach(name -> reporters.put(name, details -> new CompletableFuture<>()));
+      String json = "[{\"name\":\"n%d\",\"user\":\"shop\"}]".formatted(node);
+      List<ConnectionView> connections =
+          Json.read(new StringReader(json), NodeReports.CONNECTIONS.type());
+      List<Reporter<?>> reporters = new ArrayList<>();
+      if (node == 2) { // the first reporter of a kind replies
+        Stream.of(unanswered).forEach(kind -> reporters.add(silent(kind)));
       }
+      reporters.add(
+          new Reporter<>(NodeReports.CONNECTIONS, details -> completedFuture(connections)));
+      reporters.add(
+          new Reporter<>(
+              NodeReports.CLOSE,
+              details ->
+                  completedFuture(closed.add(details.get("name") + " " + details.get("reason")))));
       new NodeReports(status(node), Runnable::run).replyWith(reporters);
     }
-    return new Clients(new CatalogBroker().broker, new NodeReports(status(1), Runnable::run));
+    return new Clients(
+        new CatalogBroker().broker, new NodeReports(status(1), Runnable::run), Runnable::run);
+  }
+
+  private static <T> Reporter<T> silent(NodeReports.Kind<T> kind) {
+    return new Reporter<>(kind, details -> new CompletableFuture<>());
   }
 
   @SuppressWarnings("unchecked")
@@ -79,15 +85,10 @@ class ClientsTest {
 
   private static List<String> close(Clients clients, String name, int expected) {
     return clients
-        .close(
-            ADMINISTRATOR,
-            one -> Clients.text(one, "name").startsWith(name),
-            expected,
-            "maintenance",
-            200)
+        .close(ADMINISTRATOR, one -> one.name().startsWith(name), expected, "maintenance", 200)
         .join()
         .stream()
-        .map((JsonObject one) -> Clients.text(one, "name"))
+        .map(ConnectionView::name)
         .toList();
   }
 
@@ -99,19 +100,23 @@ class ClientsTest {
 
   @Test
   void aNodeThatDoesNotReplyMayStillHaveTheConnection() {
-    Clients clients = withoutReplyTo(Clients.CLOSE);
+    Clients clients = withoutReplyTo(NodeReports.CLOSE);
     assertThatThrownBy(() -> close(clients, "n", Integer.MAX_VALUE))
+        .matches(failure -> RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE))
         .hasMessageContaining(
-            "UNAVAILABLE: nodes 2 did not reply: their connections may still be open; try again");
+            "nodes 2 did not reply: their connections may still be open; try again");
     assertThat(closed).as("the others").containsExactly("n1 maintenance");
   }
 
   @Test
   void aConnectionThatIsNotFoundMayBeOfANodeThatDoesNotReply() {
-    Clients clients = withoutReplyTo(Clients.CONNECTIONS);
+    Clients clients = withoutReplyTo(NodeReports.CONNECTIONS);
     assertThat(close(clients, "n1", 1)).containsExactly("n1");
-    assertThatThrownBy(() -> close(clients, "n2", 1)).hasMessageContaining("UNAVAILABLE: nodes 2");
+    assertThatThrownBy(() -> close(clients, "n2", 1))
+        .matches(failure -> RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE))
+        .hasMessageContaining("nodes 2");
     assertThatThrownBy(() -> close(clients, "n", Integer.MAX_VALUE))
-        .hasMessageContaining("UNAVAILABLE: nodes 2");
+        .matches(failure -> RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE))
+        .hasMessageContaining("nodes 2");
   }
 }

@@ -1,0 +1,46 @@
+package io.quorate.admin.definitions;
+
+import io.quorate.raftqueue.api.VhostDefinition;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue in RabbitMQ's format, in a file or in a request of the HTTP API.
+ *
+ * @param isClassic whether its key {@code type} says so; the arguments then have no type
+ */
+public record QueueItem(
+    boolean durable, boolean autoDelete, Map<String, Object> arguments, boolean isClassic) {
+
+  private static final String QUEUE_TYPE = "x-queue-type";
+
+  /** Throws {@link IllegalArgumentException} if a value has another type. */
+  public static QueueItem of(JsonItem item) {
+    Map<String, Object> arguments = item.item("arguments").table();
+    arguments.remove(QUEUE_TYPE, DefinitionsReader.UNDEFINED);
+    String type = item.text("type", "");
+    // Terraform sends an empty type
+    if (!Set.of("", "classic", DefinitionsReader.UNDEFINED).contains(type)) {
+      arguments.putIfAbsent(QUEUE_TYPE, type);
+    }
+    return new QueueItem(
+        item.flag("durable", true),
+        item.flag("auto_delete", false),
+        arguments,
+        type.equals("classic"));
+  }
+
+  /**
+   * The arguments of a queue that does not exist yet. A classic queue must not get another default
+   * type from its virtual host: it would get a delivery limit and other policies.
+   */
+  public Map<String, Object> newArguments(@Nullable VhostDefinition vhost) {
+    Map<String, Object> typed = new LinkedHashMap<>(arguments);
+    if (isClassic && vhost != null && "quorum".equals(vhost.defaultQueueType())) {
+      typed.putIfAbsent(QUEUE_TYPE, "classic");
+    }
+    return typed;
+  }
+}

@@ -1,0 +1,195 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.MANAGEMENT;
+
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.Json;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.QueueDefinition;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.zip.CRC32;
+
+/** Bindings; adds and removes them by the rights of AMQP. */
+final class BindingResource implements Routes.Resource {
+
+  record BindingView(
+      String source,
+      String vhost,
+      String destination,
+      String destinationType,
+      String routingKey,
+      Map<String, Object> arguments,
+      String propertiesKey) {}
+
+  @Override
+  public void addTo(Routes routes) {
+    String ofExchange = "/exchanges/:vhost/:exchange/bindings/";
+    routes
+        .get(ofExchange + "source", MANAGEMENT, "bindings from an exchange")
+        .listLater(BindingView.class, call -> ofExchange(call, true));
+    routes
+        .get(ofExchange + "destination", MANAGEMENT, "bindings to an exchange")
+        .listLater(BindingView.class, call -> ofExchange(call, false));
+    routes
+        .get("/queues/:vhost/:queue/bindings", MANAGEMENT, "bindings to a queue")
+        .listLater(BindingView.class, this::ofQueue);
+    routes
+        .get("/bindings", MANAGEMENT, "bindings of all virtual hosts")
+        .list(BindingView.class, this::ofUsers);
+    routes
+        .get("/bindings/:vhost", MANAGEMENT, "bindings of a virtual host")
+        .list(BindingView.class, this::ofUsers);
+    String between = "/bindings/:vhost/e/:source/:kind/:destination";
+    routes
+        .get(between, MANAGEMENT, "bindings from an exchange to a queue (q) or an exchange (e)")
+        .list(BindingView.class, call -> list(call, between(call)));
+    routes
+        .post(between, MANAGEMENT, "binds; the header Location ends with the properties key")
+        .body("routing_key string?", "arguments object?")
+        .reply(Map.of(201, Schema.NONE), this::bind);
+    routes
+        .get(between + "/:key", MANAGEMENT, "a binding")
+        .oneLater(BindingView.class, call -> find(call).thenApply(this::describe));
+    routes
+        .delete(between + "/:key", MANAGEMENT, "unbinds")
+        .done(call -> find(call).thenCompose(one -> call.operations().unbind(one)));
+  }
+
+  private List<BindingView> ofUsers(Call call) {
+    return list(call, one -> !call.catalog().isInternal(one));
+  }
+
+  private CompletableFuture<List<BindingView>> ofQueue(Call call) {
+    return QueueResource.find(call, call.path("queue"))
+        .thenApply(
+            queue -> list(call, one -> one.toQueue() && one.destination().equals(queue.name())));
+  }
+
+  /** The broker's own bindings are shown only to a caller that names the broker's own exchange. */
+  private CompletableFuture<List<BindingView>> ofExchange(Call call, boolean isSource) {
+    String name = call.exchange("exchange");
+    Predicate<BindingDefinition> isEnd =
+        one ->
+            isSource ? one.source().equals(name) : !one.toQueue() && one.destination().equals(name);
+    return ExchangeResource.find(call)
+        .thenApply(InternalQueues::isOwnExchange)
+        .thenApply(isOwn -> list(call, isEnd.and(one -> isOwn || !call.catalog().isInternal(one))));
+  }
+
+  private static Predicate<BindingDefinition> between(Call call) {
+    return one ->
+        one.source().equals(call.exchange("source"))
+            && one.toQueue() == isToQueue(call)
+            && one.destination().equals(call.exchange("destination"));
+  }
+
+  /** Whether the path has {@code /q/}. */
+  private static boolean isToQueue(Call call) {
+    return switch (call.path("kind")) {
+      case "q" -> true;
+      case "e" -> false;
+      default -> throw HttpError.notFound("expected q or e, got " + call.path("kind"));
+    };
+  }
+
+  private List<BindingView> list(Call call, Predicate<BindingDefinition> isChosen) {
+    return call.vhosts()
+        .flatMap(vhost -> all(call, vhost.name()).stream())
+        .filter(isChosen)
+        .map(this::describe)
+        .toList();
+  }
+
+  /** With those of the default exchange, which has one to each queue. */
+  private static List<BindingDefinition> all(Call call, String vhost) {
+    List<BindingDefinition> bindings = new ArrayList<>();
+    for (QueueDefinition queue : call.catalog().queues()) {
+      if (queue.vhost().equals(vhost)) {
+        bindings.add(new BindingDefinition(vhost, "", true, queue.name(), queue.name(), Map.of()));
+      }
+    }
+    bindings.addAll(call.catalog().bindings(vhost));
+    return bindings;
+  }
+
+  private static CompletableFuture<BindingDefinition> find(Call call) {
+    Predicate<BindingDefinition> between = between(call);
+    return call.find(
+        () ->
+            all(call, call.vhost()).stream()
+                .filter(one -> between.test(one) && isNamed(one, call.path("key")))
+                .findFirst()
+                .orElse(null),
+        "binding_not_found");
+  }
+
+  private CompletableFuture<Reply> bind(Call call) {
+    JsonItem body = call.body();
+    BindingDefinition binding =
+        new BindingDefinition(
+            call.vhost(),
+            call.exchange("source"),
+            isToQueue(call),
+            call.exchange("destination"),
+            body.text("routing_key", ""),
+            body.item("arguments").table());
+    String location = encoded(binding.destination()) + "/" + encoded(propertiesKey(binding));
+    return call.operations()
+        .bind(binding)
+        .thenApply(done -> Reply.CREATED.withHeader("Location", location));
+  }
+
+  private BindingView describe(BindingDefinition one) {
+    return new BindingView(
+        one.source(),
+        one.vhost(),
+        one.destination(),
+        one.toQueue() ? "queue" : "exchange",
+        one.routingKey(),
+        one.arguments(),
+        propertiesKey(one));
+  }
+
+  /** Names a binding among those with the same ends: by its routing key and its arguments. */
+  private static String propertiesKey(BindingDefinition binding) {
+    String key = encoded(binding.routingKey()).replace("~", "%7E");
+    if (binding.arguments().isEmpty()) {
+      return key.isEmpty() ? "~" : key;
+    }
+    CRC32 hash = new CRC32();
+    hash.update(
+        Json.of(new TreeMap<>(binding.arguments())).toString().getBytes(StandardCharsets.UTF_8));
+    return key + "~" + Long.toHexString(hash.getValue());
+  }
+
+  /** Some clients send the properties key as they got it, others the routing key. */
+  private static boolean isNamed(BindingDefinition binding, String given) {
+    String key = propertiesKey(binding);
+    return key.equals(given)
+        || (binding.arguments().isEmpty()
+            && !given.equals("~")
+            && (binding.routingKey().equals(given) || binding.routingKey().equals(decoded(given))));
+  }
+
+  private static String encoded(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  private static String decoded(String text) {
+    try {
+      return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      return text;
+    }
+  }
+}

@@ -1,0 +1,317 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.MANAGEMENT;
+
+import com.google.protobuf.ByteString;
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Services;
+import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Message;
+import io.quorate.message.v1.PeekedMessage;
+import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes, gets, reads and transforms single messages, as a connection of the user could. */
+record MessageResource(Services services) implements Routes.Resource {
+
+  /**
+   * @param payloadBytes of the whole body, of which {@code payload} can be the start
+   */
+  record Payload(String payload, String payloadEncoding, long payloadBytes) {
+
+    static Payload of(ByteString shown, boolean isText, long bytes) {
+      return isText
+          ? new Payload(shown.toStringUtf8(), "string", bytes)
+          : new Payload(Base64.getEncoder().encodeToString(shown.toByteArray()), "base64", bytes);
+    }
+  }
+
+  record MessageView(
+      @Json.Inline Payload payload,
+      boolean redelivered,
+      String exchange,
+      String routingKey,
+      long messageCount,
+      Map<String, Object> properties) {}
+
+  record MessagesView(List<Peeked> messages, @Nullable Long next) {}
+
+  /**
+   * @param holder null unless a consumer has the message
+   */
+  record Peeked(
+      long position,
+      String state,
+      @Json.Inline @Nullable Holder holder,
+      boolean redelivered,
+      int deliveryCount,
+      String exchange,
+      String routingKey,
+      Map<String, Object> properties,
+      @Json.Inline Payload payload) {}
+
+  record Holder(String node, String consumer, long unackedMs) {}
+
+  record TransformedMessageView(
+      @Json.Inline Payload payload, Map<String, Object> properties, long nanoseconds) {}
+
+  record RoutedView(boolean routed) {}
+
+  private static final int MAX_PAGE = 500;
+
+  /** Characters of a body in a list of messages. */
+  private static final int BODY_BYTES = 1 << 16;
+
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get(
+            "/quorate/v1/queues/:vhost/:queue/messages",
+            MANAGEMENT,
+            "reads messages and leaves them in the queue")
+        .query("position integer", "backwards boolean", "count integer", "body_bytes integer")
+        .oneLater(MessagesView.class, this::peek);
+    routes
+        .post(
+            "/quorate/v1/transform",
+            MANAGEMENT,
+            "tries the steps of a transformation on a message, which is not published")
+        .body("steps string", "payload string", "payload_encoding string?")
+        .body("exchange string?", "routing_key string?", "properties object?")
+        .oneLater(TransformedMessageView.class, this::transform);
+    routes
+        .post(
+            "/queues/:vhost/:queue/get",
+            MANAGEMENT,
+            "gets messages, which leave the queue or are requeued")
+        .body("count integer?", "ackmode string?", "encoding string?", "truncate integer?")
+        .reply(Map.of(200, Schema.of(MessageView.class).list()), this::get);
+    routes
+        .post(
+            "/exchanges/:vhost/:exchange/publish",
+            MANAGEMENT,
+            "publishes a message and waits for its confirm")
+        .body(
+            "routing_key string",
+            "payload string",
+            "payload_encoding string?",
+            "properties object?")
+        .oneLater(RoutedView.class, this::publish);
+  }
+
+  private CompletableFuture<MessagesView> peek(Call call) {
+    boolean isBackwards = call.flag("backwards");
+    PeekOptions options =
+        new PeekOptions(
+            number(call, "position", isBackwards ? PeekOptions.END : PeekOptions.FRONT),
+            isBackwards,
+            (int) Math.max(1, Math.min(MAX_PAGE, number(call, "count", 100))),
+            (int) Math.min(Integer.MAX_VALUE, number(call, "body_bytes", BODY_BYTES)));
+    return services
+        .messages()
+        .peek(call.user(), call.vhost(), call.path("queue"), options)
+        .thenApply(
+            page ->
+                new MessagesView(
+                    page.messages().stream().map(this::describe).toList(),
+                    page.next() == 0 ? null : page.next()));
+  }
+
+  private static long number(Call call, String name, long missing) {
+    String text = call.query().get(name);
+    try {
+      long number = text == null ? missing : Long.parseLong(text);
+      if (number >= 0) {
+        return number;
+      }
+    } catch (NumberFormatException e) {
+      // refused below
+    }
+    throw HttpError.badRequest("invalid %s: expected 0 or more, got %s".formatted(name, text));
+  }
+
+  private Peeked describe(PeekedMessage peeked) {
+    Delivery delivery = peeked.getDelivery();
+    Message message = delivery.getMessage();
+    int node = peeked.getConsumerNode();
+    ByteString body = message.getBody();
+    ByteString text = body.size() < peeked.getBodyBytes() ? withoutCutCharacter(body) : body;
+    return new Peeked(
+        delivery.getPosition(),
+        peeked.getState().name().toLowerCase(Locale.ROOT),
+        node == 0
+            ? null
+            : new Holder(
+                services.name(node), node + "/" + peeked.getConsumer(), peeked.getUnackedMs()),
+        delivery.getRedelivered(),
+        delivery.getDeliveryCount(),
+        message.getExchange(),
+        message.getRoutingKey(),
+        properties(message),
+        Payload.of(text.isValidUtf8() ? text : body, text.isValidUtf8(), peeked.getBodyBytes()));
+  }
+
+  /** The start of a text can end within a character, of up to four bytes. */
+  private static ByteString withoutCutCharacter(ByteString start) {
+    for (int cut = 0; cut <= Math.min(3, start.size()); cut++) {
+      ByteString text = start.substring(0, start.size() - cut);
+      if (text.isValidUtf8()) {
+        return text;
+      }
+    }
+    return start;
+  }
+
+  /** As in RabbitMQ's API: the messages leave the queue, and are requeued if they are to stay. */
+  private CompletableFuture<Reply> get(Call call) {
+    JsonItem body = call.body();
+    Messages.Release release =
+        switch (body.text("ackmode", "ack_requeue_true")) {
+          case "ack_requeue_true", "reject_requeue_true" -> Messages.Release.REQUEUE;
+          case "ack_requeue_false" -> Messages.Release.ACK;
+          case "reject_requeue_false" -> Messages.Release.REJECT;
+          default ->
+              throw HttpError.badRequest(
+                  "invalid ackmode: expected ack_requeue_true, ack_requeue_false,"
+                      + " reject_requeue_true or reject_requeue_false, got "
+                      + body.text("ackmode"));
+        };
+    boolean isBase64 =
+        switch (body.text("encoding", "auto")) {
+          case "auto" -> false;
+          case "base64" -> true;
+          default ->
+              throw HttpError.badRequest(
+                  "invalid encoding: expected auto or base64, got " + body.text("encoding"));
+        };
+    int count = body.integer("count", 1);
+    int maxBytes = body.integer("truncate", Integer.MAX_VALUE);
+    if (count < 1 || maxBytes < 0) {
+      throw HttpError.badRequest(
+          "invalid count or truncate: expected positive numbers, got %d and %d"
+              .formatted(count, maxBytes));
+    }
+    return services
+        .messages()
+        .get(
+            call.user(),
+            call.vhost(),
+            call.path("queue"),
+            Math.min(count, Messages.MAX_GET),
+            services.settings().get(AdminSettings.GET_BYTES),
+            release,
+            call.isAwaited())
+        .thenCompose(
+            got ->
+                ready(call)
+                    .thenApply(
+                        ready -> {
+                          long left =
+                              release == Messages.Release.REQUEUE ? ready - got.size() : ready;
+                          return Reply.ok(describe(got, left, isBase64, maxBytes));
+                        }));
+  }
+
+  /** Never fails and never waits long: the messages of the reply may be gone from their queue. */
+  private CompletableFuture<Long> ready(Call call) {
+    QueueDefinition queue = call.catalog().queue(call.vhost(), call.path("queue"));
+    return queue == null
+        ? CompletableFuture.completedFuture(0L)
+        : services
+            .broker()
+            .stats(queue.ref())
+            .handle((stats, failure) -> stats == null ? 0 : stats.ready())
+            .completeOnTimeout(0L, call.statsMs(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * @param left messages in the queue behind them
+   */
+  private List<MessageView> describe(
+      List<Delivery> got, long left, boolean isBase64, int maxBytes) {
+    List<MessageView> described = new ArrayList<>();
+    for (int i = 0; i < got.size(); i++) {
+      Message message = got.get(i).getMessage();
+      ByteString body = message.getBody();
+      boolean isText = !isBase64 && body.isValidUtf8();
+      ByteString shown = body.substring(0, Math.min(body.size(), maxBytes));
+      described.add(
+          new MessageView(
+              Payload.of(isText ? withoutCutCharacter(shown) : shown, isText, body.size()),
+              got.get(i).getRedelivered(),
+              message.getExchange(),
+              message.getRoutingKey(),
+              Math.max(0, left + got.size() - 1 - i),
+              properties(message)));
+    }
+    return described;
+  }
+
+  private Map<String, Object> properties(Message message) {
+    Map<String, Object> properties = new HashMap<>(services.messages().properties(message));
+    properties.values().removeIf(value -> value == null);
+    return properties;
+  }
+
+  /** As in RabbitMQ's API. */
+  private CompletableFuture<RoutedView> publish(Call call) {
+    JsonItem body = call.body();
+    return services
+        .messages()
+        .publish(
+            call.user(),
+            call.vhost(),
+            call.exchange("exchange"),
+            body.text("routing_key", ""),
+            body.item("properties").table(),
+            payload(body),
+            false)
+        .thenApply(queues -> new RoutedView(!queues.isEmpty()));
+  }
+
+  private static ByteString payload(JsonItem body) {
+    String payload = body.text("payload", "");
+    try {
+      return body.text("payload_encoding", "string").equals("base64")
+          ? ByteString.copyFrom(Base64.getDecoder().decode(payload))
+          : ByteString.copyFromUtf8(payload);
+    } catch (IllegalArgumentException e) {
+      throw HttpError.badRequest("invalid payload: expected base64");
+    }
+  }
+
+  /** The message as consumers would receive it from a queue with these steps. */
+  private CompletableFuture<TransformedMessageView> transform(Call call) {
+    JsonItem body = call.body();
+    return services
+        .messages()
+        .transform(
+            body.text("steps"),
+            body.text("exchange", ""),
+            body.text("routing_key", ""),
+            body.item("properties").table(),
+            payload(body))
+        .thenApply(
+            transformed -> {
+              Message message = transformed.message();
+              ByteString result = message.getBody();
+              return new TransformedMessageView(
+                  Payload.of(result, result.isValidUtf8(), result.size()),
+                  properties(message),
+                  transformed.nanos());
+            });
+  }
+}

@@ -1,0 +1,167 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.MANAGEMENT;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.NodeReports;
+import io.quorate.admin.service.NodeUsage;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.Release;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The totals of the cluster, and its name. */
+record OverviewResource(Services services, LocalNode node, History history)
+    implements Routes.Resource {
+
+  record OverviewView(
+      String clusterName,
+      String node,
+      String rabbitmqVersion,
+      String managementVersion,
+      String quorateVersion,
+      String productName,
+      String productVersion,
+      String ratesMode,
+      boolean disableStats,
+      boolean enableQueueTotals,
+      boolean isOpPolicyUpdatingEnabled,
+      int statisticsDbEventQueue,
+      List<ExchangeType> exchangeTypes,
+      List<NodeUsage.Port> listeners,
+      List<String> contexts,
+      Totals objectTotals,
+      Map<String, Object> queueTotals,
+      Map<String, Object> messageStats,
+      Map<String, Long> churnRates) {}
+
+  record ExchangeType(String name, String description, boolean enabled) {}
+
+  record Totals(long connections, long channels, long consumers, long queues, long exchanges) {}
+
+  record ClusterNameView(String name) {}
+
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get("/overview", MANAGEMENT, "totals and versions")
+        .query(Samples.PARAMETERS)
+        .oneLater(OverviewView.class, this::overview);
+    routes
+        .get("/cluster-name", MANAGEMENT, "the name of the cluster")
+        .one(ClusterNameView.class, call -> new ClusterNameView(node.clusterName()));
+  }
+
+  /** Only a user with the tag monitoring sees the figures of nodes. */
+  private CompletableFuture<OverviewView> overview(Call call) {
+    CompletableFuture<Map<Integer, NodeUsage>> reports =
+        Right.MONITORING.isOf(call.user())
+            ? services.reports().all(NodeReports.USAGE, call.statsMs())
+            : completedFuture(Map.of());
+    return reports.thenCombine(
+        totalsOfVisible(call), (nodes, queues) -> describe(call, nodes.values(), queues));
+  }
+
+  /** Of all queues: one request for each shard. */
+  private CompletableFuture<QueueStats> totals(Call call) {
+    List<CompletableFuture<QueueStats>> replies =
+        History.shards(services.status()).stream()
+            .map(
+                shard ->
+                    services
+                        .broker()
+                        .totals(shard)
+                        .copy()
+                        .completeOnTimeout(QueueStats.EMPTY, call.statsMs(), TimeUnit.MILLISECONDS)
+                        .exceptionally(failure -> QueueStats.EMPTY))
+            .toList();
+    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> QueueStats.totals(replies.stream().map(CompletableFuture::join).toList()));
+  }
+
+  private CompletableFuture<QueueStats> totalsOfVisible(Call call) {
+    if (call.catalog().vhosts().stream().allMatch(vhost -> call.sees(vhost.name()))) {
+      return totals(call); // to ask for the figures of each queue takes long
+    }
+    return services
+        .stats()
+        .of(services.queuesVisibleTo(call.user()), call.statsMs())
+        .thenApply(
+            figures ->
+                QueueStats.totals(
+                    figures.stream()
+                        .map(one -> one.stats() == null ? QueueStats.EMPTY : one.stats())
+                        .toList()));
+  }
+
+  private OverviewView describe(Call call, Collection<NodeUsage> nodes, QueueStats queues) {
+    Series series = Right.MONITORING.isOf(call.user()) ? history.cluster() : null;
+    Map<String, Long> lengths =
+        Map.of(
+            "messages",
+            queues.ready() + queues.unacked(),
+            "messages_ready",
+            queues.ready(),
+            "messages_unacknowledged",
+            queues.unacked());
+    return new OverviewView(
+        node.clusterName(),
+        services.ownName(),
+        Release.RABBITMQ_VERSION,
+        Release.RABBITMQ_VERSION,
+        Release.THIS.version(),
+        "Quorate",
+        Release.THIS.version(),
+        "basic",
+        /* disableStats= */ false,
+        /* enableQueueTotals= */ false,
+        /* isOpPolicyUpdatingEnabled= */ true,
+        /* statisticsDbEventQueue= */ 0,
+        call.catalog().exchangeTypes().entrySet().stream()
+            .map(type -> new ExchangeType(type.getKey(), type.getValue(), true))
+            .toList(),
+        nodes.stream().flatMap(one -> one.listeners().stream()).toList(),
+        List.of(),
+        new Totals(
+            nodes.stream().mapToLong(NodeUsage::connections).sum(),
+            nodes.stream().mapToLong(NodeUsage::channels).sum(),
+            queues.consumers(),
+            services.queuesVisibleTo(call.user()).size(),
+            call.vhosts()
+                .mapToLong(one -> call.catalog().listedExchanges(one.name()).size())
+                .sum()),
+        withRates(lengths, Samples.of(call, "lengths"), series),
+        withRates(sums(nodes, NodeUsage::messages), Samples.of(call, "msg_rates"), series),
+        sums(nodes, NodeUsage::churn));
+  }
+
+  private static Map<String, Long> sums(
+      Collection<NodeUsage> nodes, Function<NodeUsage, Map<String, Long>> counts) {
+    Map<String, Long> sums = new TreeMap<>();
+    nodes.forEach(one -> counts.apply(one).forEach((name, n) -> sums.merge(name, n, Long::sum)));
+    return sums;
+  }
+
+  /**
+   * @param series null if the user does not see all queues
+   */
+  private static Map<String, Object> withRates(
+      Map<String, Long> counts, Samples samples, @Nullable Series series) {
+    Map<String, Object> stats = new TreeMap<>(counts);
+    for (String name : counts.keySet()) {
+      double rate = series == null ? 0 : series.perSecond(name);
+      stats.put(name + "_details", samples.details(rate, series, name));
+    }
+    return stats;
+  }
+}

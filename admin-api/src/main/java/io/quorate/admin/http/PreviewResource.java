@@ -1,0 +1,87 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.MANAGEMENT;
+
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.raftqueue.api.NamePattern;
+import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RoutedMessage;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** Which queues a message or a policy would reach. Changes nothing. */
+final class PreviewResource implements Routes.Resource {
+
+  record RouteView(List<String> queues, int queueCount) {}
+
+  record MatchesView(List<String> queues, int queueCount) {}
+
+  /** Names in a reply; the reply has the count of all. */
+  private static final int MAX_NAMES = 100;
+
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get(
+            "/quorate/v1/exchanges/:vhost/:exchange/route",
+            MANAGEMENT,
+            "the queues that would get a message; headers are an object in JSON")
+        .query("routing_key string", "headers string")
+        .oneLater(RouteView.class, PreviewResource::route);
+    routes
+        .get(
+            "/quorate/v1/policies/:vhost/matches",
+            MANAGEMENT,
+            "the queues that a policy would apply to")
+        .query("pattern string", "apply-to string")
+        .one(MatchesView.class, PreviewResource::matches);
+  }
+
+  private static CompletableFuture<RouteView> route(Call call) {
+    String exchange = call.exchange("exchange");
+    String key = call.query().getOrDefault("routing_key", "");
+    Map<String, Object> headers = headers(call);
+    RoutedMessage message = () -> headers;
+    return call.find(
+            () -> call.catalog().route(call.vhost(), exchange, key, message), "exchange_not_found")
+        .thenApply(
+            queues -> {
+              List<QueueDefinition> found =
+                  queues.stream()
+                      .distinct()
+                      .flatMap(queue -> Stream.ofNullable(call.catalog().queue(queue.id())))
+                      .toList();
+              return new RouteView(names(found), found.size());
+            });
+  }
+
+  private static Map<String, Object> headers(Call call) {
+    String text = call.query().getOrDefault("headers", "");
+    try {
+      return text.isBlank() ? Map.of() : JsonItem.of(JsonParser.parseString(text)).table();
+    } catch (JsonParseException e) {
+      throw HttpError.badRequest("invalid headers: expected an object in JSON");
+    }
+  }
+
+  private static MatchesView matches(Call call) {
+    String pattern = call.query().getOrDefault("pattern", "");
+    String problem = NamePattern.problem(pattern);
+    if (problem != null) {
+      throw HttpError.badRequest("invalid pattern: " + problem);
+    }
+    String appliesTo = call.query().getOrDefault("apply-to", "all");
+    var policy = new PolicyDefinition(call.vhost(), "", false, pattern, appliesTo, 0, Map.of());
+    List<QueueDefinition> found = call.catalog().queuesOf(policy);
+    return new MatchesView(names(found), found.size());
+  }
+
+  private static List<String> names(List<QueueDefinition> queues) {
+    return queues.stream().map(QueueDefinition::name).sorted().limit(MAX_NAMES).toList();
+  }
+}

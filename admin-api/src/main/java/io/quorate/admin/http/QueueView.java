@@ -1,0 +1,160 @@
+package io.quorate.admin.http;
+
+import io.quorate.admin.service.Json;
+import io.quorate.admin.service.QueueProblem;
+import io.quorate.admin.service.QueueStatsCollector;
+import io.quorate.admin.service.Rate;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueArgument;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue with its statistics.
+ *
+ * @param node of its leader; empty without one
+ * @param dropped messages that it did not keep since it was declared
+ * @param replicas null for a queue in the memory of one node
+ */
+record QueueView(
+    String name,
+    String vhost,
+    String type,
+    boolean durable,
+    boolean autoDelete,
+    boolean exclusive,
+    Map<String, Object> arguments,
+    String node,
+    String state,
+    int consumers,
+    double consumerCapacity,
+    double consumerUtilisation,
+    String problem,
+    long messages,
+    Rate messagesDetails,
+    long messagesReady,
+    Rate messagesReadyDetails,
+    long messagesUnacknowledged,
+    Rate messagesUnacknowledgedDetails,
+    long messageBytes,
+    long memory,
+    MessageStats messageStats,
+    Dropped dropped,
+    @Nullable String policy,
+    @Nullable String operatorPolicy,
+    Map<String, Object> effectivePolicyDefinition,
+    @Nullable Long deliveryLimit,
+    @Json.Inline @Nullable Replicas replicas) {
+
+  record MessageStats(
+      long publish,
+      Rate publishDetails,
+      long deliverGet,
+      Rate deliverGetDetails,
+      long ack,
+      Rate ackDetails) {}
+
+  record Dropped(
+      long expired, long overLength, long overDeliveryLimit, long refused, long deadLettered) {}
+
+  record Replicas(String leader, List<String> members, List<String> online) {}
+
+  /** Describes the queues of one reply. Looks up nodes and Raft groups once for all of them. */
+  static final class Factory {
+
+    private final Services services;
+    private final History history;
+    private final Samples lengths;
+    private final Samples rates;
+    private final Map<Integer, String> nodes = new HashMap<>();
+    private final Map<Integer, List<Integer>> members = new HashMap<>();
+
+    Factory(Call call, History history) {
+      this.services = call.services();
+      this.history = history;
+      this.lengths = Samples.of(call, "lengths");
+      this.rates = Samples.of(call, "msg_rates");
+      services.status().nodes().forEach(node -> nodes.put(node.id(), node.name()));
+      services.status().groups().forEach(group -> members.put(group.id(), group.members()));
+    }
+
+    QueueView describe(QueueStatsCollector.Figures figures) {
+      QueueDefinition queue = figures.queue();
+      QueueStats stats = figures.stats() == null ? QueueStats.EMPTY : figures.stats();
+      QueueStats.Dropped lost = stats.dropped();
+      String node = figures.leader() == null ? "" : nodes.getOrDefault(figures.leader(), "");
+      PolicyDefinition policy = services.catalog().policy(queue, false);
+      PolicyDefinition operatorPolicy = services.catalog().policy(queue, true);
+      QueueSettings settings = services.catalog().settings(queue);
+      Series series = history.queue(queue.ref());
+      double capacity = stats.consumers() > 0 && stats.ready() == 0 ? 1.0 : 0.0;
+      return new QueueView(
+          queue.name(),
+          queue.vhost(),
+          queue.type(),
+          queue.durable(),
+          queue.autoDelete(),
+          queue.exclusive(),
+          queue.arguments(),
+          node,
+          figures.stats() == null ? "down" : "running",
+          stats.consumers(),
+          capacity,
+          capacity,
+          QueueProblem.of(figures, settings),
+          stats.messages(),
+          lengths.details(stats.messagesPerSecond(), series, "messages"),
+          stats.ready(),
+          lengths.details(stats.readyPerSecond(), series, "messages_ready"),
+          stats.unacked(),
+          lengths.details(stats.unackedPerSecond(), series, "messages_unacknowledged"),
+          stats.bytes(),
+          stats.bytes(),
+          traffic(stats, series),
+          new Dropped(
+              lost.expired(),
+              lost.overLength(),
+              lost.overDeliveryLimit(),
+              lost.refused(),
+              lost.deadLettered()),
+          policy == null ? null : policy.name(),
+          operatorPolicy == null ? null : operatorPolicy.name(),
+          QueueArgument.effectivePolicy(policy, operatorPolicy),
+          deliveryLimit(queue, settings),
+          replicas(queue.ref().shard(), node));
+    }
+
+    private MessageStats traffic(QueueStats stats, @Nullable Series series) {
+      return new MessageStats(
+          stats.published().total(),
+              rates.details(stats.published().perSecond(), series, "publish"),
+          stats.delivered().total(),
+              rates.details(stats.delivered().perSecond(), series, "deliver_get"),
+          stats.acked().total(), rates.details(stats.acked().perSecond(), series, "ack"));
+    }
+
+    private @Nullable Replicas replicas(int shard, String leader) {
+      List<Integer> all = members.get(shard);
+      return all == null
+          ? null
+          : new Replicas(
+              leader,
+              all.stream().map(nodes::get).toList(),
+              all.stream().filter(services.status()::isReachable).map(nodes::get).toList());
+    }
+
+    /** Clients take a missing limit of a quorum queue for the default one. */
+    private static @Nullable Long deliveryLimit(QueueDefinition queue, QueueSettings settings) {
+      if (settings.deliveryLimit() != QueueSettings.UNLIMITED) {
+        return settings.deliveryLimit();
+      }
+      return queue.type().equals("quorum") ? -1L : null;
+    }
+  }
+}

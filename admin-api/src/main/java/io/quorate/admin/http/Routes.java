@@ -1,0 +1,162 @@
+package io.quorate.admin.http;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.http.Endpoint.Action;
+import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.ServerTls;
+import io.vertx.core.http.HttpMethod;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The endpoints of all resources. docs/openapi.json is made from them. Of two paths that match a
+ * request, the one that was added first counts.
+ */
+final class Routes {
+
+  /** Some endpoints, and what they do. */
+  interface Resource {
+    void addTo(Routes routes);
+  }
+
+  private final List<Endpoint> endpoints = new ArrayList<>();
+
+  private Routes() {}
+
+  /**
+   * @param tls null without encryption
+   */
+  static List<Endpoint> of(
+      Services services,
+      LocalNode node,
+      History history,
+      Sessions sessions,
+      @Nullable ServerTls tls) {
+    Routes routes = new Routes();
+    List<Resource> resources =
+        List.of(
+            new OverviewResource(services, node, history),
+            new NodeResource(services),
+            new FeatureResource(),
+            new HealthResource(services, node, tls),
+            new ParameterResource(services, node),
+            new QueueResource(services, history),
+            new ExchangeResource(),
+            new BindingResource(),
+            new ClientResource(services),
+            new VhostResource(services),
+            new UserResource(services),
+            new PermissionResource(services),
+            new DefinitionsResource(services),
+            new PolicyResource(services, false),
+            new PolicyResource(services, true),
+            sessions,
+            new MaintenanceResource(services),
+            new PreviewResource(),
+            new MessageResource(services));
+    resources.forEach(resource -> resource.addTo(routes));
+    return List.copyOf(routes.endpoints);
+  }
+
+  Route get(String path, Right right, String summary) {
+    return new Route(HttpMethod.GET, path, right, summary);
+  }
+
+  Route put(String path, Right right, String summary) {
+    return new Route(HttpMethod.PUT, path, right, summary);
+  }
+
+  Route post(String path, Right right, String summary) {
+    return new Route(HttpMethod.POST, path, right, summary);
+  }
+
+  Route delete(String path, Right right, String summary) {
+    return new Route(HttpMethod.DELETE, path, right, summary);
+  }
+
+  /** An {@link Endpoint} in the making. The method that says what it replies adds it. */
+  final class Route {
+
+    private final HttpMethod method;
+    private final String path;
+    private final Right right;
+    private final String summary;
+    private final List<String> query = new ArrayList<>();
+    private final List<String> body = new ArrayList<>();
+
+    private Route(HttpMethod method, String path, Right right, String summary) {
+      this.method = method;
+      this.path = path;
+      this.right = right;
+      this.summary = summary;
+    }
+
+    Route query(String... parameters) {
+      query.addAll(List.of(parameters));
+      return this;
+    }
+
+    Route body(String... fields) {
+      body.addAll(List.of(fields));
+      return this;
+    }
+
+    /** Replies with an object. */
+    <T extends Record> void one(Class<T> type, Function<Call, T> action) {
+      oneLater(type, call -> completedFuture(action.apply(call)));
+    }
+
+    <T extends Record> void oneLater(Class<T> type, Function<Call, CompletableFuture<T>> action) {
+      object(Schema.of(type), call -> action.apply(call).thenApply(Reply::ok));
+    }
+
+    /** The caller of a GET can choose the fields of the object. */
+    void object(Schema schema, Action action) {
+      if (method.equals(HttpMethod.GET)) {
+        query.add(Listing.COLUMNS);
+      }
+      reply(Map.of(200, schema), call -> action.run(call).thenApply(done -> done.reducedTo(call)));
+    }
+
+    /** Replies with a list, which the caller can filter, sort and get in pages. */
+    <T extends Record> void list(Class<T> type, Function<Call, List<T>> action) {
+      listLater(type, call -> completedFuture(action.apply(call)));
+    }
+
+    <T extends Record> void listLater(
+        Class<T> type, Function<Call, CompletableFuture<List<T>>> action) {
+      listing(type, call -> action.apply(call).thenCompose(items -> Listing.of(call, items)));
+    }
+
+    /** For an action that makes its own {@link Listing}. */
+    void listing(Class<? extends Record> type, Action action) {
+      query.addAll(Listing.PARAMETERS);
+      reply(Map.of(200, Schema.of(type).list()), action);
+    }
+
+    /** Replies with 204. */
+    void done(Function<Call, CompletableFuture<?>> action) {
+      reply(
+          Map.of(204, Schema.NONE), call -> action.apply(call).thenApply(done -> Reply.NO_CONTENT));
+    }
+
+    /** Replies with 201 if the action completes with true, else with 204. */
+    void created(Function<Call, CompletableFuture<Boolean>> action) {
+      reply(
+          Map.of(201, Schema.NONE, 204, Schema.NONE),
+          call -> action.apply(call).thenApply(isNew -> isNew ? Reply.CREATED : Reply.NO_CONTENT));
+    }
+
+    void reply(Map<Integer, Schema> replies, Action action) {
+      endpoints.add(new Endpoint(method, path, right, summary, query, body, replies, action));
+    }
+  }
+}

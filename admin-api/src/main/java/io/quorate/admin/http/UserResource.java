@@ -1,0 +1,143 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.ADMINISTRATOR;
+import static io.quorate.admin.service.Right.MANAGEMENT;
+
+import com.google.gson.JsonObject;
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.http.VhostResource.LimitsView;
+import io.quorate.admin.service.Accounts;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.PasswordHash;
+import io.quorate.raftqueue.api.UserDefinition;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Users and their limits. */
+record UserResource(Services services) implements Routes.Resource {
+
+  record UserView(
+      String name,
+      String passwordHash,
+      String hashingAlgorithm,
+      Set<String> tags,
+      Map<String, Long> limits) {}
+
+  record CurrentUserView(String name, Set<String> tags) {}
+
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get("/whoami", MANAGEMENT, "the user who asks")
+        .one(
+            CurrentUserView.class,
+            call -> new CurrentUserView(call.user().name(), new TreeSet<>(call.user().tags())));
+    routes.get("/users", ADMINISTRATOR, "users").list(UserView.class, call -> list(user -> true));
+    routes
+        .get("/users/without-permissions", ADMINISTRATOR, "users without a virtual host")
+        .list(UserView.class, call -> list(user -> user.permissions().isEmpty()));
+    routes
+        .post("/users/bulk-delete", ADMINISTRATOR, "deletes users")
+        .body("users array")
+        .done(this::deleteAll);
+    String one = "/users/:user";
+    routes
+        .get(one, ADMINISTRATOR, "a user")
+        .oneLater(UserView.class, call -> find(call).thenApply(UserResource::describe));
+    routes
+        .put(one, ADMINISTRATOR, "creates or changes a user")
+        .body(
+            "password string?",
+            "password_hash string?",
+            "hashing_algorithm string?",
+            "tags string?")
+        .created(this::put);
+    routes.delete(one, ADMINISTRATOR, "deletes a user").done(this::delete);
+    routes
+        .get("/user-limits", ADMINISTRATOR, "limits of users")
+        .list(LimitsView.class, this::limits);
+    routes
+        .get("/user-limits/:user", ADMINISTRATOR, "limits of a user")
+        .list(LimitsView.class, this::limits);
+    String limit = "/user-limits/:user/:limit";
+    routes
+        .put(limit, ADMINISTRATOR, "sets a limit")
+        .body("value integer")
+        .done(call -> setLimit(call, call.body().require("value").integer("value", -1)));
+    routes.delete(limit, ADMINISTRATOR, "removes a limit").done(call -> setLimit(call, -1));
+  }
+
+  private List<UserView> list(Predicate<UserDefinition> isChosen) {
+    return services.catalog().users().stream()
+        .filter(isChosen)
+        .map(UserResource::describe)
+        .toList();
+  }
+
+  static CompletableFuture<UserDefinition> find(Call call) {
+    return call.find(() -> call.catalog().user(call.path("user")), "user_not_found");
+  }
+
+  /** The hash is empty if RabbitMQ could not check passwords with it. */
+  private static UserView describe(UserDefinition user) {
+    PasswordHash password = user.password();
+    String hash = "";
+    String algorithm = "rabbit_password_hashing_sha256";
+    if (password != null && password.isOfRabbitMq()) {
+      hash =
+          Base64.getEncoder().encodeToString(password.salt().concat(password.hash()).toByteArray());
+      algorithm = password.rabbitMqAlgorithm();
+    }
+    return new UserView(
+        user.name(), hash, algorithm, new TreeSet<>(user.tags()), new TreeMap<>(user.limits()));
+  }
+
+  private CompletableFuture<Boolean> put(Call call) {
+    JsonItem body = call.body();
+    if (body.has("password") && body.has("password_hash")) {
+      throw HttpError.badRequest("expected password or password_hash, got both");
+    }
+    JsonObject item = body.json();
+    item.addProperty("name", call.path("user"));
+    UserDefinition known = call.catalog().user(call.path("user"));
+    if (known != null && !known.tags().isEmpty() && !body.has("tags")) {
+      throw HttpError.badRequest(
+          "'tags' is missing: expected the tags of the user, or \"\" to remove them");
+    }
+    return services.definitions().put("users", item).thenApply(done -> known == null);
+  }
+
+  private CompletableFuture<?> delete(Call call) {
+    return find(call).thenCompose(user -> services.accounts().deleteUser(user.name(), false));
+  }
+
+  private CompletableFuture<?> deleteAll(Call call) {
+    return CompletableFuture.allOf(
+        call.body().texts("users").stream()
+            .map(user -> services.accounts().deleteUser(user, false))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private List<LimitsView> limits(Call call) {
+    return call.catalog().users().stream()
+        .filter(user -> !user.limits().isEmpty() && call.matches("user", user.name()))
+        .map(user -> new LimitsView(null, user.name(), new TreeMap<>(user.limits())))
+        .toList();
+  }
+
+  private CompletableFuture<?> setLimit(Call call, long value) {
+    Map<String, Long> changed = Map.of(call.path("limit"), value);
+    return services
+        .changes()
+        .changeUser(
+            call.path("user"),
+            user -> user.withLimits(Accounts.changeLimits(user.limits(), changed)),
+            false);
+  }
+}

@@ -1,0 +1,113 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.ADMINISTRATOR;
+import static io.quorate.admin.service.Right.MANAGEMENT;
+
+import com.google.gson.JsonObject;
+import io.quorate.admin.service.Accounts;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.VhostDefinition;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Virtual hosts and their limits. */
+record VhostResource(Services services) implements Routes.Resource {
+
+  record VhostView(
+      String name,
+      String description,
+      List<String> tags,
+      String defaultQueueType,
+      Metadata metadata,
+      boolean tracing,
+      Map<String, String> clusterState) {}
+
+  record Metadata(
+      String description,
+      List<String> tags,
+      String defaultQueueType,
+      @Nullable Boolean protectedFromDeletion) {}
+
+  /** Of a virtual host or of a user. */
+  record LimitsView(@Nullable String vhost, @Nullable String user, Map<String, Long> value) {}
+
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get("/vhosts", MANAGEMENT, "virtual hosts")
+        .list(VhostView.class, call -> call.vhosts().map(this::describe).toList());
+    routes
+        .get("/vhosts/:vhost", MANAGEMENT, "a virtual host")
+        .oneLater(VhostView.class, call -> find(call, call.vhost()).thenApply(this::describe));
+    routes
+        .put("/vhosts/:name", ADMINISTRATOR, "creates or changes a virtual host")
+        .body("description string?", "tags array?", "default_queue_type string?")
+        .created(this::put);
+    routes
+        .delete("/vhosts/:name", ADMINISTRATOR, "deletes a virtual host with all that is in it")
+        .done(this::delete);
+    routes
+        .get("/vhost-limits", MANAGEMENT, "limits of virtual hosts")
+        .list(LimitsView.class, this::limits);
+    routes
+        .get("/vhost-limits/:vhost", MANAGEMENT, "limits of a virtual host")
+        .list(LimitsView.class, this::limits);
+    String limit = "/vhost-limits/:vhost/:limit";
+    routes
+        .put(limit, ADMINISTRATOR, "sets a limit")
+        .body("value integer")
+        .done(call -> setLimit(call, call.body().require("value").integer("value", -1)));
+    routes.delete(limit, ADMINISTRATOR, "removes a limit").done(call -> setLimit(call, -1));
+  }
+
+  private static CompletableFuture<VhostDefinition> find(Call call, String name) {
+    return call.find(() -> call.catalog().vhost(name), "vhost_not_found");
+  }
+
+  private VhostView describe(VhostDefinition vhost) {
+    String type = vhost.defaultQueueType() == null ? "classic" : vhost.defaultQueueType();
+    Map<String, String> states = new TreeMap<>();
+    for (ClusterStatus.Node node : services.status().nodes()) {
+      states.put(node.name(), node.reachable() ? "running" : "stopped");
+    }
+    Metadata metadata =
+        new Metadata(vhost.description(), vhost.tags(), type, vhost.isProtected() ? true : null);
+    return new VhostView(
+        vhost.name(), vhost.description(), vhost.tags(), type, metadata, false, states);
+  }
+
+  private CompletableFuture<Boolean> put(Call call) {
+    String name = call.path("name");
+    JsonObject item = call.body().json();
+    item.addProperty("name", name);
+    return services
+        .accounts()
+        .putVhost(call.user(), name, false, () -> services.definitions().put("vhosts", item));
+  }
+
+  private CompletableFuture<?> delete(Call call) {
+    return find(call, call.path("name"))
+        .thenCompose(vhost -> services.accounts().deleteVhost(vhost.name(), false));
+  }
+
+  private List<LimitsView> limits(Call call) {
+    return call.vhosts()
+        .filter(vhost -> !vhost.limits().isEmpty())
+        .map(vhost -> new LimitsView(vhost.name(), null, new TreeMap<>(vhost.limits())))
+        .toList();
+  }
+
+  private CompletableFuture<?> setLimit(Call call, long value) {
+    Map<String, Long> changed = Map.of(call.path("limit"), value);
+    return services
+        .changes()
+        .changeVhost(
+            call.vhost(),
+            vhost -> vhost.withLimits(Accounts.changeLimits(vhost.limits(), changed)),
+            false);
+  }
+}

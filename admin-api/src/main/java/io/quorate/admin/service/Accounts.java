@@ -1,0 +1,67 @@
+package io.quorate.admin.service;
+
+import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** Changes users and virtual hosts; with {@code isPlan} it only checks the change. Thread-safe. */
+public final class Accounts {
+
+  private final Broker broker;
+  private final CatalogChanges changes;
+
+  Accounts(Broker broker, CatalogChanges changes) {
+    this.broker = broker;
+    this.changes = changes;
+  }
+
+  public List<VhostDefinition> vhostsVisibleTo(UserDefinition user) {
+    return broker.catalog().vhosts().stream()
+        .filter(one -> Right.canSee(user, one.name()))
+        .toList();
+  }
+
+  /**
+   * Creates or changes a virtual host, and completes with whether it is new. As in RabbitMQ, its
+   * creator gets all permissions in it, unless the catalog has no such user: the operator, or the
+   * user of a token.
+   *
+   * @param put makes the change, or checks it
+   */
+  public CompletableFuture<Boolean> putVhost(
+      UserDefinition caller, String name, boolean isPlan, Supplier<CompletableFuture<?>> put) {
+    boolean isNew = broker.catalog().vhost(name) == null;
+    CompletableFuture<?> done = put.get();
+    if (isNew && !isPlan && broker.catalog().user(caller.name()) != null) {
+      UnaryOperator<UserDefinition> grant = user -> user.withPermissions(name, Permissions.ALL);
+      done = done.thenCompose(created -> changes.changeUser(caller.name(), grant, false));
+    }
+    return done.thenApply(granted -> isNew);
+  }
+
+  public CompletableFuture<?> deleteVhost(String name, boolean isPlan) {
+    return changes.make(new CatalogChange.DeleteVhost(name), isPlan);
+  }
+
+  public CompletableFuture<?> deleteUser(String name, boolean isPlan) {
+    return changes.make(new CatalogChange.DeleteUser(name), isPlan);
+  }
+
+  /** Limits after changes; a negative value removes a limit. */
+  public static Map<String, Long> changeLimits(
+      Map<String, Long> limits, Map<String, Long> changed) {
+    Map<String, Long> merged = new HashMap<>(limits);
+    merged.putAll(changed);
+    merged.values().removeIf(limit -> limit < 0);
+    return Map.copyOf(merged);
+  }
+}

@@ -1,0 +1,77 @@
+package io.quorate.admin.service;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.service.NodeReports.Reporter;
+import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/** Replies to the {@link NodeReports} that other nodes, and this one, ask of this node. */
+public final class LocalReports {
+
+  private final Services services;
+  private final LocalNode node;
+
+  public LocalReports(Services services, LocalNode node) {
+    this.services = services;
+    this.node = node;
+  }
+
+  public void start() {
+    services
+        .reports()
+        .replyWith(
+            List.of(
+                new Reporter<>(
+                    NodeReports.USAGE, details -> node.connections().list().thenApply(this::usage)),
+                new Reporter<>(
+                    NodeReports.MESSAGES, details -> completedFuture(node.figures().messages())),
+                new Reporter<>(NodeReports.CONNECTIONS, details -> ofConnections(this::connection)),
+                new Reporter<>(NodeReports.CHANNELS, details -> ofConnections(this::channels)),
+                new Reporter<>(NodeReports.CONSUMERS, details -> ofConnections(this::consumers)),
+                new Reporter<>(NodeReports.CLOSE, this::close)));
+  }
+
+  private NodeUsage usage(List<ClientConnection> connections) {
+    return NodeUsage.of(services.ownName(), node, connections);
+  }
+
+  /**
+   * @param views of one connection, from the name of this node and the connection
+   */
+  private <T> CompletableFuture<List<T>> ofConnections(
+      BiFunction<String, ClientConnection, Stream<T>> views) {
+    String name = services.ownName();
+    return node.connections()
+        .list()
+        .thenApply(all -> all.stream().flatMap(one -> views.apply(name, one)).toList());
+  }
+
+  private Stream<ConnectionView> connection(String name, ClientConnection connection) {
+    return Stream.of(ConnectionView.of(name, connection));
+  }
+
+  private Stream<ChannelView> channels(String name, ClientConnection connection) {
+    return connection.channels().stream().map(one -> ChannelView.of(name, connection, one));
+  }
+
+  private Stream<ConsumerView> consumers(String name, ClientConnection connection) {
+    int id = services.status().nodeId();
+    return connection.channels().stream()
+        .flatMap(
+            channel -> {
+              var details = ConsumerView.ChannelDetails.of(name, connection, channel);
+              return channel.consumers().stream()
+                  .map(one -> ConsumerView.of(id, connection.vhost(), details, one));
+            });
+  }
+
+  private CompletableFuture<Boolean> close(Map<String, String> details) {
+    return node.connections()
+        .close(details.getOrDefault("name", ""), details.getOrDefault("reason", ""));
+  }
+}

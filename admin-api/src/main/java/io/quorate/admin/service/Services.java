@@ -1,0 +1,123 @@
+package io.quorate.admin.service;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.quorate.admin.OperatorKey;
+import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.definitions.Definitions;
+import io.quorate.raftqueue.api.Access;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/**
+ * The administration of a cluster through one node, which the gRPC API and the HTTP API share.
+ * Thread-safe.
+ *
+ * @param executor computes replies; a call holds no thread while it waits for other nodes
+ */
+public record Services(
+    SettingValues settings,
+    Broker broker,
+    ClusterStatus status,
+    Messages messages,
+    AdminLogin login,
+    GroupViews groups,
+    ClusterSummary summary,
+    Maintenance maintenance,
+    QueueStatsCollector stats,
+    NodeReports reports,
+    Clients clients,
+    Accounts accounts,
+    PolicyChanges policies,
+    Definitions definitions,
+    ExecutorService executor)
+    implements AutoCloseable {
+
+  private static final int THREADS = 4;
+
+  public static Services create(
+      SettingValues settings,
+      Broker broker,
+      ClusterStatus status,
+      Messages messages,
+      OperatorKey key) {
+    ExecutorService executor =
+        Executors.newFixedThreadPool(THREADS, new DefaultThreadFactory("admin", true));
+    GroupViews groups = new GroupViews(status, executor);
+    NodeReports reports = new NodeReports(status, executor);
+    Definitions definitions = new Definitions(broker, executor);
+    return new Services(
+        settings,
+        broker,
+        status,
+        messages,
+        new AdminLogin(settings, broker, key),
+        groups,
+        new ClusterSummary(broker, status),
+        new Maintenance(groups, broker, status),
+        new QueueStatsCollector(groups, broker, executor),
+        reports,
+        new Clients(broker, reports, executor),
+        new Accounts(broker, definitions.changes()),
+        new PolicyChanges(broker, definitions.changes()),
+        definitions,
+        executor);
+  }
+
+  public Catalog catalog() {
+    return broker.catalog();
+  }
+
+  public CatalogChanges changes() {
+    return definitions.changes();
+  }
+
+  /**
+   * What a user's connections could do with the queues, exchanges and bindings of a virtual host.
+   *
+   * @param isPlan whether changes of the catalog are only checked
+   * @throws RefusedException ACCESS_REFUSED if the user has no permissions in it
+   */
+  public VhostOperations operations(UserDefinition user, String vhost, boolean isPlan) {
+    Access access = Access.of(catalog(), user, vhost);
+    if (access == null) {
+      throw Right.refuseVhost(user, vhost);
+    }
+    return new VhostOperations(
+        broker, access, vhost, null, change -> changes().make(change, isPlan));
+  }
+
+  public List<QueueDefinition> queuesVisibleTo(UserDefinition user) {
+    List<QueueDefinition> all = catalog().queues();
+    return Right.MONITORING.isOf(user)
+        ? all
+        : all.stream().filter(queue -> Right.canSee(user, queue.vhost())).toList();
+  }
+
+  /** The name of a node, in RabbitMQ's form. */
+  public String name(int node) {
+    return status.nodes().stream()
+        .filter(one -> one.id() == node)
+        .map(ClusterStatus.Node::name)
+        .findFirst()
+        .orElse("quorate-" + node);
+  }
+
+  public String ownName() {
+    return name(status.nodeId());
+  }
+
+  @Override
+  public void close() {
+    executor.shutdown();
+  }
+}
