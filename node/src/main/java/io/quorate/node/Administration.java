@@ -1,10 +1,10 @@
 package io.quorate.node;
 
-import io.quorate.admin.service.LocalReports;
-import io.quorate.admin.service.Services;
 import io.quorate.admin.OperatorKey;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.http.HttpApi;
+import io.quorate.admin.service.LocalReports;
+import io.quorate.admin.service.Services;
 import io.quorate.frontend.core.AdminMessages;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.api;
 
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,25 +39,5 @@ public final class ExclusiveAccess {
   /** Returns the queue if the admin APIs may use it. */
   public static QueueDefinition requireShared(QueueDefinition queue) {
     return require(queue, null);
-  }
-
-  /**
-   * Fails with RESOURCE_LOCKED if the admin APIs may not add or remove a binding. Asks the latest
-   * catalog, since the queue may just have been declared on another node.
-   */
-  public static CompletableFuture<Void> requireShared(Broker broker, BindingDefinition binding) {
-    if (!binding.toQueue()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    return broker
-        .refreshCatalog()
-        .thenRun(
-            () -> {
-              QueueDefinition queue =
-                  broker.catalog().queue(binding.vhost(), binding.destination());
-              if (queue != null) {
-                requireShared(queue);
-              }
-            });
   }
 }
