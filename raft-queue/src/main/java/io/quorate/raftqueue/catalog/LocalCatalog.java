@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.CatalogResult;
 import com.google.protobuf.MessageLite;
 import io.quorate.log.v1.CatalogOperation;
 import io.quorate.log.v1.CatalogProposal;
@@ -99,6 +100,30 @@ public final class LocalCatalog implements Catalog {
       proposal.setVerdict(read(s -> Validity.judge(complete, s)).encode());
     }
     return requireFit(proposal.build());
+  }
+
+  /**
+   * The outcome of a declaration that changes nothing.
+   *
+   * @param index of the last entry of the catalog for which it holds
+   */
+  public record Unchanged(long index, CatalogResult result) {}
+
+  /**
+   * The outcome of a proposal that declares a queue, an exchange or a binding as this copy has it.
+   * Null for each proposal that would change this copy or be refused, and below level 2.
+   */
+  public @Nullable Unchanged findUnchanged(CatalogProposal proposal) {
+    if (!proposal.hasVerdict()) {
+      return null;
+    }
+    CatalogChange change = CatalogCodec.decode(proposal.getOperation());
+    Verdict verdict = Verdict.decode(proposal.getVerdict());
+    return this.<@Nullable Unchanged>read(
+        s ->
+            Redeclarations.result(s, change, verdict) instanceof CommandResult.Accepted accepted
+                ? new Unchanged(s.appliedIndex(), accepted.result())
+                : null);
   }
 
   private CatalogOperation encodeSupported(CatalogChange change, CatalogState state) {

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog.replica;
 
+import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.link.v1.CatalogReply;
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.log.v1.AppliedRequests;
@@ -43,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>The leader replies when all reachable nodes have applied the entry. Then the change is
  *       complete: clients of all these nodes see it.
  * </ol>
+ *
+ * <p>A declaration of what this replica has already needs no entry. The node only asks the leader
+ * whether its copy is the latest, and takes the steps above if it is not (decision 0083).
  */
 public final class CatalogReplica implements ReplicatedState {
 
@@ -74,6 +78,7 @@ public final class CatalogReplica implements ReplicatedState {
   private final Executor background;
   private final long snapshotBytes;
   private final PendingRequests pending;
+  private final PendingQuestions questions = new PendingQuestions();
   private final ProposalFilter filter = new ProposalFilter();
   private final ProposalBatcher batcher;
   private volatile @Nullable RaftGroup group;
@@ -124,23 +129,39 @@ public final class CatalogReplica implements ReplicatedState {
     } catch (RefusedException e) {
       return CompletableFuture.failedFuture(e);
     }
-    callbacks.sendToLeader(pending.add(proposal, future));
+    LocalCatalog.Unchanged unchanged = catalog.findUnchanged(proposal);
+    Runnable propose = () -> callbacks.sendToLeader(pending.add(proposal, future));
+    if (unchanged == null) {
+      propose.run();
+    } else if (isLatest(unchanged.index())) {
+      future.complete(unchanged.result());
+    } else {
+      callbacks.sendToLeader(
+          questions.add(
+              unchanged.index(), future, () -> future.complete(unchanged.result()), propose));
+    }
     return future;
   }
 
   public boolean hasPendingRequests() {
-    return !pending.isEmpty();
+    return !pending.isEmpty() || !questions.isEmpty();
   }
 
   /** Sends the pending requests again: after a change of the leader, and periodically. */
   public void resendRequests() {
     // Not on the caller's thread: it may be one of the group's, which must not propose.
-    background.execute(() -> pending.requests().forEach(callbacks::sendToLeader));
+    background.execute(
+        () -> {
+          pending.requests().forEach(callbacks::sendToLeader);
+          questions.requests().forEach(callbacks::sendToLeader);
+        });
   }
 
   /** Handles the leader's reply to a request of this node. */
   public void handleReply(CatalogReply reply) {
-    if (reply.getFailure().isEmpty()) {
+    if (reply.hasIsLatest()) {
+      questions.onAnswer(reply.getId(), reply.getIsLatest());
+    } else if (reply.getFailure().isEmpty()) {
       pending.onPropagated(reply.getId());
     } // Otherwise the request is sent again.
   }
@@ -154,12 +175,35 @@ public final class CatalogReplica implements ReplicatedState {
    * @param reply called once, when the change is complete or has failed
    */
   public void handleRequest(CatalogRequest request, Consumer<CatalogReply> reply) {
+    if (request.hasIsLatestIndex()) {
+      boolean isLatest = isLatest(request.getIsLatestIndex());
+      reply.accept(CatalogReply.newBuilder().setId(request.getId()).setIsLatest(isLatest).build());
+      return;
+    }
     RaftGroup current = group;
     if (current == null || !leading) {
       reply.accept(ProposalBatcher.failure(request, ProposalBatcher.NOT_LEADING));
       return;
     }
     batcher.propose(current, request, reply);
+  }
+
+  /**
+   * Whether this replica leads, no change after {@code index} was committed before the call, and
+   * the clients of all reachable nodes see that change.
+   */
+  private boolean isLatest(long index) {
+    RaftGroup current = group;
+    // The lease comes first: the indexes that are read after it cover all that any leader has
+    // committed before. A read barrier would cost a round of heartbeats.
+    if (current == null || !leading || !current.leaseValid()) {
+      return false;
+    }
+    ClusterStatus.Group status = current.status();
+    return status.role().equals("LEADER")
+        && status.appliedIndex() >= status.commitIndex()
+        && catalog.appliedIndex() == index
+        && propagation.appliedByAll() >= index;
   }
 
   // ---- calls of the group

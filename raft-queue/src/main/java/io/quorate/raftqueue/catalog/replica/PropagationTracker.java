@@ -83,19 +83,24 @@ public final class PropagationTracker {
     return appliedIndexes.getOrDefault(node, -1L);
   }
 
+  /** The last index that all reachable nodes have applied, but for those that are ignored. */
+  synchronized long appliedByAll() {
+    long applied = Long.MAX_VALUE;
+    for (int node : reachableNodes.get()) {
+      if (!laggingNodes.contains(node)) {
+        applied = Math.min(applied, appliedIndex(node));
+      }
+    }
+    return applied;
+  }
+
   private void runReady() {
     List<Runnable> ready = new ArrayList<>();
     synchronized (this) {
       if (waiting.isEmpty()) {
         return;
       }
-      long appliedByAll = Long.MAX_VALUE;
-      for (int node : reachableNodes.get()) {
-        if (!laggingNodes.contains(node)) {
-          appliedByAll = Math.min(appliedByAll, appliedIndex(node));
-        }
-      }
-      NavigableMap<Long, List<Runnable>> propagated = waiting.headMap(appliedByAll, true);
+      NavigableMap<Long, List<Runnable>> propagated = waiting.headMap(appliedByAll(), true);
       propagated.values().forEach(ready::addAll);
       propagated.clear();
     }

@@ -1,0 +1,42 @@
+package io.quorate.raftqueue.catalog;
+
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.CatalogChange;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers declarations of what exists, by the rules of apply. These rules only read the state if
+ * the queue, the exchange or the binding is there, so a reader of the catalog may call them.
+ */
+final class Redeclarations {
+
+  private Redeclarations() {}
+
+  /** What apply would return; null for a change that declares nothing that exists. */
+  static @Nullable CommandResult result(CatalogState state, CatalogChange change, Verdict verdict) {
+    if (change instanceof CatalogChange.DeclareQueue c) {
+      Vhost vhost = state.vhosts().get(c.vhost());
+      return vhost == null || vhost.routes().queue(c.name()) == null
+          ? null
+          : QueueCommands.existingOrRefused(vhost, c, verdict);
+    } else if (change instanceof CatalogChange.DeclareExchange c) {
+      Vhost vhost = state.vhosts().get(c.exchange().vhost());
+      return vhost == null || vhost.routes().exchange(c.exchange().name()) == null
+          ? null
+          : ExchangeCommands.declare(vhost, c.exchange(), verdict, new Changes());
+    } else if (change instanceof CatalogChange.BindQueue c) {
+      return bind(state, BindingDefinition.of(c), verdict);
+    }
+    return change instanceof CatalogChange.BindExchange c
+        ? bind(state, BindingDefinition.of(c), verdict)
+        : null;
+  }
+
+  private static @Nullable CommandResult bind(
+      CatalogState state, BindingDefinition binding, Verdict verdict) {
+    Vhost vhost = state.vhosts().get(binding.vhost());
+    return vhost == null || !vhost.has(binding)
+        ? null
+        : BindingCommands.bind(vhost, binding, verdict, new Changes());
+  }
+}

@@ -1,0 +1,88 @@
+package io.quorate.raftqueue.catalog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.log.v1.CatalogProposal;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
+import java.util.List;
+import java.util.Map;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+
+/** Which changes a node may answer without an entry. */
+class RedeclarationsTest {
+
+  @Provide
+  Arbitrary<List<CatalogChange>> commands() {
+    return Commands.lists();
+  }
+
+  @Property(tries = 150, seed = "37")
+  void exactlyTheAcceptedDeclarationsThatChangeNothingAreFound(
+      @ForAll("commands") List<CatalogChange> commands) {
+    LocalCatalog catalog = new LocalCatalog(queue -> {});
+    raiseLevel(catalog);
+    for (CatalogChange command : commands) {
+      compareWithApply(catalog, command);
+      compareWithApply(catalog, command); // now it often exists
+    }
+  }
+
+  private static void compareWithApply(LocalCatalog catalog, CatalogChange command) {
+    CatalogProposal proposal;
+    try {
+      proposal = catalog.propose(command);
+    } catch (RefusedException e) {
+      return; // never reaches the log
+    }
+    long index = catalog.appliedIndex();
+    long version = catalog.version();
+    long memory = catalog.memory();
+
+    LocalCatalog.Unchanged found = catalog.findUnchanged(proposal);
+
+    assertThat(catalog.memory()).as("after looking for %s", command).isEqualTo(memory);
+    CommandResult applied = catalog.applyProposals(index + 1, List.of(proposal)).get(0);
+    LocalCatalog.Unchanged expected =
+        isDeclaration(command)
+                && catalog.version() == version
+                && applied instanceof CommandResult.Accepted accepted
+            ? new LocalCatalog.Unchanged(index, accepted.result())
+            : null;
+    assertThat(found).as("%s", command).isEqualTo(expected);
+  }
+
+  private static boolean isDeclaration(CatalogChange change) {
+    return change instanceof CatalogChange.DeclareQueue
+        || change instanceof CatalogChange.DeclareExchange
+        || change instanceof CatalogChange.BindQueue
+        || change instanceof CatalogChange.BindExchange;
+  }
+
+  /** A leader of release 0.1.0 cannot answer the question. */
+  @Example
+  void atLevel1EachDeclarationGetsAnEntry() {
+    LocalCatalog catalog = new LocalCatalog(queue -> {});
+    CatalogChange existing =
+        new CatalogChange.DeclareExchange(
+            new ExchangeDefinition("/", "e", "topic", true, false, false, Map.of()));
+    catalog.apply(0, List.of(existing));
+
+    assertThat(catalog.findUnchanged(catalog.propose(existing))).isNull();
+    raiseLevel(catalog);
+    assertThat(catalog.findUnchanged(catalog.propose(existing))).isNotNull();
+  }
+
+  private static void raiseLevel(LocalCatalog catalog) {
+    catalog.apply(
+        catalog.appliedIndex() + 1,
+        List.of(new CatalogChange.PutMembership(Membership.NONE.withLevel(Release.LEVEL_2))));
+  }
+}
