@@ -11,36 +11,36 @@ http_port() { printf '%d' $((15691 + $1 + offset)); }
 node_dir() { printf '%s/node-%d' "$data" "$1"; }
 node_log() { printf '%s/node-%d/node.log' "$data" "$1"; }
 
-# Prints the start time of a process, which identifies it together with its id.
-process_start() {
-  local stat
+# Sets process_state, and process_start, which identifies a process together with its id. With /proc it starts no program, like health.
+read_process() {
+  local stat fields
   if [ -r "/proc/$1/stat" ]; then
-    stat=$(cat "/proc/$1/stat" 2>/dev/null) || return 1
+    { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 1
     # After the name, which may hold blanks and brackets, the 20th field is the start time.
-    stat=${stat##*) }
-    printf '%s' "$stat" | cut -d ' ' -f 20
+    read -ra fields <<<"${stat##*) }"
+    process_state=${fields[0]} process_start=${fields[19]}
   else
-    ps -p "$1" -o lstart= 2>/dev/null
+    process_start=$(ps -p "$1" -o lstart= 2>/dev/null) || return 1
+    process_state=$(ps -p "$1" -o state= 2>/dev/null | cut -c 1)
   fi
+}
+
+process_start() {
+  local process_state process_start
+  read_process "$1" && printf '%s' "$process_start"
+}
+
+process_state() {
+  local process_state process_start
+  read_process "$1" && printf '%s' "$process_state"
 }
 
 # Prints the process id of a node; fails if the node does not run. A later process with the same id has another start time.
 node_pid() {
-  local pid start
+  local pid start process_state process_start
   { read -r pid start <"$(node_dir "$1")/pid"; } 2>/dev/null || return 1
   [[ $pid =~ ^[0-9]+$ ]] && [ -n "$start" ] || return 1
-  [ "$(process_start "$pid")" = "$start" ] && [ "$(process_state "$pid")" != Z ] && printf '%s' "$pid"
-}
-
-process_state() {
-  local stat
-  if [ -r "/proc/$1/stat" ]; then
-    stat=$(cat "/proc/$1/stat" 2>/dev/null) || return 1
-    stat=${stat##*) }
-    printf '%s' "${stat%% *}"
-  else
-    ps -p "$1" -o state= 2>/dev/null | cut -c 1
-  fi
+  read_process "$pid" && [ "$process_start" = "$start" ] && [ "$process_state" != Z ] && printf '%s' "$pid"
 }
 
 is_running() { node_pid "$1" >/dev/null; }

@@ -200,9 +200,9 @@ final class ClusterReadiness {
     UserDefinition user =
         new UserDefinition(
             name,
-            settings.isSet(NodeSettings.DEFAULT_PASSWORD)
-                ? PasswordHash.ofChosen(password)
-                : PasswordHash.ofRandom(password), // everyone knows it
+            password.equals(NodeSettings.DEFAULT_PASSWORD.defaultText())
+                ? PasswordHash.ofRandom(password) // everyone knows it: a slow hash protects nothing
+                : PasswordHash.ofChosen(password),
             Set.of(UserDefinition.ADMINISTRATOR),
             Map.of(ROOT, Permissions.ALL),
             Map.of(),
