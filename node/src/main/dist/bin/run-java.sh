@@ -13,6 +13,11 @@ trap 'report_unexpected_exit $?' EXIT
 # shellcheck source=find-java.sh
 . "$QUORATE_HOME/bin/find-java.sh"
 
+# For a node, and for the run that trains its cache. With the default limits of inlining, the optimizing compiler copies Netty and protobuf into
+# each caller, and takes half of a small machine for minutes.
+# shellcheck disable=SC2034 # used by the scripts that source this file
+COMPILER_OPTIONS='-XX:FreqInlineSize=120 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9'
+
 # Sets JAVA_FOUND, JAVA_VERSION_FOUND, JAVA_CLASS_PATH and AOT_CACHE, the file of the AOT cache for this Java and this build; empty if none is wanted.
 choose_java() {
   if ! find_java java; then
@@ -27,13 +32,13 @@ choose_java() {
   fi
 }
 
-# The JVM compares jars by size and time only, and these are the same in many builds: hence the checksums of Quorate's own jars.
+# The JVM compares jars by size and time only, and these are the same in many builds: hence the checksums of Quorate's own jars, and of the options.
 build_key() {
   {
     echo "$JAVA_FOUND $JAVA_CLASS_PATH"
     cat "$JAVA_FOUND/release" 2>/dev/null || true
     cksum "$QUORATE_HOME"/lib/admin-api-*.jar "$QUORATE_HOME"/lib/amqp-frontend-*.jar "$QUORATE_HOME"/lib/node-*.jar \
-      "$QUORATE_HOME"/lib/raft-queue-*.jar
+      "$QUORATE_HOME"/lib/raft-queue-*.jar "$QUORATE_HOME/bin/run-java.sh"
   } | cksum | tr -s ' \t' - | cut -d - -f 1
 }
 
@@ -49,14 +54,19 @@ class_path() {
 
 # run_java [OPTION...] CLASS [ARGUMENT...]: becomes that process.
 run_java() {
-  set -- -XX:+UseG1GC -Djava.awt.headless=true -cp "$JAVA_CLASS_PATH" "$@"
+  # Netty would load the flight recorder to declare its events.
+  set -- -XX:+UseG1GC -Djava.awt.headless=true -Dio.netty.jfr.enabled=false -cp "$JAVA_CLASS_PATH" "$@"
   # Native transports and direct buffers are used on purpose; newer JVMs warn of them unless told so.
   if [ "$JAVA_VERSION_FOUND" -ge 24 ]; then
     set -- --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow "$@"
   fi
+  if [ "$JAVA_VERSION_FOUND" -ge 25 ]; then
+    set -- -XX:+UseCompactObjectHeaders "$@"
+  fi
   # A JVM that cannot use the cache starts without it, and would say so on the standard output.
   if [ -s "$AOT_CACHE" ] && [ "$JAVA_VERSION_FOUND" -ge 25 ]; then
-    set -- "-XX:AOTCache=$AOT_CACHE" -Xlog:aot=off -Xlog:cds=off "$@"
+    # At another address than its own, which is the default, each process would rewrite most of the cache and keep a copy in memory.
+    set -- -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 "-XX:AOTCache=$AOT_CACHE" -Xlog:aot=off -Xlog:cds=off "$@"
   elif [ -s "$AOT_CACHE" ]; then
     set -- "-XX:SharedArchiveFile=$AOT_CACHE" -Xlog:cds=off -Xlog:cds+dynamic=off "$@"
   fi

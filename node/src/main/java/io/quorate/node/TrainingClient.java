@@ -33,12 +33,14 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 
-/** Publishes to a queue and consumes from it, with confirms and acks. For one thread. */
+/**
+ * One connection that publishes to a queue and consumes from it, with confirms and acks. For one
+ * thread.
+ */
 final class TrainingClient implements FrameHandler {
 
   private static final int CHANNEL = 1;
-  private static final int WINDOW = 100;
-  private static final int BODY_BYTES = 1024;
+  private static final int PREFETCH = 100;
 
   /** Ends the run if the node blocks publishers, for example since its disk is full. */
   private static final int SILENCE_LIMIT_MS = 10_000;
@@ -48,24 +50,33 @@ final class TrainingClient implements FrameHandler {
 
   private final int port;
   private final String queue;
+  private final int window;
+  private final byte[] body;
+  private int frameMax = ProtocolConstants.FRAME_MIN_SIZE;
   private final ByteArrayWriter out = new ByteArrayWriter();
   private long confirmed;
   private long endNanos;
   private boolean closing;
   private boolean closed;
 
-  TrainingClient(int port) {
+  /**
+   * @param window how many messages may wait for their confirms
+   */
+  TrainingClient(int port, String queue, int window, int bodyBytes) {
     this.port = port;
-    this.queue = "training-" + port;
+    this.queue = queue;
+    this.window = window;
+    this.body = new byte[bodyBytes];
   }
 
-  /** Runs for some time and returns the number of confirmed messages. */
+  /** Runs for some time, at least until a confirm, and returns the number of confirmed messages. */
   long run(Duration load) throws IOException {
     endNanos = System.nanoTime() + load.toNanos();
     FrameDecoder decoder = FrameDecoder.forClient(1 << 20);
     byte[] buffer = new byte[64 << 10];
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(SILENCE_LIMIT_MS);
+      socket.setTcpNoDelay(true);
       FrameWriter.protocolHeader(out);
       while (!closed) {
         socket.getOutputStream().write(out.toByteArray());
@@ -98,6 +109,7 @@ final class TrainingClient implements FrameHandler {
       byte[] login = "\0guest\0guest".getBytes(StandardCharsets.US_ASCII);
       send(0, new ConnectionStartOk(Map.of(), "PLAIN", login, "en_US"));
     } else if (method instanceof ConnectionTune tune) {
+      frameMax = (int) tune.frameMax();
       send(0, new ConnectionTuneOk(tune.channelMax(), tune.frameMax(), 0));
       send(0, new ConnectionOpen("/"));
     } else if (method instanceof ConnectionOpenOk) {
@@ -105,10 +117,10 @@ final class TrainingClient implements FrameHandler {
     } else if (method instanceof ChannelOpenOk) {
       send(CHANNEL, new QueueDeclare(queue, false, true, false, false, false, Map.of()));
       send(CHANNEL, new ConfirmSelect(false));
-      send(CHANNEL, new BasicQos(0, WINDOW, false));
+      send(CHANNEL, new BasicQos(0, PREFETCH, false));
       send(CHANNEL, new BasicConsume(queue, "", false, false, false, false, Map.of()));
     } else if (method instanceof BasicConsumeOk) {
-      publish(WINDOW);
+      publish(window);
     } else if (method instanceof BasicDeliver delivery) {
       send(CHANNEL, new BasicAck(delivery.deliveryTag(), false));
     } else if (method instanceof BasicAck confirm) {
@@ -136,8 +148,8 @@ final class TrainingClient implements FrameHandler {
           CHANNEL,
           new BasicPublish("", queue, false, false),
           ByteBuffer.wrap(PERSISTENT),
-          ByteBuffer.wrap(new byte[BODY_BYTES]),
-          ProtocolConstants.FRAME_MIN_SIZE);
+          ByteBuffer.wrap(body),
+          frameMax);
     }
   }
 

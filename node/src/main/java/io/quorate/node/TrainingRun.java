@@ -1,5 +1,11 @@
 package io.quorate.node;
 
+import java.nio.file.Files;
+import java.net.Socket;
+import java.net.InetAddress;
+import java.io.OutputStream;
+import java.io.IOException;
+import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.lifecycle.NodeLogging;
@@ -20,29 +26,47 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 
 /**
- * Runs a cluster under load for some seconds, so that the JVM records its classes and hot methods
- * for the AOT cache. {@code bin/make-aot-cache} runs it.
+ * Runs an encrypted cluster under everyday loads for some seconds, so that the JVM records its
+ * classes and hot methods for the AOT cache. {@code bin/make-aot-cache} runs it.
  */
 final class TrainingRun {
 
   private static final int NODES = 3;
   private static final Duration LIMIT = Duration.ofMinutes(3);
 
+  /**
+   * @param percent of the time
+   * @param window messages that wait for their confirms
+   * @param reconnects whether each message has a connection of its own
+   */
+  private record Workload(int percent, int window, int bodyBytes, boolean reconnects) {}
+
+  /** Bulk comes last: a method's profile ends when it is compiled, and must have all branches. */
+  private static final List<Workload> WORKLOADS =
+      List.of(
+          new Workload(15, 1, 1 << 10, true),
+          new Workload(5, 10, 64 << 10, false),
+          new Workload(30, 1, 1 << 10, false),
+          new Workload(50, 100, 1 << 10, false));
+
   private TrainingRun() {}
 
   /**
-   * Starts three nodes in this process, runs a client at each node, then some commands, and stops
-   * the nodes.
+   * Starts three nodes in this process, runs the workloads at each node, then some commands, and
+   * stops the nodes.
    *
    * @param arguments a directory for the data, which the caller deletes; the duration of the load
    *     in seconds
    */
   public static void main(String[] arguments) throws Exception {
-    NodeLogging.configure("warn", "", "");
+    NodeLogging.configure("info", "", "");
     DaemonThreads.of(TrainingRun::endWhenOverdue, "overdue").start();
     Duration load = Duration.ofSeconds(Long.parseLong(arguments[1]));
+    Path directory = Files.createDirectories(Path.of(arguments[0]));
+    Path key = Files.writeString(directory.resolve("cluster.pem"), ClusterKey.create());
+    QuorateNode.configure(new String[] {"--check-config"}, Map.of(), System.out);
     List<Configuration> configurations =
-        QuorateBroker.configurations(Path.of(arguments[0]), NODES, Map.of());
+        QuorateBroker.configurations(directory, NODES, Map.of("cluster.key", key.toString()));
     ExecutorService threads = Executors.newFixedThreadPool(NODES);
     try {
       List<NodeAssembly> nodes =
@@ -52,15 +76,40 @@ final class TrainingRun {
                   .<Callable<NodeAssembly>>map(
                       each -> () -> NodeAssembly.start(each, new CompletableFuture<>()))
                   .toList());
-      inParallel(
-          threads,
-          nodes.stream()
-              .<Callable<Long>>map(node -> () -> new TrainingClient(node.amqpPort()).run(load))
-              .toList());
+      for (Workload workload : WORKLOADS) {
+        Duration part = load.multipliedBy(workload.percent()).dividedBy(100);
+        inParallel(
+            threads,
+            nodes.stream()
+                .<Callable<Long>>map(node -> () -> run(workload, part, node.amqpPort()))
+                .toList());
+      }
+      readPage(nodes.get(0), "/health/ready");
+      readPage(nodes.get(0), "/metrics");
       administer(nodes);
       inParallel(threads, nodes.stream().map(node -> Executors.callable(node::close)).toList());
     } finally {
       threads.shutdown();
+    }
+  }
+
+  /** Returns the number of confirmed messages. */
+  private static long run(Workload workload, Duration time, int port) throws IOException {
+    long endNanos = System.nanoTime() + time.toNanos();
+    long confirmed = 0;
+    do {
+      confirmed +=
+          new TrainingClient(port, "training-" + port, workload.window(), workload.bodyBytes())
+              .run(workload.reconnects() ? Duration.ZERO : time);
+    } while (System.nanoTime() - endNanos < 0);
+    return confirmed;
+  }
+
+  private static void readPage(NodeAssembly node, String path) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.httpPort())) {
+      String request = "GET " + path + " HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      socket.getInputStream().transferTo(OutputStream.nullOutputStream());
     }
   }
 
