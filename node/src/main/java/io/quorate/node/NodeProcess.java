@@ -4,6 +4,7 @@ import ch.qos.logback.classic.LoggerContext;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.ExitCode;
+import io.quorate.node.lifecycle.MemoryRelease;
 import io.quorate.node.lifecycle.StartException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -41,6 +42,7 @@ final class NodeProcess {
         Runtime.version(),
         ProcessHandle.current().pid());
     configuration.describe().forEach(line -> LOG.info("  {}", line));
+    MemoryRelease.start();
     try (NodeAssembly node = NodeAssembly.start(configuration, stop)) {
       result = stop.join();
       LOG.info("stopping");

@@ -1,0 +1,73 @@
+package io.quorate.node.lifecycle;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import javax.management.JMException;
+import javax.management.ObjectName;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The heap and the native memory of this JVM. For one thread. */
+final class JvmMemory implements MemoryRelease.Memory {
+
+  private static final Logger LOG = LoggerFactory.getLogger(JvmMemory.class);
+
+  /** A smaller heap has too little to return for the processor time of a collection. */
+  private static final long SMALL_HEAP_BYTES = 96L << 20;
+
+  /** With less room G1 would mark the heap after each collection. */
+  private static final int FREE_PERCENT = 50;
+
+  private static final String MIN_FREE = "MinHeapFreeRatio";
+  private static final String MAX_FREE = "MaxHeapFreeRatio";
+
+  @Override
+  public long collections() {
+    return ManagementFactory.getGarbageCollectorMXBeans().stream()
+        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+        .sum();
+  }
+
+  @Override
+  public void release() {
+    if (Runtime.getRuntime().totalMemory() > SMALL_HEAP_BYTES) {
+      shrinkHeap();
+    }
+    trimNativeMemory();
+  }
+
+  /** G1 resizes the heap during a marking cycle, by the ratios that it has then. */
+  private static void shrinkHeap() {
+    HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    if (vm == null || !isOn(vm, "UseG1GC") || !isOn(vm, "ExplicitGCInvokesConcurrent")) {
+      return; // a full collection can pause the node for long enough to cause an election
+    }
+    String usual = vm.getVMOption(MAX_FREE).getValue();
+    int least = Integer.parseInt(vm.getVMOption(MIN_FREE).getValue());
+    vm.setVMOption(MAX_FREE, Integer.toString(Math.max(least, FREE_PERCENT)));
+    try {
+      System.gc(); // returns when the cycle has ended
+    } finally {
+      vm.setVMOption(MAX_FREE, usual);
+    }
+  }
+
+  private static boolean isOn(HotSpotDiagnosticMXBean vm, String option) {
+    return Boolean.parseBoolean(vm.getVMOption(option).getValue());
+  }
+
+  /** The C library keeps what the compiler and direct buffers have freed. */
+  private static void trimNativeMemory() {
+    try {
+      ManagementFactory.getPlatformMBeanServer()
+          .invoke(
+              new ObjectName("com.sun.management:type=DiagnosticCommand"),
+              "systemTrimNativeHeap",
+              new Object[0],
+              new String[0]);
+    } catch (JMException e) {
+      LOG.debug("this JVM cannot trim its native memory: {}", e.toString());
+    }
+  }
+}

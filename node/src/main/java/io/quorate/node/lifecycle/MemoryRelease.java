@@ -1,0 +1,61 @@
+package io.quorate.node.lifecycle;
+
+import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.PeriodicTask;
+import java.util.concurrent.Executors;
+
+/**
+ * Returns memory to the operating system when a load has ended (decision 0083). The frequency of
+ * collections tells the load: a heap that lasts for seconds is larger than its load needs.
+ */
+public final class MemoryRelease {
+
+  /** The memory of a process. */
+  interface Memory {
+
+    /** How many garbage collections there have been. */
+    long collections();
+
+    /** Returns what the process does not use. */
+    void release();
+  }
+
+  private static final long TICK_MS = 4_000;
+
+  /** Caches and the compiler let go of their memory later, so releases repeat, ever more rarely. */
+  private static final int BACKOFF_FACTOR = 3;
+
+  /** Five minutes. A purge frees memory without any load. */
+  private static final int MAX_GAP_TICKS = 75;
+
+  private final Memory memory;
+  private long collections;
+  private long ticksSinceLoad;
+  private long dueTick = 1;
+
+  MemoryRelease(Memory memory) {
+    this.memory = memory;
+  }
+
+  /** Runs until the process ends. Not for a node in another program, whose heap it shares. */
+  public static void start() {
+    PeriodicTask.schedule(
+        Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("memory-release")),
+        TICK_MS,
+        "release of memory",
+        new MemoryRelease(new JvmMemory())::tick);
+  }
+
+  void tick() {
+    long recent = memory.collections() - collections;
+    collections += recent;
+    if (recent > 1) {
+      ticksSinceLoad = 0;
+      dueTick = 1;
+    } else if (++ticksSinceLoad >= dueTick && recent == 0) {
+      memory.release();
+      collections = memory.collections(); // its own are no load
+      dueTick = Math.min(ticksSinceLoad * BACKOFF_FACTOR, ticksSinceLoad + MAX_GAP_TICKS);
+    }
+  }
+}
