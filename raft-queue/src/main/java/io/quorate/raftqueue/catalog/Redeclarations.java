@@ -8,9 +8,17 @@ import org.jspecify.annotations.Nullable;
  * Answers declarations of what exists, by the rules of apply. These rules only read the state if
  * the queue, the exchange or the binding is there, so a reader of the catalog may call them.
  */
-final class Redeclarations {
+public final class Redeclarations {
 
   private Redeclarations() {}
+
+  /** Whether a change can only add a queue, an exchange or a binding. */
+  public static boolean isDeclaration(CatalogChange change) {
+    return change instanceof CatalogChange.DeclareQueue
+        || change instanceof CatalogChange.DeclareExchange
+        || change instanceof CatalogChange.BindQueue
+        || change instanceof CatalogChange.BindExchange;
+  }
 
   /** What apply would return; null for a change that declares nothing that exists. */
   static @Nullable CommandResult result(CatalogState state, CatalogChange change, Verdict verdict) {

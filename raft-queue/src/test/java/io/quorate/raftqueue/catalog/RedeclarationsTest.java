@@ -51,19 +51,12 @@ class RedeclarationsTest {
     assertThat(catalog.memory()).as("after looking for %s", command).isEqualTo(memory);
     CommandResult applied = catalog.applyProposals(index + 1, List.of(proposal)).get(0);
     LocalCatalog.Unchanged expected =
-        isDeclaration(command)
+        Redeclarations.isDeclaration(command)
                 && catalog.version() == version
                 && applied instanceof CommandResult.Accepted accepted
             ? new LocalCatalog.Unchanged(index, accepted.result())
             : null;
     assertThat(found).as("%s", command).isEqualTo(expected);
-  }
-
-  private static boolean isDeclaration(CatalogChange change) {
-    return change instanceof CatalogChange.DeclareQueue
-        || change instanceof CatalogChange.DeclareExchange
-        || change instanceof CatalogChange.BindQueue
-        || change instanceof CatalogChange.BindExchange;
   }
 
   /** A leader of release 0.1.0 cannot answer the question. */

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.catalog.replica;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import io.quorate.raftqueue.catalog.Redeclarations;
 import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.link.v1.CatalogReply;
 import io.quorate.link.v1.CatalogRequest;
@@ -79,6 +81,10 @@ public final class CatalogReplica implements ReplicatedState {
   private final long snapshotBytes;
   private final PendingRequests pending;
   private final PendingQuestions questions = new PendingQuestions();
+
+  /** The pending requests of this node, but for declarations. */
+  private final AtomicInteger removals = new AtomicInteger();
+
   private final ProposalFilter filter = new ProposalFilter();
   private final ProposalBatcher batcher;
   private volatile @Nullable RaftGroup group;
@@ -129,7 +135,12 @@ public final class CatalogReplica implements ReplicatedState {
     } catch (RefusedException e) {
       return CompletableFuture.failedFuture(e);
     }
-    LocalCatalog.Unchanged unchanged = catalog.findUnchanged(proposal);
+    if (!Redeclarations.isDeclaration(change)) {
+      removals.incrementAndGet();
+      future.whenComplete((result, failure) -> removals.decrementAndGet());
+    }
+    // A client that recovers declares what the end of its old connection is about to delete.
+    LocalCatalog.Unchanged unchanged = removals.get() > 0 ? null : catalog.findUnchanged(proposal);
     Runnable propose = () -> callbacks.sendToLeader(pending.add(proposal, future));
     if (unchanged == null) {
       propose.run();
@@ -189,14 +200,14 @@ public final class CatalogReplica implements ReplicatedState {
   }
 
   /**
-   * Whether this replica leads, no change after {@code index} was committed before the call, and
+   * Whether this replica leads, no change after {@code index} was committed before the call, no removal is on its way, and
    * the clients of all reachable nodes see that change.
    */
   private boolean isLatest(long index) {
     RaftGroup current = group;
     // The lease comes first: the indexes that are read after it cover all that any leader has
     // committed before. A read barrier would cost a round of heartbeats.
-    if (current == null || !leading || !current.leaseValid()) {
+    if (current == null || !leading || !current.leaseValid() || batcher.mayRemove()) {
       return false;
     }
     ClusterStatus.Group status = current.status();

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog.replica;
 
+import io.quorate.raftqueue.catalog.Redeclarations;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.CatalogReply;
 import io.quorate.link.v1.CatalogRequest;
@@ -33,7 +34,7 @@ final class ProposalBatcher {
   private static final int REQUEST_BYTES = LocalCatalog.MAX_PROPOSAL_BYTES + 64;
 
   private record Waiting(
-      CatalogRequest request, CatalogProposal proposal, Consumer<CatalogReply> reply) {
+      CatalogRequest request, CatalogProposal proposal, boolean isDeclaration, Consumer<CatalogReply> reply) {
 
     void fail(String reason) {
       reply.accept(failure(request, reason));
@@ -48,6 +49,9 @@ final class ProposalBatcher {
   private final Executor background;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private boolean inFlight;
+
+  /** The requests that wait or are in flight, but for declarations. */
+  private long removals;
 
   /** Rises with every {@link #clear}: the end of an earlier entry is then ignored. */
   private long round;
@@ -83,22 +87,30 @@ final class ProposalBatcher {
       return;
     }
     CatalogProposal proposal;
+    boolean isDeclaration;
     try {
       proposal = CatalogProposal.parseFrom(request.getEntry());
-      CatalogCodec.decode(proposal.getOperation()); // else all replicas would fail to apply it
+      // What cannot be decoded here would fail on all replicas.
+      isDeclaration = Redeclarations.isDeclaration(CatalogCodec.decode(proposal.getOperation()));
     } catch (InvalidProtocolBufferException | IllegalStateException e) {
       LOG.error("catalog request rejected; this is a defect of the node that sent it", e);
       reply.accept(failure(request, "cannot read the request: " + e.getMessage()));
       return;
     }
     synchronized (this) {
-      waiting.add(new Waiting(request, proposal, reply));
+      waiting.add(new Waiting(request, proposal, isDeclaration, reply));
+      removals += isDeclaration ? 0 : 1;
       if (inFlight) {
         return;
       }
       inFlight = true;
     }
     proposeBatch(group);
+  }
+
+  /** Whether a request that is not committed yet may remove or alter a definition. */
+  synchronized boolean mayRemove() {
+    return removals > 0;
   }
 
   private void proposeBatch(RaftGroup group) {
@@ -125,7 +137,7 @@ final class ProposalBatcher {
               } else {
                 group.announceCommit();
               }
-              proposeNext(group, proposedIn);
+              proposeNext(group, proposedIn, batch);
             });
   }
 
@@ -143,11 +155,12 @@ final class ProposalBatcher {
     return batch;
   }
 
-  private void proposeNext(RaftGroup group, long proposedIn) {
+  private void proposeNext(RaftGroup group, long proposedIn, List<Waiting> ended) {
     synchronized (this) {
       if (proposedIn != round) {
         return;
       }
+      removals -= ended.stream().filter(change -> !change.isDeclaration()).count();
       if (waiting.isEmpty()) {
         inFlight = false;
         return;
@@ -164,6 +177,7 @@ final class ProposalBatcher {
       failed = List.copyOf(waiting);
       waiting.clear();
       inFlight = false;
+      removals = 0;
       round++;
     }
     failed.forEach(change -> change.fail(NOT_LEADING));

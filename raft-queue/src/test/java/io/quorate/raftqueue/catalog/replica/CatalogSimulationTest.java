@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.catalog.replica;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.link.v1.CatalogRequest;
@@ -53,6 +55,25 @@ class CatalogSimulationTest {
     assertThat(withoutEntry).as("declarations without an entry").isGreaterThan(SEEDS);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 0", "1, 0", "1, 1", "1, 2"})
+  void aDeclarationDoesNotOvertakeADeletionOnItsWay(int deleting, int declaring) {
+    Cluster cluster = new Cluster(0);
+    cluster.isHealed = true;
+    cluster.declare(cluster.leader);
+    cluster.settle();
+    cluster.commits = false;
+
+    cluster.nodes.get(deleting).replica.changeCatalog(new CatalogChange.DeleteQueue(1));
+    if (deleting != declaring) {
+      cluster.settle(); // the leader has it
+    }
+    cluster.declare(cluster.nodes.get(declaring));
+    cluster.settle();
+
+    assertThat(cluster.unanswered).isOne();
+  }
+
   private record Entry(
       byte[] bytes, Node proposer, long term, Object context, CompletableFuture<Void> applied) {}
 
@@ -69,6 +90,7 @@ class CatalogSimulationTest {
     Node leader;
     long term;
     boolean isHealed;
+    boolean commits = true;
     int unanswered;
     int created;
     int withoutEntry;
@@ -89,13 +111,17 @@ class CatalogSimulationTest {
       isHealed = true;
       for (int round = 0; round < 100 && unanswered > 0; round++) {
         nodes.forEach(Node::findLeader);
-        while (!events.isEmpty() || nodes.stream().anyMatch(node -> node.applied < log.size())) {
-          nodes.forEach(Node::applyNext);
-          runEvent();
-        }
+        settle();
       }
       check(unanswered == 0, unanswered + " declarations have no answer");
       check(committed.catalog.lastQueueId() == created, "a late request has created a queue");
+    }
+
+    void settle() {
+      while (!events.isEmpty() || nodes.stream().anyMatch(node -> node.applied < log.size())) {
+        nodes.forEach(Node::applyNext);
+        runEvent();
+      }
     }
 
     void step(Node node, int choice) {
@@ -206,7 +232,7 @@ class CatalogSimulationTest {
 
     CompletableFuture<Void> propose(byte[] bytes, Object context) {
       Entry entry = new Entry(bytes, this, cluster.term, context, new CompletableFuture<>());
-      if (cluster.leader == this) {
+      if (cluster.leader == this && cluster.commits) {
         cluster.log.add(entry);
         cluster.committed.applyNext();
       }
