@@ -23,11 +23,12 @@ class ManyConnectionsIT {
 
   @Test
   void aConnectionCostsLittle() throws Exception {
-    // The whole heap is resident from the start: what is in it is counted apart.
+    // The whole heap is resident from the start: what is in it is counted apart. GC.run is a
+    // full collection only without ExplicitGCInvokesConcurrent.
     ClusterOptions options =
         ClusterOptions.named("many-connections")
             .withNodes(1)
-            .withJavaOptions("-XX:+AlwaysPreTouch");
+            .withJavaOptions("-Xms512m -Xmx512m -XX:+AlwaysPreTouch -XX:-ExplicitGCInvokesConcurrent");
     try (Cluster cluster = Cluster.start(options)) {
       List<RawConnection> connections = new ArrayList<>();
       try {

@@ -53,9 +53,9 @@ public final class MemoryRelease {
       ticksSinceLoad = 0;
       dueTick = 1;
     } else if (++ticksSinceLoad >= dueTick && recent == 0) {
+      dueTick = Math.min(ticksSinceLoad * BACKOFF_FACTOR, ticksSinceLoad + MAX_GAP_TICKS);
       memory.release();
       collections = memory.collections(); // its own are no load
-      dueTick = Math.min(ticksSinceLoad * BACKOFF_FACTOR, ticksSinceLoad + MAX_GAP_TICKS);
     }
   }
 }
