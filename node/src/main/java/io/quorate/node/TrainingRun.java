@@ -1,17 +1,17 @@
 package io.quorate.node;
 
-import java.nio.file.Files;
-import java.net.Socket;
-import java.net.InetAddress;
-import java.io.OutputStream;
-import java.io.IOException;
-import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.lifecycle.NodeLogging;
+import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintWriter;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

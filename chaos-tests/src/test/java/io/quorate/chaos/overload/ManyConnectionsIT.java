@@ -28,7 +28,8 @@ class ManyConnectionsIT {
     ClusterOptions options =
         ClusterOptions.named("many-connections")
             .withNodes(1)
-            .withJavaOptions("-Xms512m -Xmx512m -XX:+AlwaysPreTouch -XX:-ExplicitGCInvokesConcurrent");
+            .withJavaOptions(
+                "-Xms512m -Xmx512m -XX:+AlwaysPreTouch -XX:-ExplicitGCInvokesConcurrent");
     try (Cluster cluster = Cluster.start(options)) {
       List<RawConnection> connections = new ArrayList<>();
       try {

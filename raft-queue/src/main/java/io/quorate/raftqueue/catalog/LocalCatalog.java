@@ -1,12 +1,12 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogResult;
 import com.google.protobuf.MessageLite;
 import io.quorate.log.v1.CatalogOperation;
 import io.quorate.log.v1.CatalogProposal;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.PolicyDefinition;

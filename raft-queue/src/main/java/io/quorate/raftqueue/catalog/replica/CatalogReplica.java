@@ -1,14 +1,12 @@
 package io.quorate.raftqueue.catalog.replica;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import io.quorate.raftqueue.catalog.Redeclarations;
-import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.link.v1.CatalogReply;
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.log.v1.AppliedRequests;
 import io.quorate.log.v1.CatalogProposal;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.catalog.CatalogCodec;
@@ -16,6 +14,7 @@ import io.quorate.raftqueue.catalog.CatalogSnapshot;
 import io.quorate.raftqueue.catalog.CommandResult;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.ProposalFilter;
+import io.quorate.raftqueue.catalog.Redeclarations;
 import io.quorate.raftqueue.raft.Epochs;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;
@@ -31,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -200,8 +200,8 @@ public final class CatalogReplica implements ReplicatedState {
   }
 
   /**
-   * Whether this replica leads, no change after {@code index} was committed before the call, no removal is on its way, and
-   * the clients of all reachable nodes see that change.
+   * Whether this replica leads, no change after {@code index} was committed before the call, no
+   * removal is on its way, and the clients of all reachable nodes see that change.
    */
   private boolean isLatest(long index) {
     RaftGroup current = group;

@@ -1,12 +1,12 @@
 package io.quorate.raftqueue.catalog.replica;
 
-import io.quorate.raftqueue.catalog.Redeclarations;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.CatalogReply;
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.log.v1.CatalogProposal;
 import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.catalog.Redeclarations;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -34,7 +34,10 @@ final class ProposalBatcher {
   private static final int REQUEST_BYTES = LocalCatalog.MAX_PROPOSAL_BYTES + 64;
 
   private record Waiting(
-      CatalogRequest request, CatalogProposal proposal, boolean isDeclaration, Consumer<CatalogReply> reply) {
+      CatalogRequest request,
+      CatalogProposal proposal,
+      boolean isDeclaration,
+      Consumer<CatalogReply> reply) {
 
     void fail(String reason) {
       reply.accept(failure(request, reason));

@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.catalog.replica;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.link.v1.CatalogRequest;
@@ -25,6 +23,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Three replicas declare and delete a queue. Messages are late, lost and repeated, replicas lag,
@@ -241,7 +241,8 @@ class CatalogSimulationTest {
 
     ClusterStatus.Group status() {
       long commit = cluster.leader == this ? cluster.log.size() : applied;
-      return new ClusterStatus.Group(RaftGroup.CATALOG, id, "LEADER", 1, commit, applied, List.of());
+      return new ClusterStatus.Group(
+          RaftGroup.CATALOG, id, "LEADER", 1, commit, applied, List.of());
     }
 
     void applyNext() {
@@ -249,7 +250,10 @@ class CatalogSimulationTest {
         Entry entry = cluster.log.get(applied);
         boolean isOwn = entry.proposer() == this && entry.term() == cluster.term;
         replica.apply(
-            entry.term(), applied + 1, ByteBuffer.wrap(entry.bytes()), isOwn ? entry.context() : null);
+            entry.term(),
+            applied + 1,
+            ByteBuffer.wrap(entry.bytes()),
+            isOwn ? entry.context() : null);
         applied++;
         if (isOwn) {
           entry.applied().complete(null);
