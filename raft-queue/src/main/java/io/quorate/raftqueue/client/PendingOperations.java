@@ -32,6 +32,7 @@ final class PendingOperations {
   private final ArrayDeque<Pending> unconfirmed = new ArrayDeque<>();
   private final ArrayDeque<Operation> unsent = new ArrayDeque<>();
   private long lastSequence;
+  private long lastUrgentSequence;
 
   /** Whether a client waits for an unsent operation. */
   private boolean urgent;
@@ -58,10 +59,18 @@ final class PendingOperations {
     unconfirmed.add(new Pending(numbered, bytes, completion, releases));
     unsent.add(numbered);
     this.urgent |= urgent;
+    if (urgent) {
+      lastUrgentSequence = lastSequence;
+    }
   }
 
   long lastSequence() {
     return lastSequence;
+  }
+
+  /** The number of the last operation that is not an ack for which no client waits. */
+  long lastUrgentSequence() {
+    return lastUrgentSequence;
   }
 
   // ---- sending
@@ -160,6 +169,7 @@ final class PendingOperations {
     finishAll(Outcome.REJECTED, callbacks);
     unsent.clear();
     lastSequence = sequence;
+    lastUrgentSequence = sequence;
   }
 
   void finishAll(Outcome outcome, List<Runnable> callbacks) {

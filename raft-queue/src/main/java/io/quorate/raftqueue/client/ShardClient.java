@@ -294,12 +294,11 @@ public final class ShardClient {
       if (PendingRequests.isNumbered(request)) {
         request.setFirstPending(requests.firstNumbered(id));
       }
+      // An ack does not change the counts that a declaration reports, and would cost it an entry.
+      long after =
+          request.hasRedeclare() ? operations.lastUrgentSequence() : operations.lastSequence();
       requests.add(
-          request
-              .setId(id)
-              .setAfterSequence(operations.lastSequence())
-              .setQueueId(queue.id())
-              .build(),
+          request.setId(id).setAfterSequence(after).setQueueId(queue.id()).build(),
           future,
           consumer);
       connection.scheduleSender();

@@ -358,11 +358,12 @@ final class ShardScript {
   }
 
   private void ack(Receiver receiver, List<String> bodies) {
+    boolean urgent = !bodies.remove("unawaited");
     receiver.frontend.client.ack(
         QUEUE,
         receiver.id,
         receiver.positions(bodies),
-        true,
+        urgent,
         outcome("ack " + String.join(" ", bodies)));
   }
 

@@ -86,7 +86,7 @@ public final class ShardLeader implements ApplyListener {
         frontend.blocked.add(operation);
       }
     }
-    if (work.getUrgent() || work.getRequestsCount() > 0) {
+    if (work.getUrgent() || needsAcks(frontend, work)) {
       context.requestFlush();
     }
     for (Credit credit : work.getCreditsList()) {
@@ -100,6 +100,16 @@ public final class ShardLeader implements ApplyListener {
     // They run at the end of the burst. A delivery that one of them causes has to be sent before
     // its frontend can detach, or it would come back flagged without having been sent.
     frontend.requests.addAll(work.getRequestsList());
+  }
+
+  /** Whether a request may wait for delayed acks. A declaration usually leaves them behind. */
+  private static boolean needsAcks(FrontendSession frontend, Work work) {
+    return work.getRequestsCount() > 0
+        && work.getRequestsList().stream()
+            .anyMatch(
+                request ->
+                    !request.hasRedeclare()
+                        || request.getAfterSequence() > frontend.appliedSequence());
   }
 
   /** A link broke. */
