@@ -31,7 +31,7 @@ storage:
   size: 20Gi
   className: ""
 
-# The heap is a quarter of the memory.
+# The heap grows to a quarter of the memory, at least to 256 MiB.
 resources:
   requests:
     cpu: "1"

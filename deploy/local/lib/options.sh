@@ -36,7 +36,7 @@ web console and HTTP API 15672, 15673, 15674; health and metrics 15692, 15693, 1
 5661, 5662, 5663. With an offset the command line quorate needs the variable QUORATE_ADMIN, which "up" prints.
 "up" stores --nodes, --port-offset and --bind in the data directory.
 
-Environment: JAVA_HOME (17 or newer), QUORATE_HEAP (heap of each node), QUORATE_JAVA_OPTS, QUORATE_AOT_CACHE (a directory, or "off"), and
+Environment: JAVA_HOME (17 or newer), QUORATE_HEAP (maximum of each node), QUORATE_JAVA_OPTS, QUORATE_AOT_CACHE (a directory, or "off"), and
 settings of a node (docs/configuration.md) such as QUORATE_LOG_LEVEL=debug, except names, addresses, ports and data.dir.
 USAGE
 }
