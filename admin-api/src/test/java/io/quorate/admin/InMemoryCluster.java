@@ -410,6 +410,9 @@ public final class InMemoryCluster {
     }
 
     @Override
+    public void hurryAcks(int shard) {}
+
+    @Override
     public void ack(
         QueueRef queue, long consumer, long[] positions, boolean awaited, Completion completion) {
       synchronized (InMemoryCluster.this) {

@@ -5,7 +5,9 @@ import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Outcome;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Sends the acks, rejects and requeues of a channel to the broker, in one batch per consumer and
@@ -29,6 +31,10 @@ public final class AckSender {
   private final EventQueue events;
   private final Listener listener;
   private final List<AckBatch> batches = new ArrayList<>();
+
+  /** Shards that may hold back acks of this channel, because nobody waited for them. */
+  private final Set<Integer> delayingShards = new HashSet<>();
+
   private int inFlight;
 
   public AckSender(FrontendContext context, EventQueue events, Listener listener) {
@@ -56,6 +62,10 @@ public final class AckSender {
    * @param isAwaited whether the client waits for the answer of a later method
    */
   public void flush(boolean isAwaited) {
+    if (isAwaited && !delayingShards.isEmpty()) {
+      delayingShards.forEach(broker::hurryAcks);
+      delayingShards.clear();
+    }
     if (batches.isEmpty()) {
       return;
     }
@@ -65,6 +75,9 @@ public final class AckSender {
         metrics.acked(acked.length);
         inFlight++;
         broker.ack(batch.queue(), batch.consumerId(), acked, isAwaited, new Answer());
+        if (!isAwaited) {
+          delayingShards.add(batch.queue().shard());
+        }
       }
       long[] rejected = batch.take(AckBatch.Kind.REJECT);
       if (rejected.length > 0) {
@@ -94,7 +107,9 @@ public final class AckSender {
 
     @Override
     protected void handle() {
-      inFlight--;
+      if (--inFlight == 0) {
+        delayingShards.clear();
+      }
       listener.onAckAnswered(outcome != Outcome.UNKNOWN);
     }
   }

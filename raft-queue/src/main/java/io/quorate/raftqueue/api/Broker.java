@@ -84,9 +84,13 @@ public interface Broker {
    *
    * @param consumer that they were delivered to: {@link ConsumerHandle#id} or {@link
    *     GetResult#consumer}
-   * @param urgent whether a client waits for the result; otherwise it may take 2 ms longer
+   * @param urgent whether a client waits for the result; otherwise it may wait for {@code
+   *     shard.ack-delay-us}
    */
   void ack(QueueRef queue, long consumer, long[] positions, boolean urgent, Completion completion);
+
+  /** Makes the acks urgent that this node has sent to a shard: a client now waits for them. */
+  void hurryAcks(int shard);
 
   /** As {@link #ack}, for messages that the client rejected: they may be dead-lettered. */
   void reject(QueueRef queue, long consumer, long[] positions, Completion completion);

@@ -202,7 +202,10 @@ final class LeaderConnection {
 
   private @Nullable Work takeWork() {
     long limit = requests.lastBeforePurge();
-    if (!operations.anyUnsent(limit) && !requests.anyUnsent() && !consumers.anyCredited()) {
+    if (!operations.anyUnsent(limit)
+        && !operations.isUrgent()
+        && !requests.anyUnsent()
+        && !consumers.anyCredited()) {
       return null;
     }
     Work.Builder work = Work.newBuilder();

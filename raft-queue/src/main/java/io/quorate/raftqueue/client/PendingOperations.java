@@ -34,7 +34,7 @@ final class PendingOperations {
   private long lastSequence;
   private long lastUrgentSequence;
 
-  /** Whether a client waits for an unsent operation. */
+  /** Whether a client waits for an operation, and the leader does not know it yet. */
   private boolean urgent;
 
   private long lastBeforeAttached;
@@ -74,6 +74,16 @@ final class PendingOperations {
   }
 
   // ---- sending
+
+  /** A client now waits for the operations so far. Returns whether there are any. */
+  boolean hurry() {
+    urgent |= !unconfirmed.isEmpty();
+    return urgent;
+  }
+
+  boolean isUrgent() {
+    return urgent;
+  }
 
   boolean anyUnsent(long limit) {
     return !unsent.isEmpty() && unsent.peek().getSequence() <= limit;

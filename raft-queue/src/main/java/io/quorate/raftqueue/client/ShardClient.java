@@ -147,6 +147,15 @@ public final class ShardClient {
     release(queue, consumer, positions, urgent, completion, Operation.Builder::setAck);
   }
 
+  /** As {@link io.quorate.raftqueue.api.Broker#hurryAcks}. */
+  public void hurryAcks() {
+    synchronized (lock) {
+      if (operations.hurry()) {
+        connection.scheduleSender();
+      }
+    }
+  }
+
   /** As {@link io.quorate.raftqueue.api.Broker#reject}. */
   public void reject(QueueRef queue, long consumer, long[] positions, Completion completion) {
     release(

@@ -182,6 +182,14 @@ final class ClusterBroker implements Broker {
   }
 
   @Override
+  public void hurryAcks(int shard) {
+    ShardClient client = clients.get(shard);
+    if (client != null) {
+      client.hurryAcks();
+    }
+  }
+
+  @Override
   public void reject(QueueRef queue, long consumer, long[] positions, Completion completion) {
     ShardClient client = clients.get(queue.shard());
     if (client == null) {

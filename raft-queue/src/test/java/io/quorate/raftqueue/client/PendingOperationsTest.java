@@ -31,6 +31,19 @@ class PendingOperationsTest {
   }
 
   @Test
+  void operationsThatWereSentCanBecomeUrgent() {
+    assertThat(window.hurry()).isFalse();
+    add(1);
+    sent(NO_LIMIT);
+    assertThat(window.isUrgent()).isFalse();
+    assertThat(window.hurry()).isTrue();
+    Work.Builder work = Work.newBuilder();
+    window.addTo(work, NO_LIMIT, NO_LIMIT);
+    assertThat(work.getUrgent()).isTrue();
+    assertThat(window.isUrgent()).isFalse();
+  }
+
+  @Test
   void nothingBeyondTheLimitIsSent() {
     add(3);
     assertThat(window.anyUnsent(0)).isFalse();
