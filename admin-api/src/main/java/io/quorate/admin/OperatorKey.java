@@ -1,6 +1,6 @@
 package io.quorate.admin;
 
-import io.quorate.raftqueue.api.DurableFiles;
+import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

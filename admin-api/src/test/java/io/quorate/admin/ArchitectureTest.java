@@ -8,8 +8,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.settings.FormerName;
 
 @AnalyzeClasses(packages = "io.quorate.admin", importOptions = ImportOption.DoNotIncludeTests.class)

@@ -2,9 +2,9 @@ package io.quorate.mqtt;
 
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
-import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -8,7 +8,7 @@ import io.quorate.admin.service.Services;
 import io.quorate.frontend.core.AdminMessages;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
-import io.quorate.raftqueue.api.ServerTls;
+import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.cluster.ClusterMember;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -5,7 +5,7 @@ import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
-import io.quorate.raftqueue.cluster.ClusterSettings;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.admin.service.LocalNode;
-import io.quorate.raftqueue.api.ClientConnections;
+import io.quorate.raftqueue.api.admin.ClientConnections;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.quorate.node;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.lifecycle.NodeLogging;
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.io.OutputStream;

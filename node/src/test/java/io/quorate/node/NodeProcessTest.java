@@ -11,7 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.lifecycle.ExitCode;
-import io.quorate.raftqueue.api.FreePort;
+import io.quorate.raftqueue.api.system.FreePort;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;

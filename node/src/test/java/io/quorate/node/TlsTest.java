@@ -8,7 +8,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultSaslConfig;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
-import io.quorate.raftqueue.api.FreePort;
+import io.quorate.raftqueue.api.system.FreePort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;

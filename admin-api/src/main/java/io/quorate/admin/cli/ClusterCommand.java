@@ -14,7 +14,7 @@ import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.NodeState;
 import io.quorate.admin.v1.UpgradeRequest;
 import io.quorate.admin.v1.UpgradeResponse;
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

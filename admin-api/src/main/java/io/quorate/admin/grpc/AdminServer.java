@@ -14,7 +14,7 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.ServerTls;
+import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -7,7 +7,7 @@ import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.ServerTls;
+import io.quorate.raftqueue.api.tls.ServerTls;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.admin.http;
 
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.ServerTls;
+import io.quorate.raftqueue.api.tls.ServerTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;

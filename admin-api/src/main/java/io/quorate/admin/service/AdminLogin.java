@@ -2,11 +2,11 @@ package io.quorate.admin.service;
 
 import io.quorate.admin.Credentials;
 import io.quorate.admin.OperatorKey;
-import io.quorate.raftqueue.api.AuditLog;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.ClientNetwork;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.AuditLog;
+import io.quorate.raftqueue.api.access.ClientNetwork;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
-import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 
 /** A channel; see {@link ConnectionView}. */
 public record ChannelView(

@@ -1,8 +1,8 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
-import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
-import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.ClientConnections;
+import io.quorate.raftqueue.api.admin.ClientConnections;
 import java.util.List;
 import java.util.Map;
 

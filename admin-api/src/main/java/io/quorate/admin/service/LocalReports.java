@@ -3,7 +3,7 @@ package io.quorate.admin.service;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.service.NodeReports.Reporter;
-import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

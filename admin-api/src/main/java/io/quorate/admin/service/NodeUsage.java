@@ -1,6 +1,6 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import java.util.List;
 import java.util.Map;
 

@@ -3,8 +3,8 @@ package io.quorate.amqp.channel;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.frontend.core.Subscription;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,7 +2,7 @@ package io.quorate.amqp.connection;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.Method;
-import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,7 +1,7 @@
 package io.quorate.frontend.core;
 
-import io.quorate.raftqueue.api.ClientConnections.ClientChannel;
-import io.quorate.raftqueue.api.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

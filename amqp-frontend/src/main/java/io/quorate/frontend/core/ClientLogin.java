@@ -1,9 +1,9 @@
 package io.quorate.frontend.core;
 
-import io.quorate.raftqueue.api.AuditLog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.AuditLog;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package io.quorate.frontend.core;
 
-import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.access.Access;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The client's end of a connection.
  *
- * @param network see {@link io.quorate.raftqueue.api.ClientNetwork}
+ * @param network see {@link io.quorate.raftqueue.api.access.ClientNetwork}
  * @param address with the port, for logs
  * @param loopback whether it is on this machine
  * @param encrypted whether the connection uses TLS

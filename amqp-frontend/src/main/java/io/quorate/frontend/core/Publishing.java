@@ -2,7 +2,6 @@ package io.quorate.frontend.core;
 
 import io.quorate.frontend.message.Publication;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
@@ -10,6 +9,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.access.Access;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

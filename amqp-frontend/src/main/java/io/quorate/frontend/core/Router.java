@@ -2,13 +2,13 @@ package io.quorate.frontend.core;
 
 import io.quorate.frontend.message.Publication;
 import io.quorate.frontend.message.PublishHeaders;
-import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.access.Access;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

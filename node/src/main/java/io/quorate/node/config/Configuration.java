@@ -1,7 +1,7 @@
 package io.quorate.node.config;
 
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.raftqueue.cluster.ClusterSettings;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.nio.file.Path;

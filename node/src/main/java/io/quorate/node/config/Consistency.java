@@ -4,7 +4,7 @@ import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.mqtt.MqttSettings;
-import io.quorate.raftqueue.cluster.ClusterSettings;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.quorate.node.lifecycle;
 
-import io.quorate.raftqueue.api.DurableFiles;
+import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;

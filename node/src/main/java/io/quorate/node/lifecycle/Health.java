@@ -1,8 +1,8 @@
 package io.quorate.node.lifecycle;
 
 import io.quorate.node.http.Page;
-import io.quorate.raftqueue.api.ClusterStatus;
-import io.quorate.raftqueue.api.Problem;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;

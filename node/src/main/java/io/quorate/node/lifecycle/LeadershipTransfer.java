@@ -1,6 +1,6 @@
 package io.quorate.node.lifecycle;
 
-import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,8 +3,8 @@ package io.quorate.node.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.node.http.Page;
-import io.quorate.raftqueue.api.Problem;
-import io.quorate.raftqueue.api.Problem.Kind;
+import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.Problem.Kind;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

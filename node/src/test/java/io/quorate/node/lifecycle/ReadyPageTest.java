@@ -2,7 +2,7 @@ package io.quorate.node.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.api;
 
+import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.BoundedPattern;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueType;
+import io.quorate.raftqueue.api.pattern.BoundedPattern;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.BoundedPattern;
-import io.quorate.raftqueue.api.BoundedPattern.Result;
+import io.quorate.raftqueue.api.pattern.BoundedPattern;
+import io.quorate.raftqueue.api.pattern.BoundedPattern.Result;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;

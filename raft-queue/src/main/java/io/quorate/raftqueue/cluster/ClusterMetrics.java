@@ -3,6 +3,8 @@ package io.quorate.raftqueue.cluster;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.raftqueue.cluster.peer.NodeLinks;
+import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.PublisherFlowControl;

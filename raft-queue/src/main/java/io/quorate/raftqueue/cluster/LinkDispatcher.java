@@ -10,6 +10,7 @@ import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.client.ShardClient;
+import io.quorate.raftqueue.cluster.membership.MembershipTask;
 import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.link.InboundLink;
 import io.quorate.raftqueue.link.LinkListener;

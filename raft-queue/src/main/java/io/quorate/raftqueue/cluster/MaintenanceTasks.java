@@ -1,10 +1,17 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.ShardClient;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.health.FitnessMonitor;
+import io.quorate.raftqueue.cluster.membership.LeaderBalancer;
+import io.quorate.raftqueue.cluster.membership.MembershipTask;
+import io.quorate.raftqueue.cluster.peer.Members;
+import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.fitness.DiskDemand;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.LimitSettings;

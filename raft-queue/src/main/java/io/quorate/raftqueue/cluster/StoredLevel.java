@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
+import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

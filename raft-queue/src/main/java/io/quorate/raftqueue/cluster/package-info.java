@@ -1,17 +1,8 @@
 /**
- * A node's part in the cluster; implements {@link io.quorate.raftqueue.api.Broker} and {@link
- * io.quorate.raftqueue.api.ClusterStatus}.
- *
- * <ul>
- *   <li>{@code ClusterMember}: creates all parts and passes events between them
- *   <li>{@code ClusterBroker}, {@code ClusterView}: for frontends and administration
- *   <li>{@code ShardReplicas}: this node's replicas of shards; {@code ReplicaRequests}: requests
- *       about them
- *   <li>{@code NodeLinks}, {@code NodeRpc}: the other nodes
- *   <li>{@code LeaderDirectory}: the leaders of all groups; {@code ShardRouter} and {@code
- *       CatalogMessenger} connect this node with them
- *   <li>{@code MaintenanceTasks}, {@code ClusterMetrics}: periodic tasks, metrics
- * </ul>
+ * A node's part in the cluster, assembled from the packages below this one, which never depend on
+ * it. {@code ClusterMember} creates all parts, {@code NodeStart} starts them, and {@code
+ * LinkDispatcher} and {@code CatalogEvents} pass events between them. {@code ClusterView} shows
+ * them to administration.
  */
 @NullMarked
 package io.quorate.raftqueue.cluster;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.legacy;
 
-import io.quorate.raftqueue.api.DurableFiles;
-import io.quorate.raftqueue.cluster.ClusterConfig;
-import io.quorate.raftqueue.cluster.ClusterSettings;
+import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
 import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package io.quorate.raftqueue.link;
 
 import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
-import io.quorate.raftqueue.api.ClusterKey;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;

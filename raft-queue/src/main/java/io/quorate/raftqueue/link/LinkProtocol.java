@@ -7,7 +7,7 @@ import io.quorate.link.v1.JoinRequest;
 import io.quorate.link.v1.ToNode;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Operation;
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.NodeTls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

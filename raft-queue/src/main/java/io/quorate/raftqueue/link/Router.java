@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.link;
 
-import io.quorate.raftqueue.api.Problem;
+import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.link.route.Relay;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.link.route.RouteChooser;

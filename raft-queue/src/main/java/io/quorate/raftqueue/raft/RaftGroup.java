@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft;
 
-import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

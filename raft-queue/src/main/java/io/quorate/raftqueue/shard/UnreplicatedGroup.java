@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;

@@ -3,14 +3,14 @@ package io.quorate.raftqueue.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.Access;
-import io.quorate.raftqueue.api.BoundedPattern;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.pattern.BoundedPattern;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

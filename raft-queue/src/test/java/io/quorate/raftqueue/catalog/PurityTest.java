@@ -33,6 +33,7 @@ class PurityTest {
               "com.google.re2j..",
               "io.quorate.log.v1",
               "io.quorate.raftqueue.api",
+              "io.quorate.raftqueue.api.pattern",
               "io.quorate.raftqueue.catalog",
               "io.quorate.raftqueue.catalog.routing")
           .because("replicated state must not depend on Ratis, gRPC or Netty");

@@ -1,7 +1,10 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.cluster.broker.ConnectionBudget;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.membership.LeaderBalancer;
 import io.quorate.raftqueue.fitness.FitnessReport;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import java.nio.file.Path;

@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.ClusterKey;
-import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.DeadLetterFormat;
-import io.quorate.raftqueue.api.FreePort;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.cluster.backup.BackupRestore;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.membership.ClusterJoin;
 import io.quorate.raftqueue.link.LinkSettings;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.raft.RaftGroup;

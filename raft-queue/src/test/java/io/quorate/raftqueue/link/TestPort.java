@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.link;
 
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import java.io.IOException;

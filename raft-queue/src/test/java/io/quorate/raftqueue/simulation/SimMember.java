@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;

@@ -16,7 +16,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.client.LeaderRoute;
 import io.quorate.raftqueue.client.ShardClient;
-import io.quorate.raftqueue.cluster.LeaderDirectory;
+import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
 import io.quorate.raftqueue.queue.leader.FrontendRoute;

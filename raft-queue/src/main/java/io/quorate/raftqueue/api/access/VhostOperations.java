@@ -1,12 +1,10 @@
 package io.quorate.raftqueue.api.access;
 
-import io.quorate.raftqueue.api.Access;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.ExclusiveAccess;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;

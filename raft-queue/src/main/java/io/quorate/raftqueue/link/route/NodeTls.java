@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.link.route;
 
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.util.Map;

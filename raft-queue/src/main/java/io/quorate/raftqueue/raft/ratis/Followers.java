@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;

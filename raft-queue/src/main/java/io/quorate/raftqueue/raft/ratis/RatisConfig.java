@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.ClusterStatus;
-import io.quorate.raftqueue.api.DurableFiles;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.ClusterKey;
-import io.quorate.raftqueue.api.DurableFiles;
+import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.NodeTls;
 import io.quorate.raftqueue.link.route.Route;
 import java.util.HashMap;

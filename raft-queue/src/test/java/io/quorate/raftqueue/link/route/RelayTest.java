@@ -4,7 +4,7 @@ import static io.quorate.raftqueue.link.TestPort.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.TestPort;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.DurableFiles;
+import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredReplica;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.DurableFiles;
-import io.quorate.raftqueue.api.FreePort;
+import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.link.TestPort.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.ClusterKey;
-import io.quorate.raftqueue.api.FreePort;
+import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.TestPort;
 import io.quorate.raftqueue.link.route.Relay;
 import io.quorate.raftqueue.link.route.Route;

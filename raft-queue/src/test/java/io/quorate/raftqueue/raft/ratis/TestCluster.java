@@ -2,7 +2,7 @@ package io.quorate.raftqueue.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.FreePort;
+import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.cluster.ClusterParts;
-import io.quorate.raftqueue.cluster.LeaderDirectory;
+import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

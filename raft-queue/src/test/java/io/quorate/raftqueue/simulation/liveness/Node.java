@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.simulation.liveness;
 
-import io.quorate.raftqueue.api.ClusterStatus;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.cluster.ClusterParts;
-import io.quorate.raftqueue.cluster.LeaderDirectory;
+import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.fitness.Attendance;
 import io.quorate.raftqueue.fitness.DiskDemand;

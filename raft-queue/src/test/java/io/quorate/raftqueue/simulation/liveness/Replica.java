@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.simulation.liveness;
 
-import io.quorate.raftqueue.api.ClusterStatus;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.raft.ratis.TimeoutParts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis.stream;
 
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.EOFException;

@@ -3,7 +3,7 @@ package io.quorate.raftqueue.raft.ratis.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.ClusterKey;
+import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.io.InputStream;

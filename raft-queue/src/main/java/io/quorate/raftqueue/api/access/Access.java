@@ -1,0 +1,239 @@
+package io.quorate.raftqueue.api.access;
+
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.Permissions.TopicPermissions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.pattern.NamePattern;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rights of a user in a virtual host. Every protocol calls the method of an operation before it
+ * does anything else with the names. A missing right throws {@link RefusedException} with
+ * ACCESS_REFUSED, and RabbitMQ's text.
+ *
+ * <p>Belongs to a connection and to its thread. Source of the table: RabbitMQ 4, {@code
+ * rabbit_channel}.
+ */
+public final class Access {
+
+  private enum Right {
+    CONFIGURE,
+    WRITE,
+    READ;
+
+    private final String text = name().toLowerCase(Locale.ROOT);
+  }
+
+  /** The name of the default exchange in permissions. */
+  private static final String DEFAULT_EXCHANGE = "amq.default";
+
+  private static final int MAX_REMEMBERED = 64;
+
+  private final Catalog catalog;
+  private final UserDefinition user;
+  private final String vhost;
+  private final Permissions permissions;
+
+  /** Exchanges that the user may publish to: patterns are not searched for each message. */
+  private final Set<String> writable = new HashSet<>();
+
+  private final Map<String, NamePattern> topicPatterns = new HashMap<>();
+
+  private Access(Catalog catalog, UserDefinition user, String vhost, Permissions permissions) {
+    this.catalog = catalog;
+    this.user = user;
+    this.vhost = vhost;
+    this.permissions = permissions;
+  }
+
+  /** Null if there is no user, or it may not use the virtual host. */
+  public static @Nullable Access of(Catalog catalog, @Nullable UserDefinition user, String vhost) {
+    Permissions permissions = user == null ? null : user.permissions().get(vhost);
+    return user == null || permissions == null
+        ? null
+        : new Access(catalog, user, vhost, permissions);
+  }
+
+  // ---- exchanges
+
+  public void declareExchange(String exchange, Map<String, ?> arguments) {
+    requireExchange(Right.CONFIGURE, exchange);
+    ExchangeDefinition existing = catalog.exchange(vhost, exchange);
+    if (arguments.get("alternate-exchange") instanceof String alternate
+        && (existing == null
+            || !alternate.equals(existing.arguments().get("alternate-exchange")))) {
+      requireExchange(Right.READ, exchange);
+      requireExchange(Right.WRITE, alternate);
+    }
+  }
+
+  public void deleteExchange(String exchange) {
+    requireExchange(Right.CONFIGURE, exchange);
+  }
+
+  /** Asks whether it exists. */
+  public void inspectExchange(String exchange) {
+    requireAny("exchange", exchange);
+  }
+
+  public void bindExchange(String destination, String source, String routingKey) {
+    requireExchange(Right.WRITE, destination);
+    requireExchange(Right.READ, source);
+    requireTopic(Right.READ, source, Set.of(routingKey));
+  }
+
+  // ---- queues
+
+  public void declareQueue(String queue, Map<String, ?> arguments) {
+    requireQueue(Right.CONFIGURE, queue);
+    QueueDefinition existing = catalog.queue(vhost, queue);
+    if (existing == null && InternalQueues.isOfMqtt(queue, arguments)) {
+      // It would be exempt from policies and limits.
+      throw refused("declaration of the broker's own queue '" + queue + "'");
+    }
+    if (arguments.get("x-dead-letter-exchange") instanceof String deadLetters
+        && (existing == null
+            || !deadLetters.equals(existing.arguments().get("x-dead-letter-exchange")))) {
+      requireQueue(Right.READ, queue);
+      requireExchange(Right.WRITE, deadLetters);
+    }
+  }
+
+  public void deleteQueue(String queue) {
+    requireQueue(Right.CONFIGURE, queue);
+  }
+
+  /** Asks whether it exists, and for its messages and consumers. */
+  public void inspectQueue(String queue) {
+    requireAny("queue", queue);
+  }
+
+  public void bindQueue(String queue, String exchange, String routingKey) {
+    requireQueue(Right.WRITE, queue);
+    subscribe(exchange, routingKey);
+  }
+
+  /** Binds a queue that only its client uses: it needs no right for the queue. */
+  public void subscribe(String exchange, String routingKey) {
+    requireExchange(Right.READ, exchange);
+    requireTopic(Right.READ, exchange, Set.of(routingKey));
+  }
+
+  // ---- messages
+
+  /** Consumes, gets or purges. */
+  public void readQueue(String queue) {
+    requireQueue(Right.READ, queue);
+  }
+
+  /** Whether a consumer of a queue may go on. */
+  public boolean mayReadQueue(String queue) {
+    return isGranted(Right.READ, queue);
+  }
+
+  public void publish(String exchange) {
+    if (permissions.write() != NamePattern.ALL && !writable.contains(exchange)) {
+      requireExchange(Right.WRITE, exchange);
+      if (writable.size() == MAX_REMEMBERED) {
+        writable.clear();
+      }
+      writable.add(exchange);
+    }
+  }
+
+  /** Publishes a message; asks for its routing keys only if there are permissions for topics. */
+  public void publish(String exchange, Supplier<List<String>> routingKeys) {
+    publish(exchange);
+    if (!permissions.topics().isEmpty() || permissions.otherTopics() != null) {
+      requireTopic(Right.WRITE, exchange, routingKeys.get());
+    }
+  }
+
+  /** Whether messages may name another user as their sender. */
+  public boolean mayImpersonate() {
+    return user.tags().contains(UserDefinition.IMPERSONATOR);
+  }
+
+  // ---- patterns
+
+  private boolean isGranted(Right right, String name) {
+    return switch (right) {
+      case CONFIGURE -> permissions.configure().isFoundIn(name);
+      case WRITE -> permissions.write().isFoundIn(name);
+      case READ -> permissions.read().isFoundIn(name);
+    };
+  }
+
+  private void requireQueue(Right right, String name) {
+    require(right, "queue", name);
+  }
+
+  private void requireExchange(Right right, String name) {
+    require(right, "exchange", name.isEmpty() ? DEFAULT_EXCHANGE : name);
+  }
+
+  private void require(Right right, String kind, String name) {
+    if (!isGranted(right, name)) {
+      throw refused(right.text + " access to " + kind + " '" + name + "'");
+    }
+  }
+
+  private void requireAny(String kind, String name) {
+    for (Right right : Right.values()) {
+      if (isGranted(right, name)) {
+        return;
+      }
+    }
+    require(Right.CONFIGURE, kind, name);
+  }
+
+  private void requireTopic(Right right, String exchange, Collection<String> routingKeys) {
+    TopicPermissions topics =
+        permissions.topics().getOrDefault(exchange, permissions.otherTopics());
+    if (topics == null) {
+      return;
+    }
+    ExchangeDefinition definition = catalog.exchange(vhost, exchange);
+    if (definition != null && !definition.isTopic()) {
+      return; // an unknown exchange may be one of topics that this node does not know yet
+    }
+    NamePattern pattern =
+        topicPatterns.computeIfAbsent(
+            right == Right.WRITE ? topics.write() : topics.read(),
+            text -> NamePattern.of(withNames(text)));
+    for (String key : routingKeys) {
+      if (!pattern.isFoundIn(key)) {
+        throw refused(right.text + " access to topic '" + key + "' in exchange '" + exchange + "'");
+      }
+    }
+  }
+
+  /** The names are texts: a dot in them stands for itself. */
+  private String withNames(String pattern) {
+    return pattern.replace("{username}", quoted(user.name())).replace("{vhost}", quoted(vhost));
+  }
+
+  private static String quoted(String name) {
+    return name.replaceAll("[^\\p{L}\\p{N}]", Matcher.quoteReplacement("\\") + "$0");
+  }
+
+  private RefusedException refused(String what) {
+    return new RefusedException(
+        RefusedException.Reason.ACCESS_REFUSED,
+        what + " in vhost '" + vhost + "' refused for user '" + user.name() + "'");
+  }
+}

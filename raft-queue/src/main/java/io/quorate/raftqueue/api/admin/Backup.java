@@ -1,0 +1,28 @@
+package io.quorate.raftqueue.api.admin;
+
+import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.RefusedException;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A backup of a running cluster, as a sequence of parts of files. Nodes keep the files until it is
+ * closed. For one thread at a time.
+ */
+public interface Backup extends AutoCloseable {
+
+  /**
+   * @param file path of the file to which the data is appended, relative and with slashes; empty if
+   *     there is no data, but progress
+   * @param isLast whether the backup is complete with this part, which is a whole file
+   */
+  record Part(String file, ByteString data, boolean isLast) {}
+
+  /**
+   * The next part; after the last one has completed. Fails with {@link RefusedException} if a node
+   * cannot deliver it: then the backup has failed.
+   */
+  CompletableFuture<Part> next();
+
+  @Override
+  void close();
+}

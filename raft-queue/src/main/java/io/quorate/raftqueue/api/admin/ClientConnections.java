@@ -1,0 +1,93 @@
+package io.quorate.raftqueue.api.admin;
+
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.QueueStats;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The connections of clients to one node, for administration. Thread-safe. */
+public interface ClientConnections {
+
+  /** All open connections. */
+  CompletableFuture<List<ClientConnection>> list();
+
+  /**
+   * Closes a connection.
+   *
+   * @param reason for the client
+   * @return whether it was open
+   */
+  CompletableFuture<Boolean> close(String name, String reason);
+
+  /**
+   * @param name both addresses, as RabbitMQ has them: {@code 10.0.0.9:40000 -> 10.0.0.1:5672}
+   * @param state {@code running}, {@code blocked} or {@code blocking}
+   * @param protocol such as {@code AMQP 0-9-1}
+   * @param connectedAtMs milliseconds since 1970
+   * @param heartbeatSeconds 0 without heartbeats
+   * @param clientProperties an AMQP table, see {@link CatalogChange}
+   */
+  record ClientConnection(
+      String name,
+      String user,
+      String vhost,
+      String state,
+      String protocol,
+      String mechanism,
+      boolean encrypted,
+      String host,
+      int port,
+      String peerHost,
+      int peerPort,
+      long connectedAtMs,
+      int channelMax,
+      int frameMax,
+      int heartbeatSeconds,
+      Map<String, @Nullable Object> clientProperties,
+      QueueStats.Traffic receivedBytes,
+      QueueStats.Traffic sentBytes,
+      List<ClientChannel> channels) {}
+
+  /**
+   * @param prefetch of new consumers; 0 without a limit
+   * @param channelPrefetch of all consumers together; 0 without a limit
+   * @param unconfirmed messages of the client that are not confirmed yet
+   * @param uncommitted messages of an open transaction
+   */
+  record ClientChannel(
+      int number,
+      boolean confirms,
+      boolean transactional,
+      int prefetch,
+      int channelPrefetch,
+      int unacked,
+      int unconfirmed,
+      int uncommitted,
+      int uncommittedAcks,
+      List<ClientConsumer> consumers) {}
+
+  /**
+   * @param id of the {@link ConsumerHandle}; 0 until the queue has accepted it
+   * @param prefetch 0 without a limit
+   * @param arguments an AMQP table, see {@link CatalogChange}
+   */
+  record ClientConsumer(
+      long id,
+      String tag,
+      String queue,
+      boolean autoAck,
+      boolean exclusive,
+      int prefetch,
+      int unacked,
+      Map<String, @Nullable Object> arguments) {
+
+    /** As it is now. */
+    public ClientConsumer with(long acceptedId, int nowUnacked) {
+      return new ClientConsumer(
+          acceptedId, tag, queue, autoAck, exclusive, prefetch, nowUnacked, arguments);
+    }
+  }
+}

@@ -1,0 +1,240 @@
+package io.quorate.raftqueue.api.admin;
+
+import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster as one node sees it. Thread-safe; nothing here blocks. */
+public interface ClusterStatus {
+
+  /** This node's number. */
+  int nodeId();
+
+  /** All nodes that take part, by number. */
+  List<Node> nodes();
+
+  /** Whether a node takes part and can be reached from this one. */
+  default boolean isReachable(int node) {
+    return nodes().stream().anyMatch(other -> other.id() == node && other.reachable());
+  }
+
+  /** Whether an alarm of a node blocks the publishers of the cluster. */
+  default boolean isBlockingPublishers(Node node) {
+    return !node.alarms().isEmpty();
+  }
+
+  /** The shards whose publishers a node's disk alarm blocks, if it does not block all. */
+  default List<Integer> shardsWithoutRoom(Node node) {
+    return List.of();
+  }
+
+  private String effectOfAlarms(Node node) {
+    if (isBlockingPublishers(node)) {
+      return "all publishers of the cluster are blocked";
+    }
+    List<String> blocked =
+        shardsWithoutRoom(node).stream()
+            .map(shard -> shard < 0 ? "its unreplicated queues" : Group.name(shard))
+            .toList();
+    return blocked.isEmpty()
+        ? "it stores no more messages"
+        : "publishers to " + String.join(", ", blocked) + " are blocked";
+  }
+
+  /** Whether the replica of a group on a node takes no part, since the node is unfit. */
+  default boolean isSittingOut(int node, int group) {
+    return false;
+  }
+
+  /**
+   * How many more replicas may fail until a Raft group has no majority.
+   *
+   * @param usable members that could be in that majority now
+   */
+  static int replicasToLose(long usable, int members) {
+    return Math.max(0, (int) usable - members / 2 - 1);
+  }
+
+  /** Log entries that a replica may be behind and still counts as up to date. */
+  long MAX_LAG_ENTRIES = 1_000;
+
+  /** All Raft groups: the catalog (number -1) first, then the shards. */
+  List<Group> groups();
+
+  /**
+   * What is wrong now, as far as this node knows; empty in a healthy cluster. By default these are
+   * the problems that {@link #nodes} and {@link #groups} show.
+   */
+  default List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
+    for (Node node : nodes()) {
+      if (!node.reachable()) {
+        String text = "node %d does not reply to node %d".formatted(node.id(), nodeId());
+        problems.add(Problem.failure(Problem.Kind.NODE_UNREACHABLE, node.id(), null, text));
+      }
+      if (!node.alarms().isEmpty()) {
+        problems.add(
+            Problem.failure(
+                node.alarms().contains("disk") ? Problem.Kind.LOW_DISK : Problem.Kind.LOW_MEMORY,
+                node.id(),
+                null,
+                "node %d is low on %s: %s"
+                    .formatted(
+                        node.id(), String.join(" and ", node.alarms()), effectOfAlarms(node))));
+      }
+    }
+    for (Group group : groups()) {
+      if (group.leader() == null) {
+        String text = group.name() + " has no leader";
+        problems.add(Problem.failure(Problem.Kind.NO_LEADER, null, group.id(), text));
+      }
+    }
+    return problems;
+  }
+
+  /**
+   * Sets a queue aside at which so many replicas of its shard have stopped that the shard is down.
+   * Fails with {@link RefusedException} for any other queue.
+   *
+   * @return the nodes that have to be restarted
+   */
+  CompletableFuture<List<Integer>> quarantine(QueueRef queue);
+
+  /** Transfers the leadership of a group to a node. Completes when the leader has done so. */
+  CompletableFuture<Void> transferLeadership(int group, int toNode);
+
+  /**
+   * The nodes that are members of a Raft group now, as its leader reports; null without a leader
+   * that replies. Null while they change. They can differ from {@link Group#members}.
+   */
+  CompletableFuture<@Nullable List<Integer>> raftMembers(int group);
+
+  /**
+   * The replicas of a group, as they report themselves; without unreachable ones. The leader is
+   * among them even if it is to lose its replica.
+   */
+  CompletableFuture<List<Replica>> replicas(int group);
+
+  /**
+   * Asks the administration of a node, also of this one, for what only that node knows. The cluster
+   * passes the request and the reply on without reading them. Fails with UNAVAILABLE without a
+   * reply.
+   */
+  CompletableFuture<ByteString> ask(int node, ByteString request);
+
+  /** Sets what replies to {@link #ask} on this node. It must not block. */
+  void onAsked(Function<ByteString, CompletableFuture<ByteString>> handler);
+
+  /** Begins a backup of all groups. */
+  Backup backup();
+
+  /**
+   * @param reachable whether a link to it is up (true for this node)
+   * @param host where it listens
+   * @param state what it is to do
+   * @param release what it runs; null if it is unreachable
+   * @param alarms {@code memory} or {@code disk}: an alarm blocks publishers in the whole cluster,
+   *     unless the node sits out
+   */
+  record Node(
+      int id,
+      String host,
+      int raftPort,
+      Membership.State state,
+      boolean reachable,
+      @Nullable Release release,
+      List<String> alarms) {
+    public Node {
+      alarms = List.copyOf(alarms);
+    }
+
+    /** The name for tools that were made for RabbitMQ. */
+    public String name() {
+      return name(id, host);
+    }
+
+    public static String name(int id, String host) {
+      return "quorate-%d@%s".formatted(id, host);
+    }
+  }
+
+  /**
+   * @param id the shard's number, or -1 for the catalog
+   * @param leader number of the leading node; null if this node knows none for {@code term}
+   * @param role this node's role: LEADER, FOLLOWER, CANDIDATE, LISTENER or NONE
+   * @param term 0, as the indexes, without a replica on this node
+   * @param members the nodes that are to have a replica
+   * @param voters the Raft members, as the replica of this node knows them; empty while they change
+   */
+  record Group(
+      int id,
+      @Nullable Integer leader,
+      String role,
+      long term,
+      long commitIndex,
+      long appliedIndex,
+      List<Integer> members,
+      List<Integer> voters) {
+
+    /** A group whose Raft members are those that it is to have. */
+    public Group(
+        int id,
+        @Nullable Integer leader,
+        String role,
+        long term,
+        long commitIndex,
+        long appliedIndex,
+        List<Integer> members) {
+      this(id, leader, role, term, commitIndex, appliedIndex, members, members);
+    }
+
+    /** The name in texts. */
+    public String name() {
+      return name(id);
+    }
+
+    public static String name(int id) {
+      return id < 0 ? "the catalog group" : "shard " + id;
+    }
+  }
+
+  /**
+   * @param members the members of the group that it knows
+   * @param copies snapshots that it is sending, as the leader
+   */
+  record Replica(
+      int node,
+      String role,
+      long term,
+      long commitIndex,
+      long appliedIndex,
+      List<Integer> members,
+      List<Copy> copies) {}
+
+  /** A snapshot on its way to a new replica, or to one that was away for long. */
+  record Copy(int toNode, long sentBytes, long totalBytes, long elapsedMs) {}
+
+  /**
+   * The nodes and their replicas when everything that follows from a changed membership is done.
+   */
+  Membership outcome(Membership changed);
+
+  /** Checksums of this node's replicas of shards, to be compared with those of other nodes. */
+  List<StateDigest> digests();
+
+  /**
+   * A checksum of a replica at an index of the log. All replicas of a shard that run the same
+   * version have the same at the same index.
+   *
+   * @param group the shard's number
+   * @param index all entries before it were applied, and no other
+   */
+  record StateDigest(int group, long index, long digest) {}
+}

@@ -1,0 +1,55 @@
+package io.quorate.raftqueue.api.admin;
+
+import io.quorate.raftqueue.api.Release;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Whether the level of a cluster can rise. See {@link Release}.
+ *
+ * @param from the present level
+ * @param to the next one; {@code from} if no node supports a higher one
+ * @param obstacles one clause for each node that does not support {@code to}, or is unreachable
+ */
+public record Upgrade(int from, int to, List<String> obstacles) {
+
+  public Upgrade {
+    obstacles = List.copyOf(obstacles);
+  }
+
+  /**
+   * @param level of the cluster
+   * @param nodes all that take part
+   */
+  public static Upgrade of(int level, List<ClusterStatus.Node> nodes) {
+    List<String> obstacles = new ArrayList<>();
+    int lowest = Integer.MAX_VALUE;
+    int highest = level;
+    for (ClusterStatus.Node node : nodes) {
+      Release release = node.release();
+      if (release == null) {
+        obstacles.add("node " + node.id() + " is unreachable");
+        continue;
+      }
+      if (release.maxLevel() <= level) {
+        obstacles.add("node " + node.id() + " runs " + release);
+      }
+      lowest = Math.min(lowest, release.maxLevel());
+      highest = Math.max(highest, release.maxLevel());
+    }
+    if (highest == level) {
+      return new Upgrade(level, level, List.of());
+    }
+    return new Upgrade(level, obstacles.isEmpty() ? lowest : level + 1, obstacles);
+  }
+
+  /** Whether some node supports a higher level. */
+  public boolean isPending() {
+    return to > from;
+  }
+
+  /** Whether all nodes do. */
+  public boolean isPossible() {
+    return isPending() && obstacles.isEmpty();
+  }
+}

@@ -1,0 +1,77 @@
+package io.quorate.raftqueue.api.pattern;
+
+import java.util.regex.PatternSyntaxException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A regular expression that is searched for in the names of resources. An empty one is found in the
+ * empty name only, as in RabbitMQ. A search takes a bounded number of steps. Immutable.
+ */
+public final class NamePattern {
+
+  /** Found in every name. */
+  public static final NamePattern ALL = new NamePattern(".*", null);
+
+  private static final int MAX_LENGTH = 1024;
+
+  /**
+   * A search that takes more finds nothing: {@code (a+)+$} would take hours. It is enough to try
+   * each part of the longest pattern at each position of the longest name.
+   */
+  private static final int MAX_STEPS = 500_000;
+
+  private static final BoundedPattern NOTHING = BoundedPattern.compile("(?!)", MAX_STEPS);
+
+  private final String text;
+  private final @Nullable BoundedPattern pattern;
+
+  private NamePattern(String text, @Nullable BoundedPattern pattern) {
+    this.text = text;
+    this.pattern = pattern;
+  }
+
+  /** An invalid expression is found in no name. */
+  public static NamePattern of(String text) {
+    if (text.equals(ALL.text)) {
+      return ALL;
+    }
+    try {
+      return new NamePattern(text, BoundedPattern.compile(text.isEmpty() ? "^$" : text, MAX_STEPS));
+    } catch (PatternSyntaxException e) {
+      return new NamePattern(text, NOTHING);
+    }
+  }
+
+  /** Why a text is no regular expression for names; null if it is one. */
+  public static @Nullable String problem(String text) {
+    if (text.length() > MAX_LENGTH) {
+      return "expected at most " + MAX_LENGTH + " characters, got " + text.length();
+    }
+    try {
+      BoundedPattern.compile(text, MAX_STEPS);
+      return null;
+    } catch (PatternSyntaxException e) {
+      return e.getDescription() + ": " + e.getPattern();
+    }
+  }
+
+  public boolean isFoundIn(String name) {
+    return pattern == null || pattern.search(name) == BoundedPattern.Result.FOUND;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof NamePattern that && text.equals(that.text);
+  }
+
+  @Override
+  public int hashCode() {
+    return text.hashCode();
+  }
+
+  /** The expression. */
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,206 @@
+package io.quorate.raftqueue.api.tls;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.util.Base64;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The key that the nodes of a cluster share: it encrypts what they send to each other, and shows
+ * that they belong together. A PEM file has a private key and certificates. A node presents the
+ * first certificate and accepts exactly those of the file, whatever their names and dates. So a key
+ * is replaced without a stop: add the new certificate on all nodes, then put it first with its key,
+ * then remove the old one. Thread-safe.
+ */
+public final class ClusterKey {
+
+  private record Content(PrivateKey key, List<X509Certificate> certificates) {}
+
+  /** Null until a random key is used for the first time. */
+  private @Nullable Content content;
+
+  private ClusterKey(@Nullable Content content) {
+    this.content = content;
+  }
+
+  /**
+   * Reads a key.
+   *
+   * @throws IOException also if the file has no key or no certificate
+   */
+  public static ClusterKey read(Path file) throws IOException {
+    return new ClusterKey(check(PemFile.read(file), file.toString()));
+  }
+
+  /**
+   * The key of a node without others, which no other process has. It is made for the first
+   * connection: most of these nodes never get one.
+   */
+  public static ClusterKey random() {
+    return new ClusterKey(null);
+  }
+
+  private synchronized Content content() {
+    Content known = content;
+    if (known == null) {
+      try {
+        known = check(PemFile.parse(create(), "of this node"), "of this node");
+      } catch (IOException e) {
+        throw new IllegalStateException(e);
+      }
+      content = known;
+    }
+    return known;
+  }
+
+  private static Content check(PemFile pem, String file) throws IOException {
+    PrivateKey key = pem.key();
+    if (key == null || pem.certificates().isEmpty()) {
+      throw new IOException(
+          "cannot read the cluster key " + file + ": expected a private key and a certificate");
+    }
+    try {
+      if (!PemFile.isPair(key, pem.certificates().get(0))) {
+        throw new IOException(
+            "cannot read the cluster key "
+                + file
+                + ": the private key does not belong to the first certificate");
+      }
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot read the cluster key " + file + ": " + e.getMessage(), e);
+    }
+    return new Content(key, pem.certificates());
+  }
+
+  /** Keys and trust for JDK TLS: clients and servers alike. */
+  public SSLContext context() {
+    try {
+      SSLContext context = SSLContext.getInstance("TLSv1.3");
+      context.init(
+          new X509ExtendedKeyManager[] {keyManager()},
+          new X509ExtendedTrustManager[] {trustManager()},
+          null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java has no TLS 1.3", e);
+    }
+  }
+
+  /** Returns the certificates that this node accepts, its own first. */
+  public List<X509Certificate> certificates() {
+    return content().certificates;
+  }
+
+  public X509ExtendedKeyManager keyManager() {
+    Content own = content();
+    KeyEntryManager.Entry entry =
+        new KeyEntryManager.Entry(own.key, new X509Certificate[] {own.certificates.get(0)});
+    return new KeyEntryManager(() -> entry);
+  }
+
+  /**
+   * Does not ask for names: the certificate as a whole shows that a node belongs to the cluster.
+   */
+  public X509ExtendedTrustManager trustManager() {
+    List<X509Certificate> accepted = content().certificates;
+    return new PeerTrustManager(
+        (chain, type) -> {
+          if (chain == null || chain.length == 0 || !accepted.contains(chain[0])) {
+            throw new CertificateException("the other node has another cluster key");
+          }
+        },
+        () -> new X509Certificate[0]);
+  }
+
+  // ---- a new key
+
+  /** A new key as a PEM file. The JDK signs certificates but has no public class to write one. */
+  public static String create() {
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+      generator.initialize(new ECGenParameterSpec("secp256r1"));
+      KeyPair pair = generator.generateKeyPair();
+      return pem("PRIVATE KEY", pair.getPrivate().getEncoded())
+          + pem("CERTIFICATE", selfSigned(pair));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java has no elliptic curves", e);
+    }
+  }
+
+  private static String pem(String kind, byte[] der) {
+    String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
+    return "-----BEGIN " + kind + "-----\n" + text + "\n-----END " + kind + "-----\n";
+  }
+
+  /** RFC 5280, section 4.1, version 1: without extensions. */
+  private static byte[] selfSigned(KeyPair pair) throws GeneralSecurityException {
+    byte[] ecdsaWithSha256 =
+        sequence(der(0x06, new byte[] {0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 4, 3, 2}));
+    byte[] commonName = der(0x06, new byte[] {0x55, 4, 3});
+    byte[] name =
+        sequence(
+            der(
+                0x31,
+                sequence(
+                    commonName, der(0x0c, "quorate cluster".getBytes(StandardCharsets.UTF_8)))));
+    byte[] validity = sequence(time("20200101000000Z"), time("99991231235959Z"));
+    byte[] serial = new BigInteger(64, new java.security.SecureRandom()).toByteArray();
+    byte[] content =
+        sequence(
+            der(0x02, serial),
+            ecdsaWithSha256,
+            name,
+            validity,
+            name,
+            pair.getPublic().getEncoded());
+    Signature signature = Signature.getInstance("SHA256withECDSA");
+    signature.initSign(pair.getPrivate());
+    signature.update(content);
+    byte[] signed = signature.sign();
+    byte[] bits = new byte[signed.length + 1];
+    System.arraycopy(signed, 0, bits, 1, signed.length);
+    return sequence(content, ecdsaWithSha256, der(0x03, bits));
+  }
+
+  private static byte[] time(String text) {
+    return der(0x18, text.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static byte[] sequence(byte[]... parts) {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    for (byte[] part : parts) {
+      all.writeBytes(part);
+    }
+    return der(0x30, all.toByteArray());
+  }
+
+  /** A tag, a length and a value of fewer than 64 KiB. */
+  private static byte[] der(int tag, byte[] value) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.write(tag);
+    if (value.length >= 0x100) {
+      out.write(0x82);
+      out.write(value.length >> 8);
+    } else if (value.length >= 0x80) {
+      out.write(0x81);
+    }
+    out.write(value.length);
+    out.writeBytes(value);
+    return out.toByteArray();
+  }
+}

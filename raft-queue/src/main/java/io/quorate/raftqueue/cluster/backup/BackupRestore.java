@@ -1,0 +1,291 @@
+package io.quorate.raftqueue.cluster.backup;
+
+import com.google.protobuf.TextFormat;
+import io.quorate.log.v1.BackupFile;
+import io.quorate.log.v1.BackupGroup;
+import io.quorate.log.v1.BackupManifest;
+import io.quorate.log.v1.QueueRecord;
+import io.quorate.raftqueue.api.CatalogChange.PutMembership;
+import io.quorate.raftqueue.api.ClusterId;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.queue.Producers;
+import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.ratis.GroupFounder;
+import io.quorate.raftqueue.raft.ratis.RatisConfig;
+import io.quorate.raftqueue.shard.ShardSnapshot;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Founds a cluster of one node from a backup, before the node starts. The data directory gets its
+ * groups in one step at the end, so a restore that fails or crashes has changed nothing.
+ */
+public final class BackupRestore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackupRestore.class);
+
+  /** Has the id of the backup that the data came from. */
+  private static final String RESTORED = "restored";
+
+  private static final String TEMPORARY = "restore";
+
+  private final ClusterConfig config;
+  private final Path backup;
+  private final Path temporary;
+
+  /** The number of the last dead letter of each queue, also of outboxes. */
+  private final Map<Long, Long> lastLetters = new HashMap<>();
+
+  private BackupRestore(ClusterConfig config, Path backup) {
+    this.config = config;
+    this.backup = backup;
+    this.temporary = config.dataDir().resolve(TEMPORARY);
+  }
+
+  /**
+   * Restores the backup that {@code cluster.restore} names, unless this node has done so before.
+   * Blocks until all is on disk.
+   *
+   * @throws IOException if the backup is incomplete or damaged, or the node has other data; the
+   *     message says so
+   */
+  public static void run(ClusterConfig config) throws IOException {
+    String directory = config.settings().get(ClusterSettings.RESTORE);
+    if (!directory.isEmpty()) {
+      Path backup = Path.of(directory);
+      try {
+        new BackupRestore(config, backup).run();
+      } catch (IOException e) {
+        String reason =
+            e.getClass() == IOException.class ? String.valueOf(e.getMessage()) : e.toString();
+        throw new IOException("cannot restore the backup %s: %s".formatted(backup, reason), e);
+      }
+    }
+  }
+
+  private void run() throws IOException {
+    Path data = config.raftDirectory();
+    Path marker = config.dataDir().resolve(RESTORED);
+    if (!isEmpty(data)) {
+      if (!Files.exists(marker)
+          || (Files.exists(backup.resolve(ClusterBackup.MANIFEST))
+              && !Files.readString(marker).equals(readManifest().getId()))) {
+        throw new IOException(
+            "this node has other data in %s: expected an empty directory"
+                .formatted(config.dataDir()));
+      }
+      LOG.info("the data of this node came from the backup {}", backup);
+      return;
+    }
+    BackupManifest manifest = readManifest();
+    checkFiles(manifest);
+    LOG.info(
+        "restoring the backup of cluster '{}' of {}", manifest.getCluster(), manifest.getTime());
+    DurableFiles.delete(temporary);
+    Path groups = Files.createDirectories(temporary.resolve("raft"));
+    ClusterConfig.Node self = config.self();
+    GroupFounder founder =
+        new GroupFounder(
+            groups,
+            config.cluster(),
+            new RatisConfig.Peer(self.id(), self.host(), self.raftPort()));
+    try {
+      for (BackupGroup group : manifest.getGroupsList()) {
+        copy(group.getFiles(0), state(group));
+        if (group.getGroup() != RaftGroup.CATALOG) {
+          readLastLetters(state(group));
+        }
+      }
+      for (BackupGroup group : manifest.getGroupsList()) {
+        restore(group, manifest, founder);
+      }
+      DurableFiles.write(marker, manifest.getId());
+      Files.move(groups, data, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.forceDirectory(config.dataDir());
+    } finally {
+      DurableFiles.delete(temporary);
+    }
+    LOG.info("restored {} groups", manifest.getGroupsCount());
+  }
+
+  private static boolean isEmpty(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.findAny().isEmpty();
+    } catch (NoSuchFileException e) {
+      return true;
+    }
+  }
+
+  // ---- the backup
+
+  private BackupManifest readManifest() throws IOException {
+    Path file = backup.resolve(ClusterBackup.MANIFEST);
+    if (!Files.exists(file)) {
+      throw new IOException("it is incomplete: expected the file " + file);
+    }
+    BackupManifest.Builder manifest = BackupManifest.newBuilder();
+    try {
+      TextFormat.Parser.newBuilder()
+          .setAllowUnknownFields(true) // of later versions
+          .build()
+          .merge(Files.readString(file), manifest);
+    } catch (TextFormat.ParseException e) {
+      throw new IOException("%s is damaged: %s".formatted(file, e.getMessage()), e);
+    }
+    if (manifest.getVersion() != ClusterBackup.VERSION) {
+      throw new IOException(
+          "expected format %d, got %d, written by version %s"
+              .formatted(ClusterBackup.VERSION, manifest.getVersion(), manifest.getQuorate()));
+    }
+    return manifest.build();
+  }
+
+  /** Finds missing files before the long work begins. */
+  private void checkFiles(BackupManifest manifest) throws IOException {
+    for (BackupGroup group : manifest.getGroupsList()) {
+      for (BackupFile file : group.getFilesList()) {
+        Path path = backup.resolve(file.getName());
+        if (!Files.exists(path)) {
+          throw new IOException("the file " + path + " is missing");
+        }
+        if (Files.size(path) != file.getSize()) {
+          throw new IOException(
+              "the file %s is damaged: expected %d bytes, got %d"
+                  .formatted(path, file.getSize(), Files.size(path)));
+        }
+      }
+    }
+  }
+
+  // ---- the new cluster
+
+  private void restore(BackupGroup group, BackupManifest manifest, GroupFounder founder)
+      throws IOException {
+    Path state = state(group);
+    Path pages = temporary.resolve("pages");
+    for (BackupFile file : group.getFilesList().subList(1, group.getFilesCount())) {
+      Files.createDirectories(pages);
+      copy(file, pages.resolve(Path.of(file.getName()).getFileName()));
+    }
+    // A shard without entries has the index -1.
+    long index = Math.max(0, group.getIndex());
+    if (group.getGroup() == RaftGroup.CATALOG) {
+      Set<Integer> groups = new HashSet<>();
+      manifest.getGroupsList().forEach(saved -> groups.add(saved.getGroup()));
+      index = CatalogReplica.amendSnapshot(state, saved -> takeOver(saved, groups));
+    } else {
+      amendQueues(state);
+    }
+    founder.found(group.getGroup(), state, pages, group.getTerm(), index);
+  }
+
+  private Path state(BackupGroup group) {
+    return temporary.resolve("state" + group.getGroup());
+  }
+
+  private void readLastLetters(Path state) throws IOException {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(state))) {
+      ShardSnapshot.copy(
+          in,
+          OutputStream.nullOutputStream(),
+          queue -> {
+            lastLetters.put(queue.getQueueId(), queue.getLastLetter());
+            return queue;
+          });
+    }
+  }
+
+  /** Adapts the queues of a shard to what has happened since the backup. */
+  private void amendQueues(Path state) throws IOException {
+    Path changed = temporary.resolve("changed");
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(state));
+        OutputStream out = new BufferedOutputStream(Files.newOutputStream(changed))) {
+      ShardSnapshot.copy(in, out, this::amend);
+    }
+    DurableFiles.forceFile(changed);
+    Files.move(changed, state, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  /**
+   * Consumers may have received any message since the backup: all are flagged redelivered. Each
+   * shard has its own moment in the backup, so the numbers that a queue gives its dead letters from
+   * now on must be new to all others.
+   */
+  private QueueRecord amend(QueueRecord queue) {
+    long last = queue.getNextPosition() - 1;
+    return Producers.forgetLetters(queue, lastLetters).toBuilder()
+        .setDeliveryWatermark(Math.max(queue.getDeliveryWatermark(), last))
+        .build();
+  }
+
+  private void copy(BackupFile file, Path target) throws IOException {
+    Path path = backup.resolve(file.getName());
+    CRC32C checksum = new CRC32C();
+    try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(path), checksum);
+        OutputStream out = Files.newOutputStream(target)) {
+      in.transferTo(out);
+    }
+    if ((int) checksum.getValue() != file.getChecksum()) {
+      throw new IOException("the file " + path + " is damaged: wrong checksum");
+    }
+    DurableFiles.forceFile(target);
+  }
+
+  /**
+   * This node becomes the only one, with all replicas. The others count as removed.
+   *
+   * @param groups those that are in the backup
+   */
+  private PutMembership takeOver(Membership saved, Set<Integer> groups) {
+    ClusterConfig.Node self = config.self();
+    Membership next =
+        saved
+            .founded()
+            .with(
+                new Membership.Node(
+                    self.id(),
+                    self.host(),
+                    self.raftPort(),
+                    config.settings().get(ClusterSettings.ZONE)));
+    for (Membership.Node node : saved.nodes().values()) {
+      if (node.id() != self.id()) {
+        next = next.with(node.withState(Membership.State.REMOVED));
+      }
+    }
+    for (int shard : saved.shards().keySet()) {
+      List<Integer> replicas = List.of(self.id());
+      // A shard that was founded during the backup begins anew, without messages.
+      next = groups.contains(shard) ? next.with(shard, replicas) : next.withNew(shard, replicas);
+    }
+    return new PutMembership(
+        new Membership(
+            saved.version() + 1,
+            Release.THIS.maxLevel(),
+            next.nodes(),
+            next.shards(),
+            next.founding(),
+            ClusterId.random()));
+  }
+}

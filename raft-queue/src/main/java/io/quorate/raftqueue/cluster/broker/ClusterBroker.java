@@ -1,0 +1,369 @@
+package io.quorate.raftqueue.cluster.broker;
+
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Producer;
+import io.quorate.log.v1.Session;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.DeliveryListener;
+import io.quorate.raftqueue.api.GetResult;
+import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.PeekResult;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.client.JoinedCompletion;
+import io.quorate.raftqueue.client.ShardClient;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.login.Authenticator;
+import io.quorate.raftqueue.cluster.peer.ClusterClock;
+import io.quorate.raftqueue.limits.PublisherFlowControl;
+import io.quorate.raftqueue.queue.DeadLetter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link Broker} of a node: passes each operation to the client of its queue's shard. */
+public final class ClusterBroker implements Broker {
+
+  private static final String NO_CATALOG_LEADER = "no leader of the catalog answered in time";
+
+  private final int node;
+  private final int requestTimeoutMs;
+  private final int peekMessages;
+  private final long peekBytes;
+  private final CatalogReplica catalog;
+  private final Supplier<CompletableFuture<Void>> readBarrier;
+  private final Map<Integer, ShardClient> clients;
+  private final QueuePlacement placement;
+  private final PublisherFlowControl flowControl;
+  private final Authenticator authenticator;
+  private final Committer committer;
+
+  /**
+   * @param session of this run of the node
+   * @param clock the time by which messages expire
+   * @param readBarrier completes when this node has applied all committed entries of the catalog
+   */
+  public ClusterBroker(
+      ClusterConfig config,
+      Session session,
+      ClusterClock clock,
+      CatalogReplica catalog,
+      Supplier<CompletableFuture<Void>> readBarrier,
+      Map<Integer, ShardClient> clients,
+      QueuePlacement placement,
+      Authenticator authenticator,
+      PublisherFlowControl flowControl) {
+    this.authenticator = authenticator;
+    this.node = config.nodeId();
+    this.requestTimeoutMs = config.settings().millis(ClusterSettings.REQUEST_TIMEOUT);
+    this.peekMessages = config.settings().get(ClusterSettings.PEEK_MESSAGES);
+    this.peekBytes = config.settings().get(ClusterSettings.PEEK_BYTES);
+    this.catalog = catalog;
+    this.readBarrier = readBarrier;
+    this.clients = clients;
+    this.placement = placement;
+    this.flowControl = flowControl;
+    this.committer = new Committer(session, clock, catalog.catalog(), clients);
+  }
+
+  @Override
+  public Catalog catalog() {
+    return catalog.catalog();
+  }
+
+  @Override
+  public CompletableFuture<CatalogResult> changeCatalog(CatalogChange change) {
+    return withTimeout(catalog.changeCatalog(change));
+  }
+
+  @Override
+  public CompletableFuture<Void> refreshCatalog() {
+    return withTimeout(readBarrier.get());
+  }
+
+  @Override
+  public void publish(
+      Message message, PublishOptions options, List<QueueRef> queues, Completion completion) {
+    if (queues.size() == 1) {
+      QueueRef queue = queues.get(0);
+      Enqueue.Builder enqueue = newEnqueue(message, options).addQueueIds(queue.id());
+      publishTo(queue.shard(), enqueue, completion);
+      return;
+    }
+    if (queues.isEmpty()) {
+      completion.done(Outcome.ACCEPTED);
+      return;
+    }
+    Map<Integer, Enqueue.Builder> byShard = byShard(message, options, queues);
+    Completion joined =
+        byShard.size() == 1 ? completion : new JoinedCompletion(completion, byShard.size());
+    byShard.forEach((shard, enqueue) -> publishTo(shard, enqueue, joined));
+  }
+
+  static Map<Integer, Enqueue.Builder> byShard(
+      Message message, PublishOptions options, List<QueueRef> queues) {
+    Map<Integer, Enqueue.Builder> byShard = new LinkedHashMap<>();
+    for (QueueRef queue : queues) {
+      byShard
+          .computeIfAbsent(queue.shard(), shard -> newEnqueue(message, options))
+          .addQueueIds(queue.id());
+    }
+    return byShard;
+  }
+
+  private static Enqueue.Builder newEnqueue(Message message, PublishOptions options) {
+    Enqueue.Builder enqueue = Enqueue.newBuilder().setMessage(message);
+    if (options.ttlMs() != QueueSettings.UNLIMITED) {
+      enqueue.setTtlMs(options.ttlMs());
+    }
+    if (options.delayMs() > 0) {
+      enqueue.setDelayMs(options.delayMs());
+    }
+    if (options.priority() >= 0) {
+      enqueue.setPriority(options.priority());
+    }
+    enqueue.setGroup(options.group());
+    PublishOptions.Number number = options.number();
+    if (number != null) {
+      enqueue.setProducer(
+          Producer.newBuilder()
+              .setName(number.producer())
+              .setEpoch(number.epoch())
+              .setSequence(number.sequence())
+              .setFloor(number.floor()));
+    }
+    return enqueue;
+  }
+
+  private void publishTo(int shard, Enqueue.Builder enqueue, Completion completion) {
+    ShardClient client = clients.get(shard);
+    if (client == null) {
+      completion.done(Outcome.REJECTED); // the local shard of a removed node
+      return;
+    }
+    // publishers must not wait for dead letters, which have a limit of their own
+    long bytes =
+        DeadLetter.isProducer(enqueue.getProducer().getName())
+            ? 0
+            : MessageSize.cost(enqueue.getMessage(), enqueue.getQueueIdsCount());
+    client.publish(enqueue, bytes, completion);
+  }
+
+  @Override
+  public void ack(
+      QueueRef queue, long consumer, long[] positions, boolean urgent, Completion completion) {
+    ShardClient client = clients.get(queue.shard());
+    if (client == null) {
+      completion.done(Outcome.ACCEPTED);
+    } else {
+      client.ack(queue, consumer, positions, urgent, completion);
+    }
+  }
+
+  @Override
+  public void hurryAcks(int shard) {
+    ShardClient client = clients.get(shard);
+    if (client != null) {
+      client.hurryAcks();
+    }
+  }
+
+  @Override
+  public void reject(QueueRef queue, long consumer, long[] positions, Completion completion) {
+    ShardClient client = clients.get(queue.shard());
+    if (client == null) {
+      completion.done(Outcome.ACCEPTED);
+    } else {
+      client.reject(queue, consumer, positions, completion);
+    }
+  }
+
+  @Override
+  public void requeue(QueueRef queue, long consumer, long[] positions, Completion completion) {
+    ShardClient client = clients.get(queue.shard());
+    if (client == null) {
+      completion.done(Outcome.ACCEPTED);
+    } else {
+      client.requeue(queue, consumer, positions, completion);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Void> commit(Commit commit) {
+    return committer.commit(commit);
+  }
+
+  @Override
+  public CompletableFuture<ConsumerHandle> consume(
+      QueueRef queue, ConsumerOptions options, DeliveryListener listener) {
+    return request(queue, client -> client.consume(queue, options, listener));
+  }
+
+  @Override
+  public CompletableFuture<GetResult> get(QueueRef queue, boolean autoAck) {
+    return request(queue, client -> client.get(queue, autoAck));
+  }
+
+  @Override
+  public CompletableFuture<PeekResult> peek(QueueRef queue, PeekOptions options) {
+    PeekOptions limited = options.withMaxMessages(Math.min(options.maxMessages(), peekMessages));
+    return request(queue, client -> client.requests().peek(queue, limited, peekBytes));
+  }
+
+  @Override
+  public CompletableFuture<QueueStats> stats(QueueRef queue) {
+    return request(queue, client -> client.requests().stats(queue));
+  }
+
+  @Override
+  public CompletableFuture<Map<Long, QueueStats>> stats(int shard, List<Long> queues) {
+    return request(new QueueRef(0, shard), client -> client.requests().stats(shard, queues));
+  }
+
+  @Override
+  public CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue) {
+    return request(queue, client -> client.requests().consumerStats(queue));
+  }
+
+  @Override
+  public CompletableFuture<Map<Long, QueueStats>> busiest(int shard, int count) {
+    QueueRef all = new QueueRef(0, shard);
+    return request(all, client -> client.requests().busiest(all, count));
+  }
+
+  @Override
+  public CompletableFuture<QueueStats> redeclare(QueueRef queue) {
+    return request(queue, client -> client.requests().redeclare(queue));
+  }
+
+  @Override
+  public CompletableFuture<Long> delete(QueueRef queue, DeleteCondition condition) {
+    return request(queue, client -> client.requests().delete(queue, condition))
+        .thenApply(QueueStats::ready)
+        .exceptionallyCompose(
+            failure -> {
+              boolean deletable =
+                  condition.equals(DeleteCondition.NONE)
+                      || (RefusedException.is(failure, Reason.NOT_FOUND) && !isLost(queue));
+              return deletable
+                  ? CompletableFuture.completedFuture(0L)
+                  : CompletableFuture.failedFuture(failure);
+            })
+        .thenCompose(
+            ready ->
+                changeCatalog(new CatalogChange.DeleteQueue(queue.id())).thenApply(done -> ready));
+  }
+
+  @Override
+  public CompletableFuture<Long> purge(QueueRef queue) {
+    return request(queue, client -> client.requests().purge(queue));
+  }
+
+  private <T> CompletableFuture<T> request(
+      QueueRef queue, Function<ShardClient, CompletableFuture<T>> request) {
+    ShardClient client = clients.get(queue.shard());
+    if (client == null) {
+      return CompletableFuture.failedFuture(
+          new RefusedException(Reason.NOT_FOUND, "the queue belongs to a removed node"));
+    }
+    return request.apply(client); // has a timeout of its own
+  }
+
+  /** Adds a timeout to a request to the catalog. Failures become a {@link RefusedException}. */
+  private <T> CompletableFuture<T> withTimeout(CompletableFuture<T> future) {
+    return future
+        .orTimeout(requestTimeoutMs, TimeUnit.MILLISECONDS)
+        .handle(
+            (value, failure) -> {
+              if (failure == null) {
+                return CompletableFuture.completedFuture(value);
+              }
+              return CompletableFuture.<T>failedFuture(asRefusal(failure));
+            })
+        .thenCompose(Function.identity());
+  }
+
+  private static Throwable asRefusal(Throwable failure) {
+    Throwable cause = RefusedException.cause(failure);
+    if (cause instanceof RefusedException) {
+      return cause;
+    }
+    @Nullable String detail = cause.getMessage();
+    return new RefusedException(
+        Reason.UNAVAILABLE,
+        cause instanceof TimeoutException || detail == null
+            ? NO_CATALOG_LEADER
+            : NO_CATALOG_LEADER + ": " + detail);
+  }
+
+  @Override
+  public boolean isLost(QueueRef queue) {
+    ShardClient client = clients.get(queue.shard());
+    return client == null || client.isAbandoned();
+  }
+
+  @Override
+  public CompletableFuture<Login> authenticate(String user, String password, String address) {
+    return authenticator.login(user, password, address, catalog());
+  }
+
+  @Override
+  public int placeQueue(boolean balanced) {
+    return placement.place(balanced);
+  }
+
+  @Override
+  public int localShard() {
+    return QueueRef.localShard(node);
+  }
+
+  @Override
+  public PublisherBudget newPublisherBudget() {
+    return new ConnectionBudget(flowControl);
+  }
+
+  @Override
+  public boolean isWritable() {
+    return flowControl.isOpen();
+  }
+
+  @Override
+  public boolean isWritable(List<QueueRef> queues) {
+    return flowControl.isOpen() && flowControl.awaitedRoom(queues) == null;
+  }
+
+  @Override
+  public String blockedReason() {
+    return flowControl.reason();
+  }
+
+  @Override
+  public void onWritable(Runnable task) {
+    flowControl.whenOpen(task);
+  }
+}

@@ -1,0 +1,300 @@
+package io.quorate.raftqueue.cluster.broker;
+
+import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Outgoing;
+import io.quorate.log.v1.Session;
+import io.quorate.log.v1.Transaction;
+import io.quorate.log.v1.TransactionId;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueSettings.Overflow;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.client.JoinedCompletion;
+import io.quorate.raftqueue.client.ShardClient;
+import io.quorate.raftqueue.cluster.peer.ClusterClock;
+import io.quorate.raftqueue.queue.Outbox;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+
+/**
+ * Commits transactions. One shard decides each: its <em>home</em>, the one with most of the acks. A
+ * single log entry there is the commit, and has what the other shards have to do.
+ *
+ * <pre>
+ *   other shards hold acks, numbers --all held----> commit at home --> home forwards to other shards
+ *                                   --one refused-> end the holds, refuse
+ * </pre>
+ *
+ * Most transactions concern one shard and skip the first and the last step. Without acks or
+ * numbered messages in other shards there is nothing to hold. Thread-safe.
+ */
+final class Committer {
+
+  /** Maximum size of a commit: one Raft entry. */
+  private static final int MAX_BYTES = MessageSize.MAX_OPERATION_BYTES;
+
+  /** What the leader may add for each queue of a message. */
+  private static final int PLACEMENT_BYTES = 32;
+
+  private final Session session;
+  private final ClusterClock clock;
+  private final LocalCatalog catalog;
+  private final Map<Integer, ShardClient> clients;
+  private final AtomicLong numbers = new AtomicLong();
+
+  Committer(
+      Session session,
+      ClusterClock clock,
+      LocalCatalog catalog,
+      Map<Integer, ShardClient> clients) {
+    this.session = session;
+    this.clock = clock;
+    this.catalog = catalog;
+    this.clients = clients;
+  }
+
+  /** As {@link io.quorate.raftqueue.api.Broker#commit}. */
+  CompletableFuture<Void> commit(Commit commit) {
+    TreeMap<Integer, Long> shards = weights(commit);
+    if (shards.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    int home = home(shards);
+    Transaction.Builder transaction = Transaction.newBuilder();
+    Map<Integer, Hold.Builder> holds = new LinkedHashMap<>();
+    for (Commit.Release release : commit.releases()) {
+      int shard = release.queue().shard();
+      if (shard == home) {
+        transaction.addOperations(operation(release));
+      } else if (shards.containsKey(shard)) {
+        holds
+            .computeIfAbsent(shard, key -> Hold.newBuilder().setHome(home))
+            .addOperations(operation(release));
+      }
+    }
+    long now = clock.millis();
+    long queues = 0;
+    for (Commit.Publish publish : commit.messages()) {
+      Map<Integer, Enqueue.Builder> parts =
+          ClusterBroker.byShard(publish.message(), publish.options(), publish.queues());
+      parts.keySet().retainAll(shards.keySet());
+      parts.forEach(
+          (shard, enqueue) -> {
+            if (shard == home) {
+              transaction.addOperations(Operation.newBuilder().setEnqueue(enqueue));
+              return;
+            }
+            if (enqueue.hasProducer()) {
+              holds
+                  .computeIfAbsent(shard, key -> Hold.newBuilder().setHome(home))
+                  .addNumbered(
+                      Enqueue.newBuilder()
+                          .addAllQueueIds(enqueue.getQueueIdsList())
+                          .setProducer(enqueue.getProducer()));
+            }
+            enqueue.setCommittedAtMs(now);
+            transaction.addOutgoing(
+                Outbox.outgoing(home, shard, Operation.newBuilder().setEnqueue(enqueue).build()));
+          });
+      queues += publish.queues().size();
+    }
+    long size = transaction.build().getSerializedSize();
+    long bytes = size + queues * PLACEMENT_BYTES;
+    long cost = size + queues * MessageSize.QUEUE_COST;
+    if (bytes > MAX_BYTES) {
+      return RefusedException.future(
+          Reason.PRECONDITION_FAILED,
+          "the transaction is too large: expected at most %d bytes, got %d"
+              .formatted(MAX_BYTES, bytes));
+    }
+    return requireRoom(commit, home)
+        .thenCompose(room -> holdAndCommit(home, transaction, holds, cost));
+  }
+
+  /**
+   * The shards of a transaction, each with what speaks for it as the home: the deliveries that it
+   * has to end, or without any, the bytes of its messages. The local shards of removed nodes are
+   * left out: their queues are gone.
+   */
+  private TreeMap<Integer, Long> weights(Commit commit) {
+    TreeMap<Integer, Long> weights = new TreeMap<>();
+    for (Commit.Release release : commit.releases()) {
+      weights.merge(
+          release.queue().shard(), (long) release.positions().size() * MAX_BYTES, Long::sum);
+    }
+    for (Commit.Publish publish : commit.messages()) {
+      for (QueueRef queue : publish.queues()) {
+        weights.merge(queue.shard(), MessageSize.payload(publish.message()), Long::sum);
+      }
+    }
+    weights.keySet().retainAll(clients.keySet());
+    return weights;
+  }
+
+  /** A local shard ends with its node: it decides only transactions without another shard. */
+  private int home(TreeMap<Integer, Long> shards) {
+    if (shards.size() == 1) {
+      return shards.firstKey();
+    }
+    return shards.entrySet().stream()
+        .filter(shard -> new QueueRef(0, shard.getKey()).replicated())
+        .max(Map.Entry.comparingByValue())
+        .map(Map.Entry::getKey)
+        .orElseGet(
+            () ->
+                clients.keySet().stream().filter(shard -> shard >= 0).min(Integer::compare).get());
+  }
+
+  private static Operation operation(Commit.Release release) {
+    DeliveredMessages.Builder messages =
+        DeliveredMessages.newBuilder()
+            .setQueueId(release.queue().id())
+            .setConsumer(release.consumer())
+            .addAllPositions(release.positions());
+    return switch (release.kind()) {
+      case ACK -> Operation.newBuilder().setAck(messages).build();
+      case REJECT -> Operation.newBuilder().setAck(messages.setRejected(true)).build();
+      case REQUEUE -> Operation.newBuilder().setRequeue(messages).build();
+    };
+  }
+
+  // ---- the steps
+
+  /**
+   * Asks the queues of other shards that refuse messages when they are full. What is committed
+   * enters them even if they have filled up since.
+   */
+  private CompletableFuture<Void> requireRoom(Commit commit, int home) {
+    Map<QueueRef, List<Message>> demands = new LinkedHashMap<>();
+    for (Commit.Publish publish : commit.messages()) {
+      for (QueueRef queue : publish.queues()) {
+        if (queue.shard() != home && clients.containsKey(queue.shard()) && refusesWhenFull(queue)) {
+          demands.computeIfAbsent(queue, key -> new ArrayList<>()).add(publish.message());
+        }
+      }
+    }
+    return CompletableFuture.allOf(
+        demands.entrySet().stream()
+            .map(
+                demand ->
+                    client(demand.getKey().shard())
+                        .requests()
+                        .requireRoom(
+                            demand.getKey(),
+                            demand.getValue().size(),
+                            demand.getValue().stream().mapToLong(MessageSize::payload).sum()))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private boolean refusesWhenFull(QueueRef queue) {
+    QueueDefinition definition = catalog.queue(queue.id());
+    QueueSettings settings = definition == null ? QueueSettings.NONE : catalog.settings(definition);
+    return settings.limitsLength() && settings.overflow() != Overflow.DROP_HEAD;
+  }
+
+  private CompletableFuture<Void> holdAndCommit(
+      int home, Transaction.Builder transaction, Map<Integer, Hold.Builder> holds, long bytes) {
+    if (holds.isEmpty()) {
+      return commit(home, transaction.build(), bytes);
+    }
+    TransactionId id =
+        TransactionId.newBuilder().setSession(session).setNumber(numbers.incrementAndGet()).build();
+    transaction.setId(id);
+    for (int shard : holds.keySet()) {
+      transaction.addOutgoing(Outbox.outgoing(home, shard, Outbox.endHold(id, true)));
+    }
+    return all(
+            holds.entrySet(),
+            (hold, done) -> client(hold.getKey()).hold(hold.getValue().setId(id).build(), done))
+        .thenCompose(held -> commit(home, transaction.build(), bytes))
+        .whenComplete(
+            (committed, failure) -> {
+              if (failure != null && isRefusal(failure)) {
+                holds
+                    .keySet()
+                    .forEach(shard -> client(shard).send(Outbox.endHold(id, false), done -> {}));
+              }
+            });
+  }
+
+  private CompletableFuture<Void> commit(int home, Transaction transaction, long bytes) {
+    return all(List.of(transaction), (one, done) -> client(home).commit(one, bytes, done))
+        .thenCompose(committed -> awaitForwarded(home, transaction));
+  }
+
+  /**
+   * Completes when the other shards have what is theirs, or after {@code request.timeout}. They get
+   * it in any case; but the next transaction must not overtake this one.
+   */
+  private CompletableFuture<Void> awaitForwarded(int home, Transaction transaction) {
+    CompletableFuture<?>[] outboxes =
+        transaction.getOutgoingList().stream()
+            .map(Outgoing::getQueueId)
+            .distinct()
+            .map(outbox -> client(home).requests().awaitForwarded(new QueueRef(outbox, home)))
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(outboxes).exceptionally(noReply -> null);
+  }
+
+  private ShardClient client(int shard) {
+    ShardClient client = clients.get(shard);
+    if (client == null) {
+      throw new IllegalStateException("no client of shard " + shard);
+    }
+    return client;
+  }
+
+  // ---- outcomes
+
+  /** Runs an operation for each part. Completes when all are applied, and fails if one was not. */
+  private static <T> CompletableFuture<Void> all(
+      Collection<T> parts, BiConsumer<T, Completion> operation) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    if (parts.isEmpty()) {
+      result.complete(null);
+      return result;
+    }
+    Completion joined =
+        new JoinedCompletion(
+            outcome -> {
+              switch (outcome) {
+                case ACCEPTED, UNROUTED -> result.complete(null);
+                case REJECTED -> result.completeExceptionally(refusal());
+                case UNKNOWN ->
+                    result.completeExceptionally(
+                        new RefusedException(Reason.UNAVAILABLE, "the node is stopping"));
+              }
+            },
+            parts.size());
+    parts.forEach(part -> operation.accept(part, joined));
+    return result;
+  }
+
+  /** Whether the transaction can no longer commit; else the shards find out how it has ended. */
+  private static boolean isRefusal(Throwable failure) {
+    return RefusedException.is(failure, Reason.PRECONDITION_FAILED);
+  }
+
+  private static RefusedException refusal() {
+    return new RefusedException(
+        Reason.PRECONDITION_FAILED,
+        "the transaction had no effect: a queue refuses its messages, or a delivery was requeued");
+  }
+}

@@ -1,0 +1,202 @@
+package io.quorate.raftqueue.cluster.login;
+
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.Permissions.TopicPermissions;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.pattern.NamePattern;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the scopes of a token into rights, by RabbitMQ's rules: {@code read:VHOST/NAME}, also
+ * {@code write} and {@code configure}, with a third part for routing keys, and {@code
+ * tag:administrator}. A topic exchange needs the third part. A scope of any other form is ignored.
+ *
+ * <p>In each part a star stands for any characters, and the rest is URL-encoded. {@code {vhost}}
+ * stands for the virtual host, and {@code {sub}} or the name of another claim for its value.
+ */
+final class TokenScopes {
+
+  private static final Set<String> RIGHTS = Set.of("configure", "write", "read");
+  private static final String TAG = "tag:";
+  private static final Pattern VARIABLE = Pattern.compile("\\{([^{}.*]+)\\}");
+
+  /**
+   * A part of a scope.
+   *
+   * @param texts what is before, between and after its stars; empty if the part is invalid
+   */
+  private record Wildcard(List<String> texts) {
+
+    static final Wildcard NOTHING = new Wildcard(List.of());
+
+    /** Splits before it decodes: {@code %2A} is a star that stands for itself. */
+    static Wildcard parse(String part) {
+      try {
+        return new Wildcard(
+            List.of(part.split("\\*", -1)).stream()
+                .map(text -> URLDecoder.decode(text, StandardCharsets.UTF_8))
+                .toList());
+      } catch (IllegalArgumentException e) {
+        return NOTHING;
+      }
+    }
+
+    boolean isAny() {
+      return texts.size() > 1 && texts.stream().allMatch(String::isEmpty);
+    }
+
+    boolean matches(String name) {
+      return isAny() || NamePattern.of(anyOf(List.of(this))).isFoundIn(name);
+    }
+  }
+
+  private record Scope(String right, Wildcard vhost, Wildcard name, Wildcard key) {}
+
+  private TokenScopes() {}
+
+  /**
+   * The user of a token.
+   *
+   * @param scopes without their prefix
+   */
+  static UserDefinition user(
+      String name, List<String> scopes, Map<String, Object> claims, Catalog catalog) {
+    Set<String> tags = new HashSet<>();
+    for (String scope : scopes) {
+      if (scope.startsWith(TAG)) {
+        tags.add(scope.substring(TAG.length()));
+      }
+    }
+    Map<String, Permissions> byVhost = new HashMap<>();
+    for (VhostDefinition vhost : catalog.vhosts()) {
+      List<Scope> own = new ArrayList<>();
+      for (String text : scopes) {
+        Scope scope = parse(expand(text, claims, vhost.name()));
+        if (scope != null && scope.vhost().matches(vhost.name())) {
+          own.add(scope);
+        }
+      }
+      if (!own.isEmpty()) {
+        byVhost.put(vhost.name(), permissions(own, catalog.exchanges(vhost.name())));
+      }
+    }
+    return new UserDefinition(
+        name, null, Set.copyOf(tags), Map.copyOf(byVhost), Map.of(), UserDefinition.NEW);
+  }
+
+  /**
+   * Replaces the variables. One without a string claim stands for its own name. Values are encoded,
+   * so that a user named {@code *} does not get the rights of all others.
+   */
+  private static String expand(String scope, Map<String, Object> claims, String vhost) {
+    return VARIABLE
+        .matcher(scope)
+        .replaceAll(
+            variable -> {
+              String name = variable.group(1);
+              String value =
+                  name.equals("vhost")
+                      ? vhost
+                      : claims.get(name) instanceof String claim ? claim : name;
+              return Matcher.quoteReplacement(
+                  URLEncoder.encode(value, StandardCharsets.UTF_8).replace("*", "%2A"));
+            });
+  }
+
+  /** Null if the scope grants no permission. */
+  private static @Nullable Scope parse(String scope) {
+    int colon = scope.indexOf(':');
+    String right = scope.substring(0, Math.max(0, colon));
+    String[] parts = scope.substring(colon + 1).split("/", -1);
+    boolean hasBrokenVariable = scope.indexOf('{') >= 0;
+    if (!RIGHTS.contains(right) || parts.length < 2 || parts.length > 3 || hasBrokenVariable) {
+      return null;
+    }
+    return new Scope(
+        right,
+        Wildcard.parse(parts[0]),
+        Wildcard.parse(parts[1]),
+        parts.length == 3 ? Wildcard.parse(parts[2]) : Wildcard.NOTHING);
+  }
+
+  private static Permissions permissions(List<Scope> scopes, List<ExchangeDefinition> exchanges) {
+    Set<String> topicExchanges = new HashSet<>();
+    for (ExchangeDefinition exchange : exchanges) {
+      if (exchange.isTopic()) {
+        topicExchanges.add(exchange.name());
+      }
+    }
+    for (Scope scope : scopes) { // it may be declared later
+      if (scope.name().texts().size() == 1) {
+        topicExchanges.add(scope.name().texts().get(0));
+      }
+    }
+    Map<String, TopicPermissions> topics = new HashMap<>();
+    for (String exchange : topicExchanges) {
+      topics.put(exchange, topics(scopes, scope -> scope.name().matches(exchange)));
+    }
+    return new Permissions(
+        names(scopes, "configure"),
+        names(scopes, "write"),
+        names(scopes, "read"),
+        topics,
+        topics(scopes, scope -> scope.name().isAny())); // of exchanges that are declared later
+  }
+
+  private static NamePattern names(List<Scope> scopes, String right) {
+    return NamePattern.of(
+        anyOf(
+            scopes.stream()
+                .filter(scope -> scope.right().equals(right))
+                .map(Scope::name)
+                .toList()));
+  }
+
+  private static TopicPermissions topics(List<Scope> scopes, Predicate<Scope> isOfExchange) {
+    List<Scope> own = scopes.stream().filter(isOfExchange).toList();
+    return new TopicPermissions(keys(own, "write"), keys(own, "read"));
+  }
+
+  private static String keys(List<Scope> scopes, String right) {
+    return anyOf(
+        scopes.stream().filter(scope -> scope.right().equals(right)).map(Scope::key).toList());
+  }
+
+  /** A regular expression for whole names, which may have line breaks. */
+  private static String anyOf(List<Wildcard> wildcards) {
+    if (wildcards.stream().anyMatch(Wildcard::isAny)) {
+      return ".*";
+    }
+    List<String> options =
+        wildcards.stream()
+            .filter(wildcard -> !wildcard.texts().isEmpty())
+            .map(
+                wildcard ->
+                    wildcard.texts().stream()
+                        .map(TokenScopes::quote)
+                        .collect(Collectors.joining(".*")))
+            .toList();
+    return options.isEmpty() ? "(?!)" : "(?s)\\A(?:" + String.join("|", options) + ")\\z";
+  }
+
+  /** Escapes single characters, so that {@code Access} finds no {@code {username}} to replace. */
+  private static String quote(String text) {
+    return text.replaceAll("\\p{Punct}", "\\\\$0");
+  }
+}

@@ -1,0 +1,390 @@
+package io.quorate.raftqueue.cluster.membership;
+
+import io.quorate.link.v1.RecoveryReply;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.peer.Members;
+import io.quorate.raftqueue.cluster.peer.NodeLinks;
+import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.RaftNode;
+import io.quorate.raftqueue.raft.StoredReplica;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The nodes that are gone for good, and the recovery of groups that lost their majority with them
+ * (decision 0040). Thread-safe.
+ *
+ * <p>The setting {@code cluster.lost} starts a recovery, before the groups of this node start. The
+ * nodes that it names are then stored, and have no connection to this node any more.
+ */
+public final class LostNodes {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LostNodes.class);
+
+  private static final String FILE = "lost-nodes";
+  private static final long POLL_MS = 200;
+  private static final long REPORT_MS = 5_000;
+
+  /** Time without a connection after which a lost node counts as stopped. */
+  private static final long SILENCE_MS = 3_000;
+
+  private final int self;
+  private final Path file;
+
+  /** The nodes that the setting names. */
+  private final List<Integer> named;
+
+  /** All lost nodes, as stored. */
+  private volatile Set<Integer> nodes;
+
+  /** What this node had on its disk when it started; null unless it started with the setting. */
+  private volatile @Nullable Map<Integer, StoredReplica> stored;
+
+  /** Whether the catalog of this node was up to date once since the start. */
+  private volatile boolean isCatalogKnown;
+
+  private long nextReportNanos = System.nanoTime();
+
+  /** The groups with a replica on this node. */
+  private final Set<Integer> groups;
+
+  /**
+   * @param groups the groups with a replica on this node, as they start and end
+   */
+  public LostNodes(ClusterConfig config, Set<Integer> groups) throws IOException {
+    this.self = config.nodeId();
+    this.groups = groups;
+    this.file = config.dataDir().resolve(FILE);
+    this.named = config.settings().get(ClusterSettings.LOST);
+    this.nodes =
+        Files.exists(file)
+            ? Stream.of(Files.readString(file).split(","))
+                .map(Integer::valueOf)
+                .collect(Collectors.toUnmodifiableSet())
+            : Set.of();
+    if (named.contains(self)) {
+      throw new IllegalArgumentException("cluster.lost: expected other nodes, got " + self);
+    }
+  }
+
+  /** Whether this node must recover before its groups start. */
+  public boolean areNamed() {
+    return !named.isEmpty();
+  }
+
+  /** Whether the cluster has ever lost nodes, as far as this node knows. */
+  public boolean exist() {
+    return areNamed() || !nodes.isEmpty();
+  }
+
+  public boolean contains(int node) {
+    return nodes.contains(node);
+  }
+
+  public Set<Integer> nodes() {
+    return nodes;
+  }
+
+  // ---- recovery
+
+  /**
+   * Decides for each group without a majority which replica continues. Blocks until all remaining
+   * nodes have told what they have. Can be repeated after a crash at any moment.
+   *
+   * @param raft its port is open, and its groups have not started
+   * @param links connected to all nodes that this one knows, also to the lost ones if they run
+   */
+  public void recover(RaftNode raft, NodeLinks links, NodeRpc rpc)
+      throws IOException, InterruptedException {
+    Map<Integer, StoredReplica> found = new TreeMap<>();
+    for (int group = RaftGroup.CATALOG; group < ClusterSettings.MAX_SHARDS; group++) {
+      if (raft.isStored(group)) {
+        found.put(group, raft.readStored(group));
+      }
+    }
+    if (!nodes.containsAll(named)) {
+      awaitSilence(links);
+      Set<Integer> all = new TreeSet<>(nodes);
+      all.addAll(named);
+      DurableFiles.write(file, text(all));
+      nodes = Collections.unmodifiableSet(all);
+    }
+    raft.refuse(nodes);
+    nodes.forEach(links::removePeer);
+    stored = found;
+
+    Map<Integer, StoredReplica> affected = new TreeMap<>(found);
+    affected.values().removeIf(replica -> replica.hasMajorityWithout(nodes));
+    if (!affected.isEmpty()) {
+      Map<Integer, RecoveryReply> replies = awaitOthers(found.values(), links, rpc);
+      for (Map.Entry<Integer, StoredReplica> group : affected.entrySet()) {
+        recover(group.getKey(), group.getValue(), replies, raft);
+      }
+    }
+  }
+
+  /** Waits until no lost node can be reached: their messages could contradict the recovery. */
+  private void awaitSilence(NodeLinks links) throws InterruptedException {
+    long silentSince = System.nanoTime();
+    while (System.nanoTime() - silentSince < TimeUnit.MILLISECONDS.toNanos(SILENCE_MS)) {
+      Thread.sleep(POLL_MS);
+      for (int node : named) {
+        if (links.isReachable(node) || links.isConnected(node)) {
+          silentSince = System.nanoTime();
+          report(
+              "node "
+                  + node
+                  + " is running, but cluster.lost names it: stop it for good, or start this node"
+                  + " without the setting");
+        }
+      }
+    }
+  }
+
+  /**
+   * Waits for the replies of all nodes that may have replicas. They have started with the same
+   * setting: so no process has deliveries or sessions from before.
+   */
+  private Map<Integer, RecoveryReply> awaitOthers(
+      Collection<StoredReplica> found, NodeLinks links, NodeRpc rpc) throws InterruptedException {
+    Set<Integer> members = new TreeSet<>();
+    found.forEach(replica -> replica.members().forEach(members::addAll));
+    Map<Integer, RecoveryReply> replies = new HashMap<>();
+    while (true) {
+      // Nodes that this one does not know yet as members may have connected.
+      Set<Integer> asked = new TreeSet<>(links.connectedFrontends());
+      asked.addAll(members);
+      asked.removeAll(nodes);
+      asked.remove(self);
+      Map<Integer, CompletableFuture<RecoveryReply>> pending = new HashMap<>();
+      asked.forEach(node -> pending.put(node, rpc.storedReplicas(node)));
+      pending.forEach(
+          (node, reply) -> {
+            RecoveryReply known = reply.exceptionally(failure -> null).join();
+            if (known != null && known.getLostList().containsAll(named)) {
+              replies.put(node, known);
+              known.getReplicasList().forEach(replica -> members.addAll(replica.getMembersList()));
+            }
+          });
+      members.removeAll(nodes);
+      members.remove(self);
+      if (replies.keySet().containsAll(members)) {
+        return replies;
+      }
+      members.stream()
+          .filter(node -> !replies.containsKey(node))
+          .findFirst()
+          .ifPresent(
+              node ->
+                  report(
+                      "waiting for node "
+                          + node
+                          + ": start it with cluster.lost = "
+                          + text(named)
+                          + " too, or add it to the setting if it is gone for good"));
+      Thread.sleep(POLL_MS);
+    }
+  }
+
+  private void report(String problem) {
+    if (System.nanoTime() - nextReportNanos >= 0) {
+      LOG.warn("{}", problem);
+      nextReportNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPORT_MS);
+    }
+  }
+
+  private static String text(Collection<Integer> numbers) {
+    return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
+  }
+
+  private void recover(
+      int group, StoredReplica own, Map<Integer, RecoveryReply> replies, RaftNode raft)
+      throws IOException {
+    int last = findLast(group, own, replies);
+    if (last == self) {
+      raft.continueAlone(group);
+      LOG.warn(
+          "{}: continues with the replica of this node, written until {}. {}",
+          Members.groupName(group),
+          Instant.ofEpochMilli(own.writtenMs()),
+          own.isInEveryMajority(nodes)
+              ? "It has all confirmed operations"
+              : "Confirmed operations that it had not received are missing");
+    } else {
+      LOG.warn(
+          "{}: node {} has the last entry. The replica of this node is replaced; its files are in"
+              + " {}",
+          Members.groupName(group),
+          last,
+          raft.setAside(group));
+    }
+  }
+
+  /** Returns the node whose replica has the last entry, and so everything that others have. */
+  private int findLast(int group, StoredReplica own, Map<Integer, RecoveryReply> replies) {
+    Map<Integer, RecoveryReply.Replica> replicas = new TreeMap<>();
+    replicas.put(self, encode(group, own));
+    replies.forEach(
+        (node, reply) ->
+            reply.getReplicasList().stream()
+                .filter(replica -> replica.getGroup() == group)
+                .forEach(replica -> replicas.put(node, replica)));
+    return replicas.entrySet().stream()
+        .max(
+            Comparator.<Map.Entry<Integer, RecoveryReply.Replica>>comparingLong(
+                    replica -> replica.getValue().getTerm())
+                .thenComparingLong(replica -> replica.getValue().getIndex())
+                .thenComparing(
+                    Map.Entry.<Integer, RecoveryReply.Replica>comparingByKey().reversed()))
+        .orElseThrow()
+        .getKey();
+  }
+
+  private static RecoveryReply.Replica encode(int group, StoredReplica replica) {
+    return RecoveryReply.Replica.newBuilder()
+        .setGroup(group)
+        .setTerm(replica.term())
+        .setIndex(replica.index())
+        .addAllMembers(replica.members().stream().flatMap(Set::stream).distinct().toList())
+        .build();
+  }
+
+  /** What this node tells another one that recovers. */
+  public RecoveryReply reply(long id) {
+    RecoveryReply.Builder reply = RecoveryReply.newBuilder().setId(id);
+    Map<Integer, StoredReplica> found = stored;
+    if (found == null) {
+      groups.forEach(
+          group -> reply.addReplicas(RecoveryReply.Replica.newBuilder().setGroup(group)));
+    } else {
+      reply.addAllLost(nodes);
+      found.forEach((group, replica) -> reply.addReplicas(encode(group, replica)));
+    }
+    return reply.build();
+  }
+
+  // ---- membership
+
+  /**
+   * How many nodes are lost or removed. Each recovery raises this count, also if the catalog goes
+   * back. A catalog that has just started may not know the removals yet.
+   *
+   * @param refresh completes when this node's catalog has all committed changes
+   */
+  public CompletableFuture<Integer> countDeparted(
+      Supplier<Membership> membership, Supplier<CompletableFuture<Void>> refresh) {
+    CompletableFuture<Void> known =
+        exist() && !isCatalogKnown
+            ? refresh.get().thenRun(() -> isCatalogKnown = true)
+            : CompletableFuture.completedFuture(null);
+    return known.thenApply(
+        done -> {
+          Set<Integer> departed = new TreeSet<>(nodes);
+          membership.get().nodes().values().stream()
+              .filter(node -> node.state() == State.REMOVED)
+              .forEach(node -> departed.add(node.id()));
+          return departed.size();
+        });
+  }
+
+  /** Whether the membership still has lost nodes. */
+  boolean areIn(Membership current) {
+    return current.present().stream().anyMatch(node -> contains(node.id()));
+  }
+
+  /**
+   * Returns the membership without the lost nodes; null if another node has not replied. A shard
+   * without any replica gets a remaining node, which founds it anew.
+   */
+  CompletableFuture<@Nullable Membership> removeFrom(Membership current, NodeRpc rpc) {
+    List<Integer> remaining =
+        current.present().stream().map(Membership.Node::id).filter(id -> !contains(id)).toList();
+    Map<Integer, CompletableFuture<RecoveryReply>> replies = new TreeMap<>();
+    for (int node : remaining) {
+      replies.put(
+          node,
+          node == self ? CompletableFuture.completedFuture(reply(0)) : rpc.storedReplicas(node));
+    }
+    return CompletableFuture.allOf(replies.values().toArray(new CompletableFuture<?>[0]))
+        .handle(
+            (done, failure) -> {
+              if (failure == null) {
+                return without(current, remaining, replies);
+              }
+              replies.forEach(
+                  (node, reply) -> {
+                    if (reply.isCompletedExceptionally()) {
+                      report("waiting for node " + node + ", to remove nodes " + text(nodes));
+                    }
+                  });
+              return null;
+            });
+  }
+
+  private Membership without(
+      Membership current,
+      List<Integer> remaining,
+      Map<Integer, CompletableFuture<RecoveryReply>> replies) {
+    SortedMap<Integer, Membership.Node> changed = new TreeMap<>(current.nodes());
+    changed.replaceAll((id, node) -> contains(id) ? node.withState(State.REMOVED) : node);
+    SortedMap<Integer, List<Integer>> shards = new TreeMap<>(current.shards());
+    Set<Integer> founding = new TreeSet<>(current.founding());
+    shards.replaceAll(
+        (shard, replicas) -> {
+          if (replicas.stream().noneMatch(this::contains)) {
+            return replicas;
+          }
+          List<Integer> holders =
+              remaining.stream()
+                  .filter(
+                      node ->
+                          Objects.requireNonNull(replies.get(node))
+                              .join()
+                              .getReplicasList()
+                              .stream()
+                              .anyMatch(replica -> replica.getGroup() == shard))
+                  .toList();
+          List<Integer> kept = new ArrayList<>(replicas);
+          kept.removeIf(this::contains);
+          if (!holders.isEmpty()) {
+            return kept.isEmpty() ? holders : kept;
+          }
+          LOG.warn("shard {}: all its replicas are lost, so it begins empty", shard);
+          founding.add(shard);
+          // A node that waits for its first replica already would continue to wait.
+          List<Integer> others = new ArrayList<>(remaining);
+          others.removeAll(kept);
+          List<Integer> founders = others.isEmpty() ? remaining : others;
+          return List.of(founders.get(shard % founders.size()));
+        });
+    return new Membership(
+        current.version() + 1, current.level(), changed, shards, founding, current.clusterId());
+  }
+}

@@ -1,0 +1,387 @@
+package io.quorate.raftqueue.cluster.membership;
+
+import io.quorate.link.v1.Location;
+import io.quorate.raftqueue.api.CatalogChange.PutMembership;
+import io.quorate.raftqueue.api.ClusterId;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.peer.DiskSpace;
+import io.quorate.raftqueue.cluster.peer.Members;
+import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.cluster.replica.LocalGroups;
+import io.quorate.raftqueue.raft.RaftGroup;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the cluster in line with its {@link Membership}, one step at a time. Each step follows
+ * from the membership and from what Raft says now, and none from an earlier step: so another node
+ * can continue after any crash. Thread-safe.
+ *
+ * <ul>
+ *   <li>Each node connects to the others, and starts and deletes its replicas.
+ *   <li>The leader of each group adds and removes one Raft member at a time.
+ *   <li>The leader of the catalog plans which nodes should have the replicas.
+ * </ul>
+ */
+public final class MembershipTask {
+
+  private static final Logger LOG = LoggerFactory.getLogger(MembershipTask.class);
+
+  private final ClusterConfig config;
+  private final Members members;
+  private final Map<Integer, RaftGroup> groups;
+  private final CatalogReplica catalog;
+  private final ClusterStatus status;
+  private final DiskSpace diskSpace;
+  private final LostNodes lostNodes;
+  private final NodeRpc rpc;
+  private final LocalGroups localGroups;
+  private final Consumer<Membership.Node> connect;
+  private final Runnable onRemoved;
+  private final LevelTimer levelTimer;
+
+  /** Groups whose Raft members this node is changing. */
+  private final Set<Integer> changing = ConcurrentHashMap.newKeySet();
+
+  /** Shards that do not need the replica of this node any more, as their leaders say. */
+  private final Set<Integer> unused = ConcurrentHashMap.newKeySet();
+
+  /** Whether this node is asking for the state of all shards, to plan. */
+  private volatile boolean planning;
+
+  /** Where the nodes say that they are. */
+  private final Map<Integer, Location> locations = new ConcurrentHashMap<>();
+
+  /** Since when this node, as the leader of the catalog, cannot reach others. */
+  private final Map<Integer, Long> unreachableNanos = new ConcurrentHashMap<>();
+
+  /**
+   * @param groups the groups with a replica on this node, by number
+   * @param connect connects to a node at its present address, or disconnects a removed node
+   * @param onRemoved learns that this node was removed and must stop
+   */
+  public MembershipTask(
+      ClusterConfig config,
+      Members members,
+      Map<Integer, RaftGroup> groups,
+      CatalogReplica catalog,
+      ClusterStatus status,
+      DiskSpace diskSpace,
+      LostNodes lostNodes,
+      NodeRpc rpc,
+      LocalGroups localGroups,
+      Consumer<Membership.Node> connect,
+      Runnable onRemoved) {
+    this.config = config;
+    this.members = members;
+    this.groups = groups;
+    this.catalog = catalog;
+    this.status = status;
+    this.diskSpace = diskSpace;
+    this.lostNodes = lostNodes;
+    this.rpc = rpc;
+    this.localGroups = localGroups;
+    this.connect = connect;
+    this.onRemoved = onRemoved;
+    this.levelTimer = new LevelTimer(config.settings().get(ClusterSettings.UPGRADE_AFTER));
+    setLocation(config.nodeId(), location(config));
+  }
+
+  /** Where this node is, for the others. */
+  public static Location location(ClusterConfig config) {
+    return Location.newBuilder()
+        .setHost(config.self().host())
+        .setRaftPort(config.self().raftPort())
+        .setZone(config.settings().get(ClusterSettings.ZONE))
+        .build();
+  }
+
+  /** Takes the steps that are possible now. To be called every second, and by a new leader. */
+  public synchronized void run() {
+    Membership current = members.current();
+    try {
+      members.store();
+    } catch (IOException e) {
+      LOG.warn("the membership is not stored for the next start, trying again: {}", e.toString());
+    }
+    followAsNode(current);
+    if (current.version() > 0) { // else the configuration counts, which may be outdated
+      current.groups().forEach(this::followAsLeader);
+    }
+    if (!isLeader(RaftGroup.CATALOG)) {
+      unreachableNanos.clear();
+      levelTimer.stop();
+    } else {
+      if (current.version() > 0) {
+        int level = levelTimer.next(current.level(), status.nodes(), System.nanoTime());
+        if (level > current.level()) {
+          change(current.withLevel(level));
+        } else if (current.level() >= Release.LEVEL_2 && current.clusterId().isEmpty()) {
+          change(current.withClusterId(ClusterId.random())); // an earlier release founded it
+        } else {
+          plan(current);
+        }
+      } else if (!config.joins()) {
+        change(members.founders()); // with version 1
+      }
+    }
+  }
+
+  private boolean isLeader(int group) {
+    RaftGroup raft = groups.get(group);
+    return raft != null && raft.status().role().equals("LEADER");
+  }
+
+  private void change(Membership next) {
+    catalog
+        .changeCatalog(new PutMembership(next))
+        .exceptionally(
+            failure -> {
+              LOG.debug("membership not changed: {}", failure.toString());
+              return null; // the next run looks again
+            });
+  }
+
+  /** Another node has told where it is now. */
+  public void setLocation(int node, Location location) {
+    locations.put(node, location);
+  }
+
+  // ---- as a node
+
+  private void followAsNode(Membership current) {
+    Membership.Node self = current.nodes().get(config.nodeId());
+    if (current.version() == 0 || self == null) {
+      return;
+    }
+    current.nodes().values().forEach(connect);
+    if (self.state() == State.REMOVED) {
+      // Until the catalog has removed this node, its majority may need it.
+      ifNoMember(RaftGroup.CATALOG, onRemoved);
+    }
+    current
+        .shards()
+        .forEach(
+            (shard, replicas) -> {
+              boolean isWanted = replicas.contains(config.nodeId());
+              boolean exists = groups.containsKey(shard);
+              boolean isUnused = unused.remove(shard);
+              if (isWanted && !exists) {
+                boolean founds = current.founding().contains(shard);
+                localGroups.startShard(shard, founds ? replicas : List.of());
+              } else if (!isWanted && isUnused) {
+                localGroups.removeShard(shard);
+              } else if (!isWanted && exists) {
+                ifNoMember(shard, () -> unused.add(shard));
+              }
+            });
+  }
+
+  /** Runs an action if the leader of a group says that this node is no member of it. */
+  private void ifNoMember(int group, Runnable action) {
+    status
+        .raftMembers(group)
+        .thenAccept(
+            voters -> {
+              if (voters != null && !voters.contains(config.nodeId())) {
+                action.run();
+              }
+            });
+  }
+
+  // ---- as the leader of a group
+
+  private void followAsLeader(int group, List<Integer> wanted) {
+    RaftGroup raft = groups.get(group);
+    if (raft == null || !isLeader(group) || changing.contains(group)) {
+      return;
+    }
+    List<Integer> voters = raft.status().members();
+    if (voters.isEmpty()) {
+      return; // A change is in progress.
+    }
+    List<Integer> next = nextVoters(config.nodeId(), voters, wanted, status::isReachable);
+    if (next != null) {
+      changeVoters(raft, voters, next);
+    }
+  }
+
+  /**
+   * The next single change from the present Raft members to the wanted ones; null if none is
+   * possible now. No replica is removed before its successor has joined.
+   *
+   * @param self the leader, which is never removed: {@link LeaderBalancer} transfers its leadership
+   *     first. 0 if it may have done so
+   */
+  static @Nullable List<Integer> nextVoters(
+      int self, List<Integer> voters, List<Integer> wanted, Predicate<Integer> isReachable) {
+    List<Integer> next = new ArrayList<>(voters);
+    if (!voters.containsAll(wanted)) {
+      Integer added =
+          wanted.stream()
+              .filter(node -> !voters.contains(node) && isReachable.test(node))
+              .findFirst()
+              .orElse(null);
+      if (added == null) {
+        return null;
+      }
+      next.add(added);
+      return next;
+    }
+    Integer surplus =
+        voters.stream()
+            .filter(node -> !wanted.contains(node) && node != self)
+            .min(Comparator.comparing(isReachable::test)) // dead nodes first
+            .orElse(null);
+    return next.remove(surplus) && next.stream().filter(isReachable).count() * 2 > next.size()
+        ? next
+        : null;
+  }
+
+  private void changeVoters(RaftGroup raft, List<Integer> from, List<Integer> to) {
+    int group = raft.id();
+    changing.add(group);
+    LOG.info("{}: changing the replicas from nodes {} to {}", Members.groupName(group), from, to);
+    raft.changeMembers(from, to)
+        .whenComplete(
+            (done, failure) -> {
+              changing.remove(group);
+              if (failure == null) {
+                LOG.info("{}: the replicas are on nodes {}", Members.groupName(group), to);
+              } else {
+                LOG.info(
+                    "{}: replicas not changed: {}", Members.groupName(group), failure.getMessage());
+              }
+            });
+  }
+
+  // ---- as the leader of the catalog
+
+  /** Returns the membership after a node has moved to another address or zone; null if none has. */
+  private @Nullable Membership moved(Membership current) {
+    for (Membership.Node node : current.present()) {
+      Location location = locations.get(node.id());
+      Membership.Node moved =
+          location == null
+              ? node
+              : node.at(location.getHost(), location.getRaftPort(), location.getZone());
+      if (!moved.equals(node)) {
+        LOG.info("{} moves to {}", node, moved);
+        return current.with(moved);
+      }
+    }
+    return null;
+  }
+
+  /** Plans the next change when the earlier ones are complete. */
+  private void plan(Membership current) {
+    Membership moved = moved(current);
+    if (moved != null) {
+      change(moved);
+      return;
+    }
+    if (planning) {
+      return;
+    }
+    planning = true;
+    if (lostNodes.areIn(current)) {
+      lostNodes
+          .removeFrom(current, rpc)
+          .whenComplete(
+              (next, failure) -> {
+                planning = false;
+                if (next != null) {
+                  change(next);
+                }
+              });
+      return;
+    }
+    Map<Integer, List<Integer>> voters = new ConcurrentHashMap<>();
+    CompletableFuture<?>[] replies =
+        current.groups().keySet().stream()
+            .map(
+                group ->
+                    status
+                        .raftMembers(group)
+                        .thenAccept(
+                            found -> {
+                              if (found != null) {
+                                voters.put(group, found);
+                              }
+                            }))
+            .toArray(CompletableFuture<?>[]::new);
+    CompletableFuture.allOf(replies)
+        .whenComplete(
+            (done, failure) -> {
+              planning = false;
+              Membership next = failure == null ? next(current, voters) : null;
+              if (next != null) {
+                change(next);
+              }
+            });
+  }
+
+  /**
+   * @param voters the Raft members of each group that has a leader
+   */
+  private @Nullable Membership next(Membership current, Map<Integer, List<Integer>> voters) {
+    if (isMoving(current, voters, status::isReachable)) {
+      return null; // One replica at a time moves.
+    }
+    if (!current.founding().isEmpty()) {
+      return voters.keySet().containsAll(current.founding()) ? current.founded() : null;
+    }
+    for (Membership.Node node : current.nodes().values()) {
+      if (node.state() == State.LEAVING && current.shardsOf(node.id()).isEmpty()) {
+        return current.with(node.withState(State.REMOVED));
+      }
+    }
+    Set<Integer> withoutLeader = new HashSet<>(current.shards().keySet());
+    withoutLeader.removeAll(voters.keySet());
+    return ReplicaPlanner.of(config, status, diskSpace, lost(), withoutLeader).next(current);
+  }
+
+  /** Whether the leader of a group can change its Raft members now. */
+  static boolean isMoving(
+      Membership current, Map<Integer, List<Integer>> voters, Predicate<Integer> isReachable) {
+    return current.groups().entrySet().stream()
+        .anyMatch(
+            group -> {
+              List<Integer> found = voters.get(group.getKey());
+              return found != null && nextVoters(0, found, group.getValue(), isReachable) != null;
+            });
+  }
+
+  /** The nodes that this node could not reach for {@code cluster.replace-after}. */
+  private Set<Integer> lost() {
+    long now = System.nanoTime();
+    long limit = config.settings().get(ClusterSettings.REPLACE_AFTER).toNanos();
+    Set<Integer> lost = new HashSet<>();
+    for (ClusterStatus.Node node : status.nodes()) {
+      if (node.reachable()) {
+        unreachableNanos.remove(node.id());
+      } else if (now - unreachableNanos.computeIfAbsent(node.id(), id -> now) >= limit) {
+        lost.add(node.id());
+      }
+    }
+    return lost;
+  }
+}

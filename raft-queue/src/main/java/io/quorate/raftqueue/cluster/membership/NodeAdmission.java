@@ -1,0 +1,142 @@
+package io.quorate.raftqueue.cluster.membership;
+
+import io.quorate.link.v1.JoinReply;
+import io.quorate.link.v1.JoinRequest;
+import io.quorate.raftqueue.api.CatalogChange.PutMembership;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.ReleaseException;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.catalog.CatalogCodec;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.cluster.peer.Members;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides the requests of nodes that want to join the cluster. Any member can. Thread-safe. */
+public final class NodeAdmission {
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeAdmission.class);
+
+  private final int nodeId;
+  private final Members members;
+  private final CatalogReplica catalog;
+  private final ClusterStatus status;
+  private final LostNodes lostNodes;
+
+  public NodeAdmission(
+      int nodeId,
+      Members members,
+      CatalogReplica catalog,
+      ClusterStatus status,
+      LostNodes lostNodes) {
+    this.nodeId = nodeId;
+    this.members = members;
+    this.catalog = catalog;
+    this.status = status;
+    this.lostNodes = lostNodes;
+  }
+
+  /** Makes another node a member. See {@link io.quorate.raftqueue.link.LinkListener#join}. */
+  public CompletableFuture<JoinReply> join(JoinRequest request) {
+    Membership current = members.current();
+    Membership.Node known =
+        current.nodes().values().stream()
+            .filter(node -> node.directory().equals(request.getDirectory()))
+            .findFirst()
+            .orElse(null);
+    if (current.version() == 0 || request.getDirectory().isEmpty()) {
+      return RefusedException.future(Reason.UNAVAILABLE, "the cluster is not founded yet");
+    }
+    Release release =
+        new Release(request.getRelease(), request.getMinLevel(), request.getMaxLevel());
+    if (!release.supports(current.level())) {
+      String needed = "release %s, which node %d runs".formatted(Release.THIS.version(), nodeId);
+      return RefusedException.future(
+          Reason.PRECONDITION_FAILED,
+          String.valueOf(new ReleaseException(release, current.level(), needed).getMessage()));
+    }
+    if (known != null) {
+      return known.state() == State.REMOVED
+          ? RefusedException.future(
+              Reason.PRECONDITION_FAILED,
+              "node %d was removed: expected an empty data directory".formatted(known.id()))
+          : CompletableFuture.completedFuture(reply(known.id(), current));
+    }
+    int number = request.getNode() == 0 ? current.nodes().lastKey() + 1 : request.getNode();
+    if (current.nodes().containsKey(number)) {
+      return RefusedException.future(
+          Reason.PRECONDITION_FAILED,
+          "node.id %d belongs to another node, or did: expected a new number, or none"
+              .formatted(number));
+    }
+    Membership.Node occupant =
+        findOtherAt(current, number, request.getHost(), request.getRaftPort());
+    if (occupant != null) {
+      // Not final: the node asks again, and joins as soon as the member is removed or has moved.
+      return RefusedException.future(Reason.UNAVAILABLE, explainOccupied(occupant));
+    }
+    Membership next =
+        current.with(
+            new Membership.Node(
+                number,
+                request.getHost(),
+                request.getRaftPort(),
+                request.getZone(),
+                request.getDirectory(),
+                State.ACTIVE));
+    LOG.info("node {} joins at {}:{}", number, request.getHost(), request.getRaftPort());
+    return catalog
+        .changeCatalog(new PutMembership(next))
+        .handle(
+            (done, failure) -> {
+              if (failure != null) {
+                // Another change of the membership may have come first.
+                throw new RefusedException(
+                    Reason.UNAVAILABLE, String.valueOf(failure.getMessage()));
+              }
+              return reply(number, next);
+            });
+  }
+
+  /**
+   * Returns a node of the cluster other than {@code self} that has an address; null if none has.
+   */
+  static Membership.@Nullable Node findOtherAt(
+      Membership current, int self, String host, int port) {
+    return current.present().stream()
+        .filter(node -> node.id() != self)
+        .filter(node -> node.host().equalsIgnoreCase(host) && node.raftPort() == port)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Tells the operator what to do about a new node at the address of a member. */
+  private String explainOccupied(Membership.Node member) {
+    String advice;
+    if (member.state() == State.LEAVING || lostNodes.contains(member.id())) {
+      advice = "That node is being removed, and the new node can join afterwards";
+    } else if (status.isReachable(member.id())) {
+      advice = "That node is running, so give the new node another cluster.address";
+    } else {
+      advice =
+          ("If that node has lost its data, run 'quorate node remove %d', and the new node can join"
+                  + " afterwards. Otherwise start that node with its data directory")
+              .formatted(member.id());
+    }
+    return "the address %s:%d belongs to node %d. %s"
+        .formatted(member.host(), member.raftPort(), member.id(), advice);
+  }
+
+  private static JoinReply reply(int node, Membership membership) {
+    return JoinReply.newBuilder()
+        .setNode(node)
+        .setMembership(CatalogCodec.encode(membership))
+        .build();
+  }
+}

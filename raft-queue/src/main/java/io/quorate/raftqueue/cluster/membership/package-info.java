@@ -1,0 +1,8 @@
+/**
+ * Decides which nodes are members, which have the replicas and which lead, and brings the Raft
+ * groups in line with that, also after the loss of a majority.
+ */
+@NullMarked
+package io.quorate.raftqueue.cluster.membership;
+
+import org.jspecify.annotations.NullMarked;

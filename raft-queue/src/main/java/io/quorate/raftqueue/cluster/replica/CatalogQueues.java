@@ -1,0 +1,69 @@
+package io.quorate.raftqueue.cluster.replica;
+
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The queues in this node's copy of the catalog. Thread-safe. */
+public final class CatalogQueues implements QueueDefinitions {
+
+  private static final Logger LOG = LoggerFactory.getLogger(CatalogQueues.class);
+
+  private final LocalCatalog catalog;
+  private final CatalogReplica replica;
+
+  public CatalogQueues(LocalCatalog catalog, CatalogReplica replica) {
+    this.catalog = catalog;
+    this.replica = replica;
+  }
+
+  @Override
+  public int level() {
+    return catalog.membership().level();
+  }
+
+  @Override
+  public @Nullable QueueDefinition find(long queueId) {
+    return catalog.queue(queueId);
+  }
+
+  @Override
+  public QueueSettings settings(long queueId) {
+    QueueDefinition queue = catalog.queue(queueId);
+    return queue == null ? QueueSettings.NONE : catalog.settings(queue);
+  }
+
+  @Override
+  public Object settingsVersion() {
+    return catalog.settingsVersion();
+  }
+
+  @Override
+  public List<QueueDefinition> queuesOf(int shard) {
+    return catalog.queues().stream().filter(queue -> queue.ref().shard() == shard).toList();
+  }
+
+  @Override
+  public long lastQueueId() {
+    return catalog.lastQueueId();
+  }
+
+  @Override
+  public void delete(long queueId) {
+    replica
+        .changeCatalog(new CatalogChange.DeleteQueue(queueId))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                LOG.warn("cannot delete queue {}: {}", queueId, failure.toString());
+              }
+            });
+  }
+}

@@ -1,0 +1,204 @@
+package io.quorate.raftqueue.cluster.replica;
+
+import io.quorate.log.v1.Drop;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.DeadLetterFormat;
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueSettings.Overflow;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RetainedExchange;
+import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.cluster.peer.ClusterClock;
+import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.DeadLetter.Fate;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Publishes dead letters to their exchange, as a producer that numbers its messages: each target
+ * queue takes a dead letter once. Thread-safe.
+ */
+public final class DeadLetterForwarder {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DeadLetterForwarder.class);
+  private static final long LOG_INTERVAL_MS = 60_000;
+
+  private final LongAdder lost = new LongAdder();
+  private final AtomicLong lastLogged = new AtomicLong();
+  private final LocalCatalog catalog;
+  private final DeadLetterFormat format;
+  private final ClusterClock clock;
+  private final Supplier<Broker> broker;
+
+  public DeadLetterForwarder(
+      LocalCatalog catalog, DeadLetterFormat format, ClusterClock clock, Supplier<Broker> broker) {
+    this.catalog = catalog;
+    this.format = format;
+    this.clock = clock;
+    this.broker = broker;
+  }
+
+  /** As {@link io.quorate.raftqueue.shard.ReplicaServices#forward}. */
+  void forward(DeadLetter letter, Consumer<Fate> done) {
+    QueueDefinition source = catalog.queue(letter.queueId());
+    if (source == null || !isRetainedWill(source)) {
+      forward(letter, done, false);
+      return;
+    }
+    // The node of the will's client may be gone, so only this node can declare what was deleted.
+    RetainedExchange.declare(broker.get(), source.vhost())
+        .whenComplete(
+            (declared, failure) -> {
+              if (RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE)) {
+                done.accept(Fate.UNSETTLED);
+              } else {
+                forward(letter, done, false);
+              }
+            });
+  }
+
+  private boolean isRetainedWill(QueueDefinition source) {
+    return source.isInternal()
+        && RetainedExchange.NAME.equals(catalog.settings(source).deadLetterExchange());
+  }
+
+  /**
+   * @param refreshed whether this node's catalog has all changes of other nodes
+   */
+  private void forward(DeadLetter letter, Consumer<Fate> done, boolean refreshed) {
+    QueueDefinition source = catalog.queue(letter.queueId());
+    QueueSettings settings = source == null ? QueueSettings.NONE : catalog.settings(source);
+    String exchange = settings.deadLetterExchange();
+    if (source == null || exchange == null) {
+      done.accept(
+          Fate.UNSETTLED); // until a policy names an exchange again, or the queue is deleted
+      return;
+    }
+    DeadLetterFormat.Letter formatted =
+        format.format(
+            letter.message(),
+            new DeadLetterFormat.Death(
+                source.name(),
+                reason(letter.reason()),
+                clock.millis(),
+                exchange,
+                settings.deadLetterRoutingKey(),
+                letter.number()));
+    List<QueueRef> queues =
+        catalog.route(source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
+    List<QueueRef> targets =
+        queues == null ? List.of() : queues.stream().filter(to -> !isCycle(to, formatted)).toList();
+    if (targets.isEmpty() && !refreshed) {
+      broker
+          .get()
+          .refreshCatalog()
+          .whenComplete(
+              (nothing, failure) -> {
+                if (failure == null) {
+                  forward(letter, done, true);
+                } else {
+                  done.accept(Fate.UNSETTLED);
+                }
+              });
+      return;
+    }
+    if (targets.isEmpty()) {
+      if (queues != null && !queues.isEmpty()) {
+        done.accept(lost(source, exchange, Fate.CYCLE, "it would go round in a cycle"));
+      } else if (settings.keepsDeadLetters()) {
+        done.accept(Fate.UNWANTED);
+      } else {
+        done.accept(lost(source, exchange, Fate.UNROUTABLE, "no queue is bound"));
+      }
+      return;
+    }
+    // A queue that deletes itself would take its waiting dead letters with it.
+    boolean canWait = !source.autoDelete() && settings.expires() == QueueSettings.UNLIMITED;
+    if (canWait
+        && !broker.get().isWritable(targets)
+        && broker.get().isWritable(List.of(source.ref()))) {
+      done.accept(Fate.UNSETTLED); // or the source's publishers, who go on, would fill a low disk
+      return;
+    }
+    PublishOptions options =
+        new PublishOptions(
+            QueueSettings.UNLIMITED,
+            0,
+            formatted.priority(),
+            new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor()),
+            PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)));
+    broker
+        .get()
+        .publish(
+            formatted.message(),
+            options,
+            targets,
+            outcome -> {
+              if (outcome == Outcome.UNKNOWN) {
+                return; // the node stops
+              }
+              if (outcome == Outcome.ACCEPTED) {
+                done.accept(Fate.TAKEN);
+              } else if (settings.keepsDeadLetters()) {
+                done.accept(hasNone(targets, outcome) ? Fate.UNWANTED : Fate.UNSETTLED);
+              } else {
+                done.accept(
+                    lost(
+                        source, exchange, Fate.REFUSED, "its queue is full, set aside or deleted"));
+              }
+            });
+  }
+
+  /**
+   * Whether it is certain that no queue has a dead letter that was not accepted. A refusal does not
+   * tell what other queues did, and a queue can keep what it refuses as a dead letter of its own.
+   */
+  private boolean hasNone(List<QueueRef> targets, Outcome outcome) {
+    QueueDefinition only = targets.size() == 1 ? catalog.queue(targets.get(0).id()) : null;
+    return outcome == Outcome.UNROUTED || (only != null && !keepsRefused(catalog.settings(only)));
+  }
+
+  private static boolean keepsRefused(QueueSettings target) {
+    return target.overflow() == Overflow.REJECT_PUBLISH_DLX && target.deadLetterExchange() != null;
+  }
+
+  /** A dead letter is dropped: at most a line a minute. */
+  private Fate lost(QueueDefinition source, String exchange, Fate fate, String reason) {
+    lost.increment();
+    long now = clock.millis();
+    long last = lastLogged.get();
+    if (now - last >= LOG_INTERVAL_MS && lastLogged.compareAndSet(last, now)) {
+      LOG.warn(
+          "queue '{}': dropped a dead letter for exchange '{}', since {}; {} on this node so far",
+          source.name(),
+          exchange,
+          reason,
+          lost.sum());
+    }
+    return fate;
+  }
+
+  private boolean isCycle(QueueRef target, DeadLetterFormat.Letter letter) {
+    QueueDefinition queue = catalog.queue(target.id());
+    return queue != null && letter.isCycle().test(queue.name());
+  }
+
+  /** In RabbitMQ's words. */
+  private static String reason(Drop.Reason reason) {
+    return switch (reason) {
+      case EXPIRED -> "expired";
+      case LENGTH -> "maxlen";
+      case DELIVERY_LIMIT -> "delivery_limit";
+      case REJECTED, UNRECOGNIZED -> "rejected";
+    };
+  }
+}

@@ -1,0 +1,63 @@
+package io.quorate.raftqueue.cluster.replica;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.queue.Ledger;
+import io.quorate.raftqueue.shard.ShardReplica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The metrics of the {@link Ledger} of each replica on this node. Thread-safe. */
+final class LedgerMetrics {
+
+  private final Map<Integer, List<Meter>> meters = new ConcurrentHashMap<>();
+
+  void add(int shard, ShardReplica replica, MeterRegistry registry) {
+    String name = new QueueRef(0, shard).replicated() ? Integer.toString(shard) : "local";
+    List<Meter> added = new ArrayList<>();
+    added.add(
+        Gauge.builder("quorate.shard.messages", replica, one -> one.stats().messages())
+            .description("Messages in the queues of the shard")
+            .tag("shard", name)
+            .register(registry));
+    for (Ledger.Item item : Ledger.Item.values()) {
+      added.add(counter(replica, item).tag("shard", name).register(registry));
+    }
+    meters.put(shard, added);
+  }
+
+  private static FunctionCounter.Builder<ShardReplica> counter(
+      ShardReplica replica, Ledger.Item item) {
+    return switch (item.side()) {
+      case ENTERED ->
+          counter(replica, item, "entered", "source")
+              .description("Messages that have entered a queue of the shard");
+      case LEFT ->
+          counter(replica, item, "left", "reason")
+              .description("Messages that have left a queue of the shard");
+      case TURNED_AWAY ->
+          counter(replica, item, "turned.away", "reason")
+              .description(
+                  "Messages that were meant for a queue of the shard and have not entered it");
+    };
+  }
+
+  private static FunctionCounter.Builder<ShardReplica> counter(
+      ShardReplica replica, Ledger.Item item, String name, String label) {
+    return FunctionCounter.builder(
+            "quorate.shard.messages." + name, replica, one -> one.stats().ledger().count(item))
+        .tag(label, item.label());
+  }
+
+  void remove(int shard, MeterRegistry registry) {
+    List<Meter> removed = meters.remove(shard);
+    if (removed != null) {
+      removed.forEach(registry::remove);
+    }
+  }
+}

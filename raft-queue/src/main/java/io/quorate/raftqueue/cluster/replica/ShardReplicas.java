@@ -1,0 +1,362 @@
+package io.quorate.raftqueue.cluster.replica;
+
+import io.quorate.log.v1.Operation;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.client.ShardClient;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.peer.ClusterClock;
+import io.quorate.raftqueue.cluster.peer.Members;
+import io.quorate.raftqueue.cluster.peer.NodeLinks;
+import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.QuarantineOrders.Order;
+import io.quorate.raftqueue.queue.QuarantineVoidException;
+import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.PagingSettings;
+import io.quorate.raftqueue.queue.storage.disk.DiskPages;
+import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.shard.EventLoopThread;
+import io.quorate.raftqueue.shard.PageBudget;
+import io.quorate.raftqueue.shard.ReplicaServices;
+import io.quorate.raftqueue.shard.ReplicaStats;
+import io.quorate.raftqueue.shard.ShardReplica;
+import io.quorate.raftqueue.thread.DaemonThreads;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicas of shards on this node, with their event loops, page files and I/O threads. One
+ * thread creates and closes them; all else is thread-safe.
+ */
+public final class ShardReplicas implements ReplicaServices {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ShardReplicas.class);
+
+  private static final String PAGES = "pages";
+  private static final long PAGES_CLOSE_TIMEOUT_MS = 5_000;
+
+  private final ClusterConfig config;
+  private final Members members;
+  private final QueueDefinitions definitions;
+  private final Supplier<CompletableFuture<Void>> readBarrier;
+  private final ClusterClock clock;
+  private final Supplier<CompletableFuture<Integer>> departedNodes;
+  private final LongAdder undelivered = new LongAdder();
+  private final DeadLetterForwarder deadLetters;
+  private final Map<Integer, ShardClient> clients;
+  private final NodeLinks links;
+  private final NodeRpc rpc;
+  private final Consumer<Throwable> onFailed;
+  private final ShardDefects defects;
+  private final QuarantineFiles orders;
+  private final PageBudget pageBudget;
+  private final Map<Integer, ShardReplica> replicas = new ConcurrentHashMap<>();
+  private final List<EventLoopThread> loops = new CopyOnWriteArrayList<>();
+
+  /** Number of page directories created so far. */
+  private final AtomicInteger pageDirectories = new AtomicInteger();
+
+  private final ExecutorService snapshotWriter =
+      Executors.newSingleThreadExecutor(DaemonThreads.named("quorate-snapshots"));
+
+  /** Reads and writes page files. */
+  private final ExecutorService pageIo =
+      Executors.newSingleThreadExecutor(DaemonThreads.named("quorate-pages"));
+
+  /**
+   * @param onFailed receives the failure of a replica: the node must stop
+   */
+  public ShardReplicas(
+      ClusterConfig config,
+      Members members,
+      QueueDefinitions definitions,
+      Supplier<CompletableFuture<Void>> readBarrier,
+      Supplier<CompletableFuture<Integer>> departedNodes,
+      ClusterClock clock,
+      DeadLetterForwarder deadLetters,
+      Map<Integer, ShardClient> clients,
+      NodeLinks links,
+      NodeRpc rpc,
+      Consumer<Throwable> onFailed) {
+    this.config = config;
+    this.members = members;
+    this.definitions = definitions;
+    this.readBarrier = readBarrier;
+    this.clock = clock;
+    this.departedNodes = departedNodes;
+    this.deadLetters = deadLetters;
+    this.clients = clients;
+    this.links = links;
+    this.rpc = rpc;
+    this.onFailed = onFailed;
+    this.defects = new ShardDefects(config.nodeId(), definitions::find, System::nanoTime);
+    this.orders = new QuarantineFiles(config.dataDir());
+    this.pageBudget = new PageBudget(config.settings(), () -> Math.max(1, replicas.size()));
+  }
+
+  /** Deletes the page files of an earlier process; before any replica is created. */
+  public static void deletePages(ClusterConfig config) throws IOException {
+    DurableFiles.delete(config.dataDir().resolve(PAGES));
+  }
+
+  ShardReplica create(int shard, SettingValues settings) {
+    EventLoopThread loop = new EventLoopThread("quorate-shard-" + shard, settings);
+    loops.add(loop);
+    ShardReplica replica = new ShardReplica(shard, loop, this, settings);
+    orders.read(shard).forEach(replica::order);
+    replicas.put(shard, replica);
+    return replica;
+  }
+
+  /** Stops a replica and deletes its pages. */
+  void remove(int shard) {
+    ShardReplica replica = replicas.remove(shard);
+    if (replica != null) {
+      loops.remove(replica.loop());
+      ((EventLoopThread) replica.loop()).close();
+      replica.close();
+      defects.onReplicaRemoved(shard);
+      orders.removeAll(shard);
+    }
+  }
+
+  /** Gives a replica the order to set a queue aside, also for its next start. Writes to disk. */
+  public CompletableFuture<Void> order(ShardReplica replica, Order order) {
+    orders.add(replica.shard(), order);
+    return replica.order(order).thenRun(() -> defects.onOrdered(replica.shard()));
+  }
+
+  /** Whether a replica has stopped, and has an order for its next start. */
+  public boolean awaitsRestart(int shard) {
+    return defects.awaitsRestart(shard);
+  }
+
+  public @Nullable ShardReplica get(int shard) {
+    return replicas.get(shard);
+  }
+
+  public void forEach(Consumer<ShardReplica> action) {
+    replicas.values().forEach(action);
+  }
+
+  public Problem.Source defects() {
+    return defects;
+  }
+
+  // ---- ReplicaServices
+
+  @Override
+  public CompletableFuture<Void> refreshCatalog() {
+    return readBarrier.get();
+  }
+
+  @Override
+  public CompletableFuture<Integer> departedNodes() {
+    return departedNodes.get();
+  }
+
+  @Override
+  public void onUndelivered(int messages) {
+    undelivered.add(messages);
+  }
+
+  @Override
+  public void onDefect(int shard, String finding) {
+    LOG.error("shard {}: {}; this is a defect, and the leadership begins again", shard, finding);
+  }
+
+  @Override
+  public void onLeaderFailed(int shard, List<Long> queueIds, RuntimeException cause) {
+    defects.onLeaderFailed(shard, queueIds, cause);
+  }
+
+  @Override
+  public void onReplicaStopped(int shard, long index, List<Long> queueIds, RuntimeException cause) {
+    if (cause instanceof QuarantineVoidException isVoid) {
+      try { // at once: a new order for the queue may follow the report
+        orders.remove(shard, isVoid.quarantine().getQueueId());
+      } catch (UncheckedIOException e) {
+        onFailed.accept(e);
+      }
+    }
+    if (new QueueRef(0, shard).replicated()) {
+      defects.onReplicaStopped(shard, index, queueIds, cause);
+    } else {
+      onFailed.accept(cause); // nobody else serves its queues, and a new process has none of them
+    }
+  }
+
+  @Override
+  public QueueDefinitions definitions() {
+    return definitions;
+  }
+
+  @Override
+  public void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done) {
+    deadLetters.forward(letter, done);
+  }
+
+  @Override
+  public void send(int shard, Operation operation, Consumer<Boolean> done) {
+    boolean replicated = new QueueRef(0, shard).replicated();
+    ShardClient client = clients.get(shard);
+    if (client == null) {
+      done.accept(!replicated); // the local shard of a removed node
+      return;
+    }
+    client.send(
+        operation,
+        outcome -> {
+          if (outcome != Outcome.UNKNOWN) { // the node stops
+            done.accept(outcome != Outcome.REJECTED || !replicated);
+          }
+        });
+  }
+
+  @Override
+  public long clusterTimeMs() {
+    return clock.millis();
+  }
+
+  @Override
+  public Set<Integer> connectedFrontends() {
+    return links.connectedFrontends();
+  }
+
+  @Override
+  public PageBudget pageBudget() {
+    return pageBudget;
+  }
+
+  @Override
+  public Executor snapshotWriter() {
+    return snapshotWriter;
+  }
+
+  @Override
+  public Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner) {
+    Path directory =
+        config
+            .dataDir()
+            .resolve(PAGES)
+            .resolve(Integer.toString(shard))
+            .resolve(Integer.toString(pageDirectories.incrementAndGet()));
+    return new DiskPages(directory, snapshotFiles, pageIo, owner);
+  }
+
+  @Override
+  public CompletableFuture<Map<Long, Message>> fetchMessages(
+      int shard, long queueId, List<Long> positions, int attempt) {
+    List<Integer> others =
+        members.replicas(shard).stream().filter(node -> node != config.nodeId()).toList();
+    return others.isEmpty()
+        ? CompletableFuture.completedFuture(Map.of())
+        : rpc.messages(others.get(attempt % others.size()), shard, queueId, positions);
+  }
+
+  @Override
+  public void onLeading(int shard, long epoch) {
+    links.announceLeading(shard, epoch);
+  }
+
+  @Override
+  public void onNotLeading(int shard, long epoch) {
+    links.announceNotLeading(shard, epoch);
+  }
+
+  @Override
+  public void onFailed(Throwable cause) {
+    onFailed.accept(cause);
+  }
+
+  // ---- figures and maintenance
+
+  /** Sum of a figure of all replicas. */
+  public long sum(ToLongFunction<ReplicaStats> figure) {
+    return replicas.values().stream().map(ShardReplica::stats).mapToLong(figure).sum();
+  }
+
+  /** How long the oldest operation of a transaction has waited for another shard. */
+  public double outboxAgeSeconds() {
+    long now = System.nanoTime();
+    return replicas.values().stream()
+            .map(ShardReplica::stats)
+            .filter(stats -> stats.outboxMessages() > 0)
+            .mapToLong(stats -> now - stats.oldestOutboxNanos())
+            .max()
+            .orElse(0)
+        / 1e9;
+  }
+
+  /** Bytes of memory that messages take. */
+  public long residentBytes() {
+    return sum(ReplicaStats::residentBytes);
+  }
+
+  /** Messages for consumers without acks that a leader or a client of this node has discarded. */
+  public long undelivered() {
+    return undelivered.sum() + clients.values().stream().mapToLong(ShardClient::undelivered).sum();
+  }
+
+  public long damagedPages() {
+    return replicas.values().stream().mapToLong(ShardReplica::damagedPages).sum();
+  }
+
+  public long scrubbedBytes() {
+    return replicas.values().stream().mapToLong(ShardReplica::scrubbedBytes).sum();
+  }
+
+  /** Verifies as many bytes of pages as {@code paging.scrub-rate} allows for a time. */
+  public void scrub(long elapsedMs) {
+    long bytes =
+        config.settings().get(PagingSettings.SCRUB_RATE) * elapsedMs / 1_000 / replicas.size();
+    if (bytes > 0) {
+      forEach(replica -> replica.scrub(bytes));
+    }
+  }
+
+  // ---- closing
+
+  /** Stops the event loops and begins to delete the pages. */
+  public void stop() {
+    loops.forEach(EventLoopThread::close);
+    forEach(ShardReplica::close);
+  }
+
+  /** Stops the I/O threads when the pages are deleted; after {@link #stop}. */
+  public void close() {
+    snapshotWriter.shutdownNow();
+    pageIo.shutdown();
+    try {
+      if (!pageIo.awaitTermination(PAGES_CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
+        LOG.warn("page files are not deleted after {} ms", PAGES_CLOSE_TIMEOUT_MS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.quorate.raftqueue.cluster.login;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.PasswordHash;
+import io.quorate.raftqueue.api.PasswordHash.Algorithm;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class AuthenticatorTest {
+
+  private static final PasswordHash HASH = PasswordHash.ofChosen("right");
+
+  private final Authenticator authenticator = new Authenticator(null);
+
+  @Test
+  void correctPasswordsAreRemembered() {
+    assertThat(authenticator.check(HASH, "right", "a").join()).isTrue();
+    assertThat(authenticator.check(HASH, "right", "a")).isCompletedWithValue(true);
+  }
+
+  /** Also of users that do not exist: the time does not tell which names do. */
+  @Test
+  void aRefusalTakesASecond() {
+    for (PasswordHash hash : new PasswordHash[] {HASH, null}) {
+      for (String wrong : new String[] {"wrong", "", "no user has this password"}) {
+        long start = System.nanoTime();
+        assertThat(authenticator.check(hash, wrong, "a").join()).isFalse();
+        assertThat(System.nanoTime() - start).isGreaterThan(900_000_000L);
+      }
+    }
+  }
+
+  @Test
+  void aClientThatGuessesPasswordsDelaysOnlyItself() {
+    AtomicInteger guesses = new AtomicInteger();
+    for (int i = 0; i < 2_000; i++) {
+      authenticator
+          .check(HASH, "guess " + i, "flood")
+          .whenComplete((isRight, refusal) -> guesses.incrementAndGet());
+    }
+    assertThat(authenticator.check(HASH, "right", "other").join()).isTrue();
+    assertThat(guesses.get()).as("answered before").isLessThan(1_100);
+  }
+
+  @Test
+  void passwordsOfRabbitMqAreChecked() throws GeneralSecurityException {
+    byte[] salt = {1, 2, 3, 4};
+    Map<Algorithm, String> digests =
+        Map.of(Algorithm.SHA256, "SHA-256", Algorithm.SHA512, "SHA-512", Algorithm.MD5, "MD5");
+    for (Map.Entry<Algorithm, String> entry : digests.entrySet()) {
+      MessageDigest digest = MessageDigest.getInstance(entry.getValue());
+      digest.update(salt);
+      ByteString hash =
+          ByteString.copyFrom(digest.digest("guest".getBytes(StandardCharsets.UTF_8)));
+      PasswordHash password = new PasswordHash(entry.getKey(), ByteString.copyFrom(salt), 0, hash);
+      assertThat(password.matches("guest")).isTrue();
+      assertThat(password.matches("Guest")).isFalse();
+    }
+  }
+}
