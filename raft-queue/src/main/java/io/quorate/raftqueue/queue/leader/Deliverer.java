@@ -78,7 +78,9 @@ final class Deliverer {
         return true;
       }
       if (position < 0) {
-        replyEmpty();
+        if (!dispatch.awaitsHandover(queue)) { // its end touches the queue
+          replyEmpty();
+        }
         return false;
       }
       if (steps == maxSteps) {

@@ -31,6 +31,11 @@ interface Dispatch {
     return false;
   }
 
+  /** Whether ready messages are held back until a new leader knows all consumers. */
+  default boolean awaitsHandover(FifoLeader queue) {
+    return false;
+  }
+
   /** An ack was applied, for which another consumer may have waited. */
   default void onAcked(FifoLeader queue) {}
 
@@ -150,6 +155,11 @@ interface Dispatch {
     @Override
     public boolean awaitsAcks(FifoLeader queue) {
       return true; // also if no message is listed as waiting: a search may not have reached it yet
+    }
+
+    @Override
+    public boolean awaitsHandover(FifoLeader queue) {
+      return queue.groups().awaitsHandover();
     }
 
     @Override

@@ -187,6 +187,12 @@ final class MessageGroups {
     return isHeld || mayBeUnacked.test(position) ? UNKNOWN : ANY;
   }
 
+  /** Whether a message waits because a consumer of an earlier leader may have its group. */
+  boolean awaitsHandover() {
+    TreeMap<Long, Group> unknown = receivers.get(UNKNOWN);
+    return unknown != null && mayBeUnacked.test(unknown.firstKey());
+  }
+
   private static boolean mayReceive(Object receiver) {
     return receiver == ANY || (receiver instanceof Consumer consumer && consumer.canReceive());
   }
