@@ -193,9 +193,13 @@ final class BatchPipeline {
     return delayed ? Math.min(left, ARRIVALS_CHECK_NANOS) : 0;
   }
 
-  /** Time until {@link #flush} may propose the open batch, in nanoseconds; 0 for now. */
+  /**
+   * Time until the next look at the open batch, in nanoseconds; 0 if {@link #flush} may propose it.
+   * Publishes do not wake the loop during a batch delay, so it must not sleep for the ack delay.
+   */
   long delayNanos() {
-    return Math.max(batchDelayNanos(), ackDelayNanos());
+    long batchDelay = batchDelayNanos();
+    return batchDelay > 0 ? batchDelay : ackDelayNanos();
   }
 
   private long ackDelayNanos() {

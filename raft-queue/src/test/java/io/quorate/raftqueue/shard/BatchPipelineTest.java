@@ -187,6 +187,18 @@ class BatchPipelineTest {
   }
 
   @Test
+  void delayedAcksDoNotProlongTheSleepOfABatchDelay() {
+    loop.batchDelay = 3_000_000;
+    add(100, 10);
+    pipeline.flush();
+    pipeline.applied();
+    ack();
+    assertThat(pipeline.delayNanos()).isEqualTo(500_000);
+    loop.now += loop.batchDelay;
+    assertThat(pipeline.delayNanos()).isEqualTo(DELAY - loop.batchDelay);
+  }
+
+  @Test
   void batchesOperationsWhileALargeEntryIsInFlight() {
     add(100, 10);
     pipeline.flush();
