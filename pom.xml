@@ -19,6 +19,7 @@
   <modules>
     <module>raft-queue</module>
     <module>amqp-frontend</module>
+    <module>bridges</module>
     <module>admin-api</module>
     <module>node</module>
     <module>embedded</module>
@@ -127,6 +128,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>amqp-frontend</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>bridges</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -5,7 +5,7 @@
 . "$root/node/src/main/dist/bin/find-java.sh"
 
 # The product's code: all that the distribution is built from.
-product_sources=(pom.xml {raft-queue,amqp-frontend,admin-api,node}/{pom.xml,src/main})
+product_sources=(pom.xml {raft-queue,amqp-frontend,bridges,admin-api,node}/{pom.xml,src/main})
 
 # Prints the newest archive of a build, or nothing.
 newest_archive() {

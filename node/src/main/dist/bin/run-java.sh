@@ -37,8 +37,8 @@ build_key() {
   {
     echo "$JAVA_FOUND $JAVA_CLASS_PATH"
     cat "$JAVA_FOUND/release" 2>/dev/null || true
-    cksum "$QUORATE_HOME"/lib/admin-api-*.jar "$QUORATE_HOME"/lib/amqp-frontend-*.jar "$QUORATE_HOME"/lib/node-*.jar \
-      "$QUORATE_HOME"/lib/raft-queue-*.jar "$QUORATE_HOME/bin/run-java.sh"
+    cksum "$QUORATE_HOME"/lib/admin-api-*.jar "$QUORATE_HOME"/lib/amqp-frontend-*.jar "$QUORATE_HOME"/lib/bridges-*.jar \
+      "$QUORATE_HOME"/lib/node-*.jar "$QUORATE_HOME"/lib/raft-queue-*.jar "$QUORATE_HOME/bin/run-java.sh"
   } | cksum | tr -s ' \t' - | cut -d - -f 1
 }
 
