@@ -36,6 +36,7 @@ class ArchitectureTest {
     MODULE + "queue",
     MODULE + "queue.leader",
     MODULE + "queue.storage",
+    MODULE + "stream",
     MODULE + "catalog",
     MODULE + "catalog.routing"
   };

@@ -65,7 +65,7 @@ public record DeadLetter(
     return value >> REASON_BITS;
   }
 
-  public static Drop.Reason reason(long value) {
+  static Drop.Reason reason(long value) {
     return Drop.Reason.forNumber((int) (value & PARKED - 1));
   }
 

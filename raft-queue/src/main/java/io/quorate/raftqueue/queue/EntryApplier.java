@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CancelTransaction;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.EndHold;
@@ -25,14 +26,24 @@ final class EntryApplier {
   private final ShardState state;
   private final ApplyListener listener;
   private final MessageApplier messages;
+  private final StreamApplier streams;
 
-  EntryApplier(ShardState state, ApplyListener listener) {
+  private EntryApplier(ShardState state, ApplyListener listener, long timeMs) {
     this.state = state;
     this.listener = listener;
-    this.messages = new MessageApplier(state, listener);
+    this.streams = new StreamApplier(state, listener, timeMs);
+    this.messages = new MessageApplier(state, listener, streams);
   }
 
-  void apply(Run run) {
+  static void apply(Batch batch, ShardState state, ApplyListener listener) {
+    EntryApplier applier = new EntryApplier(state, listener, batch.getTimeMs());
+    for (Run run : batch.getRunsList()) {
+      applier.apply(run);
+    }
+    applier.streams.endEntry();
+  }
+
+  private void apply(Run run) {
     if (!run.hasSession()) {
       run.getOperationsList().forEach(this::apply);
       return;
@@ -75,7 +86,9 @@ final class EntryApplier {
           queue.setHadConsumer(operation.getSetHadConsumer().getHadConsumer());
         }
       }
-      case CREATE_QUEUE -> state.createQueue(operation.getCreateQueue().getQueueId());
+      case CREATE_QUEUE ->
+          state.createQueue(
+              operation.getCreateQueue().getQueueId(), operation.getCreateQueue().getStream());
       case CLOSE_QUEUE -> {
         QueueState queue = state.reach(operation.getCloseQueue().getQueueId());
         if (queue != null) {
@@ -100,6 +113,13 @@ final class EntryApplier {
       case END_HOLD -> applyEndHold(operation.getEndHold());
       case CANCEL_TRANSACTION -> applyCancel(operation.getCancelTransaction());
       case PARK_LETTERS -> messages.applyPark(operation.getParkLetters());
+      case APPEND -> {
+        return streams.applyAppend(operation.getAppend());
+      }
+      case STORE_OFFSET -> {
+        return streams.applyStoreOffset(operation.getStoreOffset(), false);
+      }
+      case RETAIN -> streams.applyRetain(operation.getRetain());
       case KIND_NOT_SET -> throw new IllegalStateException("log operation of unknown kind");
     }
     return Outcome.ACCEPTED;
@@ -114,15 +134,15 @@ final class EntryApplier {
     if (transaction.getRefused()) {
       return Outcome.REFUSED;
     }
-    if (cancelled
-        || !transaction.getOperationsList().stream()
-            .allMatch(part -> messages.takes(part.getEnqueue()))) {
+    if (cancelled || !transaction.getOperationsList().stream().allMatch(this::canCommit)) {
       listener.onRefused(transaction.getOperationsList());
       return Outcome.REFUSED;
     }
     for (Operation operation : transaction.getOperationsList()) {
       if (operation.hasEnqueue()) {
         messages.applyEnqueue(operation.getEnqueue(), true);
+      } else if (operation.hasStoreOffset()) {
+        streams.applyStoreOffset(operation.getStoreOffset(), true);
       } else {
         apply(operation);
       }
@@ -131,8 +151,15 @@ final class EntryApplier {
     return Outcome.ACCEPTED;
   }
 
+  /** Only apply knows whether a producer or a named consumer was replaced. */
+  private boolean canCommit(Operation part) {
+    return part.hasStoreOffset()
+        ? streams.check(part.getStoreOffset()) == Outcome.ACCEPTED
+        : messages.takes(part.getEnqueue());
+  }
+
   private void applyOutgoing(Outgoing outgoing) {
-    QueueState outbox = state.createQueue(outgoing.getQueueId());
+    QueueState outbox = state.createQueue(outgoing.getQueueId(), false);
     long position = outbox.messages().append(MessageStore.content(outgoing.getMessage(), 1));
     outbox.makeLetter(position, Outbox.STORED_REASON, state.lettersAbove());
     listener.of(outbox).onLetterAdded(outbox, position);

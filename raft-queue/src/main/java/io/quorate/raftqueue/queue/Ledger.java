@@ -39,6 +39,7 @@ public final class Ledger {
     REPLACED(Side.LEFT),
     DELIVERY_LIMIT(Side.LEFT),
     PURGED(Side.LEFT),
+    RETENTION(Side.LEFT),
     QUEUE_DELETED(Side.LEFT),
     DEAD_LETTERED(Side.LEFT),
     DEAD_LETTER_CYCLE(Side.LEFT),
@@ -88,6 +89,7 @@ public final class Ledger {
         case REJECTED -> REJECTED;
         case REFUSED -> REFUSED;
         case REPLACED -> REPLACED;
+        case ACKED -> ACKED;
       };
     }
   }

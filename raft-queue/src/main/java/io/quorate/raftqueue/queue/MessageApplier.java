@@ -14,6 +14,7 @@ import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.stream.StreamState;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +24,12 @@ final class MessageApplier {
 
   private final ShardState state;
   private final ApplyListener listener;
+  private final StreamApplier streams;
 
-  MessageApplier(ShardState state, ApplyListener listener) {
+  MessageApplier(ShardState state, ApplyListener listener, StreamApplier streams) {
     this.state = state;
     this.listener = listener;
+    this.streams = streams;
   }
 
   /**
@@ -84,6 +87,12 @@ final class MessageApplier {
       if (enqueue.hasForwarder()) {
         queue.producers().take(enqueue.getForwarder());
       }
+      outcome = outcome == Outcome.REFUSED ? outcome : Outcome.ACCEPTED;
+      StreamState stream = queue.stream();
+      if (stream != null) {
+        streams.append(queue, stream, enqueue.getMessage(), Item.of(enqueue));
+        continue;
+      }
       long position = queue.messages().append(content);
       state.ledger().add(queue.id(), Item.of(enqueue), 1);
       if (!isSetAside) {
@@ -93,7 +102,6 @@ final class MessageApplier {
         setValue(queue, Column.KEY, position, placement.getGroup());
       }
       listener.of(queue).onEnqueued(queue, position);
-      outcome = outcome == Outcome.REFUSED ? outcome : Outcome.ACCEPTED;
     }
     return outcome;
   }
@@ -137,7 +145,8 @@ final class MessageApplier {
     for (int i = 0; i < ack.getPositionsCount(); i++) {
       long position = ack.getPositions(i);
       boolean isLetter = queue.isDeadLetter(position);
-      if (remove(queue, position, item) && !isLetter) {
+      boolean isHistory = isLetter && queue.letterReason(position) == Drop.Reason.ACKED;
+      if (remove(queue, position, isHistory ? Item.ACKED : item) && !isLetter) {
         listener.of(queue).onAcked(queue, position);
       }
     }
@@ -232,7 +241,7 @@ final class MessageApplier {
   void applyClose(QueueState queue, CloseQueue close) {
     queue.close(close.getIfNextPosition());
     if (close.hasRequest() && queue.closed()) {
-      long enqueuedSince = queue.messages().nextPosition() - close.getNextPosition();
+      long enqueuedSince = queue.nextPosition() - close.getNextPosition();
       addResult(close.getRequest(), close.getReady() + enqueuedSince);
     }
   }

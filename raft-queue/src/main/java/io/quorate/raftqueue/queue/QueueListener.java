@@ -36,4 +36,10 @@ public interface QueueListener {
   default void onPurged(QueueState queue, long messages) {}
 
   default void onWatermarkRaised(QueueState queue) {}
+
+  /** A stream has taken records. Its segments have them when the entry ends. */
+  default void onAppended(QueueState queue, int records, long bytes) {}
+
+  /** A {@code Retain} was applied to a stream. */
+  default void onRetained(QueueState queue) {}
 }

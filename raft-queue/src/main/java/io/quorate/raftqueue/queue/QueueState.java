@@ -8,7 +8,10 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.Digest;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.StreamState;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The replicated state of one queue. Only {@link ShardState} changes it. */
 @SuppressWarnings("EnumOrdinal") // snapshots have the counts in the order of Removal
@@ -16,6 +19,7 @@ public final class QueueState {
 
   private final long id;
   private final QueueMessages messages;
+  private final @Nullable StreamState stream;
   private final Digest digest;
   private long deliveryWatermark;
   private boolean hadConsumer;
@@ -32,9 +36,15 @@ public final class QueueState {
   private final long[] dropped = new long[Removal.values().length];
 
   QueueState(
-      QueueRecord record, QueueMessages messages, Digest digest, Annotations.Total annotated) {
+      QueueRecord record,
+      QueueMessages messages,
+      Segments segments,
+      Digest digest,
+      Annotations.Total annotated) {
     this.id = record.getQueueId();
     this.messages = messages;
+    this.stream =
+        record.hasStream() ? new StreamState(id, record.getStream(), segments, digest) : null;
     this.digest = digest;
     this.deliveryWatermark = record.getDeliveryWatermark();
     this.hadConsumer = record.getHadConsumer();
@@ -65,6 +75,9 @@ public final class QueueState {
     for (long count : dropped) {
       record.addDropped(count);
     }
+    if (stream != null) {
+      record.setStream(stream.toRecord());
+    }
     return record.build();
   }
 
@@ -78,6 +91,16 @@ public final class QueueState {
 
   public QueueMessages messages() {
     return messages;
+  }
+
+  /** Null unless it is a stream, whose {@link #messages} stay empty. */
+  public @Nullable StreamState stream() {
+    return stream;
+  }
+
+  /** 1 more than the messages that it has taken; of a stream, than the records. */
+  public long nextPosition() {
+    return stream == null ? messages.nextPosition() : stream.nextOffset() + 1;
   }
 
   /** Messages up to this position may have been delivered, none beyond it. */
@@ -131,7 +154,20 @@ public final class QueueState {
     long skipped = Math.max(0, above - lastLetter);
     skippedLetters += skipped;
     lastLetter += skipped + 1;
-    messages.setValue(Column.DEAD_LETTER, position, DeadLetter.value(lastLetter, reason));
+    boolean isHistory = reason == Drop.Reason.ACKED;
+    if (isHistory) {
+      skippedLetters++;
+      messages.setValue(Column.HISTORY, position, 1);
+    }
+    Drop.Reason stored = isHistory ? Drop.Reason.EXPIRED : reason;
+    messages.setValue(Column.DEAD_LETTER, position, DeadLetter.value(lastLetter, stored));
+  }
+
+  /** Why the message at a position is a letter. */
+  public Drop.Reason letterReason(long position) {
+    return messages.value(Column.HISTORY, position) != 0
+        ? Drop.Reason.ACKED
+        : DeadLetter.reason(messages.value(Column.DEAD_LETTER, position));
   }
 
   /** Parks a dead letter; false if there is none at the position, or it is parked. */
@@ -194,11 +230,14 @@ public final class QueueState {
   /** Closes it, unless a message was enqueued since the leader read {@code ifNextPosition}. */
   void close(long ifNextPosition) {
     digest.add(-hash());
-    closed |= ifNextPosition == 0 || ifNextPosition == messages.nextPosition();
+    closed |= ifNextPosition == 0 || ifNextPosition == nextPosition();
     digest.add(hash());
   }
 
   void delete() {
+    if (stream != null) {
+      stream.delete();
+    }
     producers.clear();
     annotations.removeIf(position -> true);
     digest.add(-hash());

@@ -14,7 +14,9 @@ public enum Removal {
   /** A limit has refused it when it was published. */
   REFUSED(Drop.Reason.LENGTH),
   /** A later message with its routing key has replaced it in a last-value queue. */
-  REPLACED(Drop.Reason.LENGTH);
+  REPLACED(Drop.Reason.LENGTH),
+  /** A consumer has acked it, and the queue keeps a history. */
+  ACKED(Drop.Reason.ACKED);
 
   /** Released formats and RabbitMQ's {@code x-death} have only these reasons. */
   private final Drop.Reason stored;
@@ -28,6 +30,7 @@ public enum Removal {
       case EXPIRED -> EXPIRED;
       case LENGTH -> drop.getReplaced() ? REPLACED : OVER_LENGTH;
       case DELIVERY_LIMIT -> DELIVERY_LIMIT;
+      case ACKED -> ACKED;
       case REJECTED, UNRECOGNIZED -> REJECTED;
     };
   }

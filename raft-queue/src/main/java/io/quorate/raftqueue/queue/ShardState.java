@@ -3,14 +3,16 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.QueueRecord;
-import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SessionRecord;
 import io.quorate.log.v1.SnapshotHeader;
+import io.quorate.log.v1.StreamRecord;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -47,7 +49,11 @@ public final class ShardState {
   private final List<QueueState> outboxes = new ArrayList<>();
 
   private final MessageStore store;
+  private final Segments segments;
   private int level;
+
+  /** The records that the streams keep. */
+  private long streamRecords;
 
   /** See {@code Batch.departed_nodes}. */
   private int departedNodes;
@@ -60,11 +66,18 @@ public final class ShardState {
     this(Pages.NONE);
   }
 
+  /** A state whose streams keep no records. */
+  public ShardState(Pages pages) {
+    this(pages, Segments.NONE);
+  }
+
   /**
    * @param pages where messages are paged out to; for this state alone, closed by the owner
+   * @param segments where the records of streams go
    */
-  public ShardState(Pages pages) {
+  public ShardState(Pages pages, Segments segments) {
     this.store = new MessageStore(pages);
+    this.segments = segments;
   }
 
   public MessageStore store() {
@@ -91,9 +104,9 @@ public final class ShardState {
     return quarantines;
   }
 
-  /** How many messages the queues have, without those in outboxes. */
+  /** How many messages the queues and streams have, without those in outboxes. */
   public long messageCount() {
-    long count = store.messages();
+    long count = store.messages() + streamRecords;
     for (QueueState outbox : outboxes) {
       count -= outbox.messages().count();
     }
@@ -158,10 +171,7 @@ public final class ShardState {
       batch.getQuarantinesList().forEach(quarantines::record);
     }
     departedNodes = Math.max(departedNodes, batch.getDepartedNodes());
-    EntryApplier applier = new EntryApplier(this, listener);
-    for (Run run : batch.getRunsList()) {
-      applier.apply(run);
-    }
+    EntryApplier.apply(batch, this, listener);
   }
 
   /** The queue at which {@link #apply} has thrown an exception; empty if it was at none. */
@@ -188,9 +198,19 @@ public final class ShardState {
     }
   }
 
-  QueueState createQueue(long id) {
+  /** Records have entered a stream, or left it. */
+  void countStreamRecords(long id, Item item, long records) {
+    ledger.add(id, item, records);
+    streamRecords += item.side() == Ledger.Side.ENTERED ? records : -records;
+  }
+
+  QueueState createQueue(long id, boolean isStream) {
     if (!queues.containsKey(id)) {
-      restoreQueue(QueueRecord.newBuilder().setQueueId(id).setNextPosition(1).build());
+      QueueRecord.Builder record = QueueRecord.newBuilder().setQueueId(id).setNextPosition(1);
+      if (isStream) {
+        record.setStream(StreamRecord.getDefaultInstance());
+      }
+      restoreQueue(record.build());
     }
     return Objects.requireNonNull(reach(id));
   }
@@ -201,6 +221,10 @@ public final class ShardState {
     if (queue != null) {
       listener.onQueueDeleted(queue);
       ledger.add(id, Item.QUEUE_DELETED, queue.messages().count());
+      StreamState stream = queue.stream();
+      if (stream != null) {
+        countStreamRecords(id, Item.QUEUE_DELETED, stream.records());
+      }
       outboxes.remove(queue);
       queue.delete();
       store.deleteQueue(queue.messages());
@@ -243,9 +267,11 @@ public final class ShardState {
         new QueueState(
             record,
             store.createQueue(record.getQueueId(), record.getNextPosition()),
+            segments,
             store.digest(),
             annotated);
     queues.put(queue.id(), queue);
+    streamRecords += record.getStream().getNextOffset() - record.getStream().getFirstOffset();
     if (Outbox.isOutbox(queue.id())) {
       outboxes.add(queue);
     }

@@ -107,6 +107,16 @@ final class GuardedListener implements ApplyListener, QueueListener {
   }
 
   @Override
+  public void onAppended(QueueState queue, int records, long bytes) {
+    guard(() -> leader.of(queue).onAppended(queue, records, bytes));
+  }
+
+  @Override
+  public void onRetained(QueueState queue) {
+    guard(() -> leader.of(queue).onRetained(queue));
+  }
+
+  @Override
   public void onCloseDecided(QueueState queue) {
     guard(() -> leader.onCloseDecided(queue));
   }

@@ -12,6 +12,7 @@ import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.SnapshotReader;
 import io.quorate.raftqueue.queue.storage.SnapshotWriter;
+import io.quorate.raftqueue.stream.Segments;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -111,17 +112,25 @@ public final class ShardSnapshot implements AutoCloseable {
     return read(in, Pages.NONE, state -> {});
   }
 
+  /** Reads a snapshot into a state whose streams keep no further records. */
+  public static ShardState read(InputStream in, Pages pages, Consumer<ShardState> progress)
+      throws IOException {
+    return read(in, pages, Segments.NONE, progress);
+  }
+
   /**
    * Reads a snapshot.
    *
    * @param pages of the new state; has the snapshot's page files
+   * @param segments of the new state; has the segments that the snapshot lists
    * @param progress called after each record; may page out
    * @throws IOException if the snapshot is incomplete or damaged
    * @throws io.quorate.raftqueue.api.ReleaseException if this release cannot read its level
    */
-  public static ShardState read(InputStream in, Pages pages, Consumer<ShardState> progress)
+  public static ShardState read(
+      InputStream in, Pages pages, Segments segments, Consumer<ShardState> progress)
       throws IOException {
-    ShardState state = new ShardState(pages);
+    ShardState state = new ShardState(pages, segments);
     SnapshotReader messages = new SnapshotReader(state.store());
     SnapshotHeader header = SnapshotHeader.getDefaultInstance();
     for (long records = 0; ; records++) {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue;
 
 import com.google.protobuf.ByteString;
+import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CancelTransaction;
 import io.quorate.log.v1.CloseQueue;
@@ -21,9 +22,11 @@ import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.RequestId;
+import io.quorate.log.v1.Retain;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SetHadConsumer;
+import io.quorate.log.v1.StoreOffset;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Feedback;
@@ -57,8 +60,14 @@ final class BatchMaker {
     END_HOLD,
     CANCEL,
     PARK,
-    RECOVER
+    RECOVER,
+    APPEND,
+    STORE_OFFSET,
+    RETAIN
   }
+
+  /** The queue with this id is a stream. */
+  static final int STREAM = 4;
 
   /**
    * @param session 0 for the leader's own, else a node
@@ -98,16 +107,18 @@ final class BatchMaker {
     return Batch.newBuilder().setLevel(Release.THIS.maxLevel());
   }
 
-  /** Two sessions and two queues, so that most steps find something to work on. */
+  /** Two sessions, two queues and a stream, so that most steps find something to work on. */
   private void bootstrap() {
     for (int id = 1; id <= 2; id++) {
       add(new Step(Kind.OPEN, id, 0, List.of(1), List.of(), false));
       add(new Step(Kind.CREATE, 0, 0, List.of(id), List.of(), false));
     }
+    add(new Step(Kind.CREATE, 0, 0, List.of(STREAM), List.of(), false));
   }
 
   private void close() {
-    batches.add(open.build());
+    // The clocks of leaders differ, so the time also goes back.
+    batches.add(open.setTimeMs(10L * batches.size() + bodies % 3 * 20).build());
     open = newBatch();
   }
 
@@ -124,7 +135,8 @@ final class BatchMaker {
           case OPEN, WATERMARK, CONSUMED, END, PURGE, CREATE, DELETE, FORGET -> true;
           case DROP, PARK, RECOVER -> true;
           case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE -> step.session() == 0;
-          case TRANSACTION, HOLD, END_HOLD, CANCEL -> step.session() == 0;
+          case TRANSACTION, HOLD, END_HOLD, CANCEL, APPEND, STORE_OFFSET, RETAIN ->
+              step.session() == 0;
         };
     if (leaders) {
       open.addRunsBuilder().addOperations(operation(step));
@@ -181,8 +193,26 @@ final class BatchMaker {
     List<Long> positions = step.positions().stream().map(Integer::longValue).toList();
     long queue = step.queues().get(0);
     long position = positions.isEmpty() ? 0 : positions.get(0);
+    long stream = position % 8 == 7 ? queue : STREAM;
     Operation.Builder operation = Operation.newBuilder();
     switch (step.kind()) {
+      case APPEND -> operation.setAppend(append(position, positions.size()).setQueueId(stream));
+      case STORE_OFFSET -> {
+        StoreOffset.Builder store =
+            StoreOffset.newBuilder()
+                .setQueueId(stream)
+                .setName("c" + positions.size() % 2)
+                .setOffset(position % 2)
+                .setForget(position % 5 == 4);
+        operation.setStoreOffset(queue == 1 ? store : store.setExpectedOffset(position % 3 - 1));
+      }
+      case RETAIN ->
+          operation.setRetain(
+              Retain.newBuilder()
+                  .setQueueId(stream)
+                  .setFirstOffset(position * queue)
+                  .setSegmentBytes(positions.size() % 4 * 70)
+                  .setClose(position % 3 == 0));
       case ENQUEUE ->
           operation.setEnqueue(
               Enqueue.newBuilder()
@@ -221,6 +251,9 @@ final class BatchMaker {
         if (position % 2 == 0) {
           transaction.setId(transactionId(position));
         }
+        if (positions.size() % 3 == 2) {
+          transaction.addOperations(operation(step.of(Kind.STORE_OFFSET)));
+        }
         operation.setTransaction(transaction);
       }
       case HOLD ->
@@ -252,7 +285,7 @@ final class BatchMaker {
               Drop.newBuilder()
                   .setQueueId(queue)
                   .addAllPositions(positions)
-                  .setReason(Drop.Reason.forNumber((int) position % 4))
+                  .setReason(Drop.Reason.forNumber((int) position % 5))
                   .setReplaced(position % 8 == 1)
                   .setDeadLetter(position % 3 == 0)
                   .setFeedback(feedback(positions)));
@@ -297,7 +330,9 @@ final class BatchMaker {
                   .setQueueId(queue)
                   .addAllPositions(LongStream.rangeClosed(1, position + 3).boxed().toList())
                   .setResume(positions.size() % 2 == 0));
-      case CREATE, RECOVER -> operation.setCreateQueue(CreateQueue.newBuilder().setQueueId(queue));
+      case CREATE, RECOVER ->
+          operation.setCreateQueue(
+              CreateQueue.newBuilder().setQueueId(queue).setStream(queue == STREAM));
       case DELETE -> operation.setDeleteQueue(DeleteQueue.newBuilder().setQueueId(queue));
       case OPEN -> {
         int node = Math.max(1, step.session());
@@ -315,6 +350,26 @@ final class BatchMaker {
                   .setUpToSequence(position));
     }
     return operation.build();
+  }
+
+  /** Every third entry is a sub-batch. The ids of a reference often overlap earlier ones. */
+  private Append.Builder append(long firstId, int more) {
+    Append.Builder append = Append.newBuilder().setEntryCount(1 + more);
+    for (int i = 0; i <= more; i++) {
+      byte body = (byte) ++bodies;
+      boolean isBatch = bodies % 3 == 0;
+      byte[] entry =
+          isBatch
+              ? new byte[] {-128, 0, 2, 0, 0, 0, 1, 0, 0, 0, 1, body}
+              : new byte[] {0, 0, 0, 1, body};
+      append
+          .setEntries(append.getEntries().concat(ByteString.copyFrom(entry)))
+          .setRecordCount(append.getRecordCount() + (isBatch ? 2 : 1));
+      if (more % 3 != 0) {
+        append.setReference("r" + more % 3).addIds(firstId + i);
+      }
+    }
+    return firstId % 2 == 0 ? append : append.addFilterHashes((int) firstId % 3);
   }
 
   private static Producer.Builder producer(long position, long epoch) {
@@ -347,6 +402,7 @@ final class BatchMaker {
     return Message.newBuilder()
         .setExchange(number % 2 == 0 ? "" : "amq.topic")
         .setRoutingKey("key" + number)
+        .setFilterHash(number % 3)
         .setProperties(ByteString.copyFrom(new byte[] {0, 0}))
         .setBody(ByteString.copyFromUtf8("body " + number))
         .build();

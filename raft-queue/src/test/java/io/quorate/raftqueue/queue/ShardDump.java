@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toMap;
 import io.quorate.log.v1.RefusedOperation;
 import io.quorate.log.v1.RequestResult;
 import io.quorate.log.v1.SessionRecord;
+import io.quorate.log.v1.StreamRecord;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Column;
@@ -46,7 +47,8 @@ public record ShardDump(
       long count,
       long bytes,
       List<Long> dropped,
-      List<MessageDump> messages) {}
+      List<MessageDump> messages,
+      StreamRecord stream) {}
 
   /** One message. */
   public record MessageDump(
@@ -93,7 +95,8 @@ public record ShardDump(
               queue.messages().count(),
               queue.messages().bytes(),
               queue.toRecord().getDroppedList(),
-              messages));
+              messages,
+              queue.toRecord().getStream()));
     }
     return new ShardDump(
         sessions, queues, state.store().bytes(), state.ledger().toRecord(), state.digest());

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.queue;
 
+import com.google.protobuf.ByteString;
+import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.DeliveredMessages;
@@ -14,6 +16,8 @@ import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.RequestId;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
+import io.quorate.log.v1.StoreOffset;
+import io.quorate.log.v1.StreamRecord;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Annotation;
@@ -21,6 +25,9 @@ import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.stream.MemorySegments;
+import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -42,6 +49,7 @@ final class ShardModel {
     final Message body;
     Placement placement;
     long letter;
+    boolean isHistory;
     int returns;
     long failures;
     final Map<String, Annotation> annotations = new LinkedHashMap<>();
@@ -85,6 +93,7 @@ final class ShardModel {
     boolean hadConsumer;
     boolean closed;
     long letters;
+    @Nullable StreamModel stream;
 
     /** The numbers taken, by producer. */
     final Map<String, Set<Long>> taken = new TreeMap<>();
@@ -92,7 +101,11 @@ final class ShardModel {
     /** The highest epoch of each producer. */
     final Map<String, Long> epochs = new TreeMap<>();
 
-    final Long[] dropped = {0L, 0L, 0L, 0L, 0L, 0L};
+    final Long[] dropped = {0L, 0L, 0L, 0L, 0L, 0L, 0L};
+
+    long nextPosition() {
+      return stream == null ? next : stream.next + 1;
+    }
 
     Set<Long> numbers(Producer producer) {
       return taken.computeIfAbsent(producer.getName(), name -> new TreeSet<>());
@@ -126,6 +139,7 @@ final class ShardModel {
   private final Map<String, Long> ledger = new HashMap<>();
   private long departedNodes;
   private int level;
+  private long now;
 
   private Feedback kept(Feedback feedback) {
     return level >= 2 ? feedback : Feedback.getDefaultInstance();
@@ -144,6 +158,7 @@ final class ShardModel {
 
   void apply(Batch batch) {
     level = Math.max(level, batch.getLevel());
+    now = batch.getTimeMs();
     departedNodes = Math.max(departedNodes, batch.getDepartedNodes());
     for (Run run : batch.getRunsList()) {
       for (Operation operation : run.getOperationsList()) {
@@ -161,6 +176,7 @@ final class ShardModel {
         }
       }
     }
+    queues.values().stream().filter(q -> q.stream != null).forEach(q -> q.stream.endBlock());
   }
 
   private @Nullable OpenSession find(Session session) {
@@ -185,7 +201,10 @@ final class ShardModel {
         Queue queue = queues.get(operation.getAck().getQueueId());
         if (queue != null) {
           DeliveredMessages ack = operation.getAck();
+          int withHistory = queue.messages.size();
+          queue.messages.removeIf(m -> m.isHistory && ack.getPositionsList().contains(m.position));
           int before = queue.messages.size();
+          count(ack.getQueueId(), "acked", withHistory - before);
           queue.messages.removeIf(m -> ack.getPositionsList().contains(m.position));
           List<String> reasons =
               List.of(
@@ -213,11 +232,37 @@ final class ShardModel {
           }
         }
       }
-      case CREATE_QUEUE -> queues.putIfAbsent(operation.getCreateQueue().getQueueId(), new Queue());
+      case CREATE_QUEUE -> {
+        Queue queue = new Queue();
+        queue.stream = operation.getCreateQueue().getStream() ? new StreamModel() : null;
+        queues.putIfAbsent(operation.getCreateQueue().getQueueId(), queue);
+      }
+      case APPEND -> {
+        return append(operation.getAppend());
+      }
+      case STORE_OFFSET -> {
+        Outcome outcome = check(operation.getStoreOffset());
+        if (outcome == Outcome.ACCEPTED) {
+          store(operation.getStoreOffset());
+        }
+        return outcome;
+      }
+      case RETAIN -> {
+        long id = operation.getRetain().getQueueId();
+        StreamModel stream = queues.getOrDefault(id, new Queue()).stream;
+        if (stream != null) {
+          long before = stream.first;
+          stream.retain(operation.getRetain());
+          count(id, "retention", stream.first - before);
+        }
+      }
       case DELETE_QUEUE -> {
         long id = operation.getDeleteQueue().getQueueId();
         Queue queue = queues.remove(id);
         count(id, "queue_deleted", queue == null ? 0 : queue.messages.size());
+        if (queue != null && queue.stream != null) {
+          count(id, "queue_deleted", queue.stream.next - queue.stream.first);
+        }
       }
       case PARK_LETTERS -> {
         ParkLetters park = operation.getParkLetters();
@@ -261,12 +306,14 @@ final class ShardModel {
       case CLOSE_QUEUE -> {
         Queue queue = queues.get(operation.getCloseQueue().getQueueId());
         long next = operation.getCloseQueue().getIfNextPosition();
-        if (queue != null && (next == 0 || next == queue.next)) {
+        if (queue != null && (next == 0 || next == queue.nextPosition())) {
           queue.closed = true;
         }
         if (queue != null && queue.closed) {
           CloseQueue close = operation.getCloseQueue();
-          addResult(close.getRequest(), close.getReady() + queue.next - close.getNextPosition());
+          addResult(
+              close.getRequest(),
+              close.getReady() + queue.nextPosition() - close.getNextPosition());
         }
       }
       case OPEN_SESSION -> {
@@ -282,12 +329,18 @@ final class ShardModel {
         if (cancelled
             || transaction.getRefused()
             || transaction.getOperationsList().stream()
-                .anyMatch(part -> isFenced(part.getEnqueue()))) {
+                .anyMatch(
+                    part ->
+                        part.hasStoreOffset()
+                            ? check(part.getStoreOffset()) != Outcome.ACCEPTED
+                            : isFenced(part.getEnqueue()))) {
           return Outcome.REFUSED;
         }
         for (Operation part : transaction.getOperationsList()) {
           if (part.hasEnqueue()) {
             enqueue(part.getEnqueue(), true);
+          } else if (part.hasStoreOffset()) {
+            store(part.getStoreOffset());
           } else {
             apply(part);
           }
@@ -347,10 +400,12 @@ final class ShardModel {
             continue;
           }
           boolean isReplaced = drop.getReplaced() && drop.getReason() == Drop.Reason.LENGTH;
-          queue.dropped[isReplaced ? 5 : drop.getReason().getNumber()]++;
+          boolean isAcked = drop.getReason() == Drop.Reason.ACKED;
+          queue.dropped[isAcked ? 6 : isReplaced ? 5 : drop.getReason().getNumber()]++;
           if (drop.getDeadLetter()) {
             message.add(kept(drop.getFeedback()));
-            message.letter = nextLetter(queue, drop.getReasonValue());
+            message.letter = nextLetter(queue, isAcked ? 0 : drop.getReasonValue());
+            message.isHistory = isAcked;
           } else {
             queue.messages.remove(message);
             List<String> reasons =
@@ -358,7 +413,8 @@ final class ShardModel {
                     "expired",
                     drop.getReplaced() ? "replaced" : "length_limit",
                     "delivery_limit",
-                    "rejected");
+                    "rejected",
+                    "acked");
             count(drop.getQueueId(), reasons.get(drop.getReasonValue()), 1);
           }
         }
@@ -396,10 +452,58 @@ final class ShardModel {
         accepted = true;
         producers(enqueue).forEach(queue::take);
         count(id, enqueue.hasForwarder() ? "transaction" : "published", 1);
-        queue.messages.add(new QueuedMessage(queue.next++, enqueue.getMessage(), placement));
+        if (queue.stream != null) {
+          queue.stream.append(enqueue.getMessage(), now);
+        } else {
+          queue.messages.add(new QueuedMessage(queue.next++, enqueue.getMessage(), placement));
+        }
       }
     }
     return refused ? Outcome.REFUSED : accepted ? Outcome.ACCEPTED : Outcome.UNROUTED;
+  }
+
+  private Outcome append(Append append) {
+    long id = append.getQueueId();
+    Queue queue = queues.get(id);
+    if (queue == null || queue.closed) {
+      count(id, "no_queue", append.getRecordCount());
+      return Outcome.UNROUTED;
+    }
+    if (queue.stream == null) {
+      count(id, "refused", append.getRecordCount());
+      return Outcome.REFUSED;
+    }
+    int taken = queue.stream.append(append, now);
+    count(id, "published", taken);
+    count(id, "duplicate", append.getRecordCount() - taken);
+    return Outcome.ACCEPTED;
+  }
+
+  private Outcome check(StoreOffset store) {
+    Queue queue = queues.get(store.getQueueId());
+    if (queue == null || queue.closed) {
+      return Outcome.UNROUTED;
+    }
+    return queue.stream != null && queue.stream.allows(store) ? Outcome.ACCEPTED : Outcome.REFUSED;
+  }
+
+  private void store(StoreOffset store) {
+    queues.get(store.getQueueId()).stream.store(store);
+  }
+
+  /** The segment files of all streams. */
+  Map<MemorySegments.Name, ByteString> files() {
+    Map<MemorySegments.Name, ByteString> files = new HashMap<>();
+    queues.forEach(
+        (id, queue) -> {
+          if (queue.stream != null) {
+            queue
+                .stream
+                .files()
+                .forEach((first, bytes) -> files.put(new MemorySegments.Name(id, first), bytes));
+          }
+        });
+    return files;
   }
 
   private static List<Producer> producers(Enqueue enqueue) {
@@ -470,7 +574,8 @@ final class ShardModel {
         message.placement.getReadyAtMs(),
         (long) message.placement.getPriority(),
         message.placement.getGroup(),
-        message.failures);
+        message.failures,
+        message.isHistory ? 1L : 0L);
   }
 
   private static long digest(long queue, String producer, long epoch, Set<Long> numbers) {
@@ -559,6 +664,13 @@ final class ShardModel {
         bytes += size;
       }
       all += bytes;
+      StreamRecord stream = StreamRecord.getDefaultInstance();
+      if (queue.stream != null) {
+        stream = queue.stream.toRecord();
+        Digest fromScratch = new Digest();
+        StreamState unused = new StreamState(entry.getKey(), stream, Segments.NONE, fromScratch);
+        digest += fromScratch.value();
+      }
       queueDumps.put(
           entry.getKey(),
           new ShardDump.QueueDump(
@@ -569,7 +681,8 @@ final class ShardModel {
               messages.size(),
               bytes,
               List.of(queue.dropped),
-              messages));
+              messages,
+              stream));
     }
     return new ShardDump(sessionDumps, queueDumps, all, ledger, digest);
   }

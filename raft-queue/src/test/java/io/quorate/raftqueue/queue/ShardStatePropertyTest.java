@@ -10,12 +10,15 @@ import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.queue.BatchMaker.Kind;
 import io.quorate.raftqueue.queue.BatchMaker.Step;
 import io.quorate.raftqueue.queue.storage.MemoryPages;
+import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.StoredMessages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
+import io.quorate.raftqueue.stream.MemorySegments;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -62,6 +65,9 @@ class ShardStatePropertyTest {
             Tuple.of(3, Kind.TRANSACTION),
             Tuple.of(2, Kind.HOLD),
             Tuple.of(2, Kind.END_HOLD),
+            Tuple.of(4, Kind.APPEND),
+            Tuple.of(2, Kind.STORE_OFFSET),
+            Tuple.of(2, Kind.RETAIN),
             Tuple.of(1, Kind.CANCEL));
     Arbitrary<Integer> skews =
         Arbitraries.frequency(
@@ -70,7 +76,7 @@ class ShardStatePropertyTest {
             kinds,
             Arbitraries.integers().between(0, 2),
             skews,
-            Arbitraries.integers().between(1, 3).list().ofMinSize(1).ofMaxSize(3),
+            Arbitraries.integers().between(1, BatchMaker.STREAM).list().ofMinSize(1).ofMaxSize(3),
             Arbitraries.integers().between(1, 25).list().ofMaxSize(6),
             Arbitraries.of(true, false))
         .as(Step::new)
@@ -80,12 +86,14 @@ class ShardStatePropertyTest {
 
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void doesWhatTheModelDoes(@ForAll("steps") List<Step> steps) {
-    ShardState state = new ShardState();
+    MemorySegments files = new MemorySegments();
+    ShardState state = new ShardState(Pages.NONE, files);
     ShardModel model = new ShardModel();
     for (Batch batch : BatchMaker.batches(steps)) {
       state.apply(batch, ApplyListener.NONE);
       model.apply(batch);
       assertThat(ShardDump.of(state)).isEqualTo(model.dump());
+      assertThat(files.files()).isEqualTo(model.files());
       assertThat(state.ledger().balance()).isEqualTo(state.messageCount());
     }
   }
@@ -138,6 +146,38 @@ class ShardStatePropertyTest {
         .forEach(batch -> restored.apply(batch, ApplyListener.NONE));
     assertThat(ShardDump.of(restored)).isEqualTo(ShardDump.of(straight));
     assertThat(ShardDump.of(before)).isEqualTo(ShardDump.of(straight));
+  }
+
+  /** The files are as some later entry has left them, or as the snapshot has forced them. */
+  @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
+  void aReplayAfterACrashGivesTheSameSegments(
+      @ForAll("steps") List<Step> steps,
+      @ForAll @IntRange(max = 100) int percent,
+      @ForAll @IntRange(max = 60) int entriesUntilCrash,
+      @ForAll boolean isPowerCut)
+      throws IOException {
+    List<Batch> batches = BatchMaker.batches(steps);
+    int cut = batches.size() * percent / 100;
+    MemorySegments files = new MemorySegments();
+    ShardState before = new ShardState(Pages.NONE, files);
+    batches.subList(0, cut).forEach(batch -> before.apply(batch, ApplyListener.NONE));
+    InputStream snapshot = new ByteArrayInputStream(bytes(ShardSnapshot.capture(before, cut)));
+    files.force();
+    List<Batch> rest = batches.subList(cut, batches.size());
+    rest.stream()
+        .limit(entriesUntilCrash)
+        .forEach(batch -> before.apply(batch, ApplyListener.NONE));
+    if (isPowerCut) {
+      files.cutPower();
+    }
+
+    ShardState restored = ShardSnapshot.read(snapshot, Pages.NONE, files, state -> {});
+    rest.forEach(batch -> restored.apply(batch, ApplyListener.NONE));
+
+    ShardModel model = new ShardModel();
+    batches.forEach(model::apply);
+    assertThat(files.files()).isEqualTo(model.files());
+    assertThat(restored.messageCount()).isEqualTo(restored.ledger().balance());
   }
 
   /**

@@ -237,7 +237,7 @@ final class Oracle implements ApplyListener, QueueListener {
           case REPLACED -> rules.lastValue() && isReplaced(message);
           case DELIVERY_LIMIT -> message.requeues > rules.deliveryLimit();
           case REJECTED -> fromClient && !message.ackRequestedBy.isEmpty();
-          case REFUSED -> false;
+          case REFUSED, ACKED -> false;
         };
     sim.check(valid, message.tag(), "dropped without a reason: %s", reason);
     sim.check(

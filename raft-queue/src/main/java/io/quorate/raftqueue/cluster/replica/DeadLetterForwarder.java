@@ -231,6 +231,7 @@ public final class DeadLetterForwarder {
       case EXPIRED -> "expired";
       case LENGTH -> "maxlen";
       case DELIVERY_LIMIT -> "delivery_limit";
+      case ACKED -> "acked";
       case REJECTED, UNRECOGNIZED -> "rejected";
     };
   }

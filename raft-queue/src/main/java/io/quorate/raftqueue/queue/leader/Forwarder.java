@@ -287,7 +287,7 @@ abstract class Forwarder {
               queue.id(),
               DeadLetter.number(key),
               DeadLetter.number(listed.firstKey()),
-              DeadLetter.reason(key),
+              Objects.requireNonNull(queue.state()).letterReason(letter.position()),
               Objects.requireNonNull(queue.state())
                   .withFeedback(letter.position(), message.message()));
       send(forwarded, fate -> onForwarded(key, fate));

@@ -21,5 +21,10 @@ public enum Column {
    */
   KEY,
   /** How many deliveries from this queue have failed. From level 2 on. */
-  FAILURES
+  FAILURES,
+  /**
+   * 1 for a letter to the queue's history: {@link #DEAD_LETTER} has no room for a fifth reason.
+   * From level 2 on.
+   */
+  HISTORY
 }

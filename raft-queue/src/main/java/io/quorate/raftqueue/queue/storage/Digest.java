@@ -16,6 +16,7 @@ public final class Digest {
   private static final long PRODUCER = 0x50;
   private static final long TRANSACTION = 0x54;
   private static final long RESULT = 0x55;
+  private static final long STREAM = 0x56;
 
   private long sum;
 
@@ -67,6 +68,11 @@ public final class Digest {
   /** The hash of what a shard knows of a transaction. */
   public static long transaction(int node, long incarnation, long number, long value) {
     return mix(mix(mix(TRANSACTION + ((long) node << 8)) + incarnation) + number) * 31 + mix(value);
+  }
+
+  /** The hash of a pair of numbers in a part of a stream's state. */
+  public static long stream(long id, int part, long first, long second) {
+    return mix(mix(mix(mix(STREAM + ((long) part << 8)) + id) + first) + second);
   }
 
   /** The finalizer of SplitMix64: each bit of the result depends on each bit of the value. */

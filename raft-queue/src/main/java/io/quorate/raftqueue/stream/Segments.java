@@ -1,0 +1,38 @@
+package io.quorate.raftqueue.stream;
+
+import io.quorate.raftqueue.api.Block;
+
+/**
+ * The segment files of a shard's streams, as apply sees them. A segment is named by its stream and
+ * its first offset. The thread that owns the state calls it, and must not wait for the disk.
+ *
+ * <p>A replay of the log repeats the calls: it writes the same bytes to the same places, also in
+ * files that were deleted since, and deletes files that are gone.
+ */
+public interface Segments {
+
+  /** Keeps nothing: for states that nobody reads streams from. */
+  Segments NONE =
+      new Segments() {
+        @Override
+        public void append(long streamId, long segment, long position, Block block) {}
+
+        @Override
+        public void delete(long streamId, long segment) {}
+
+        @Override
+        public void deleteStream(long streamId) {}
+      };
+
+  /**
+   * Writes a block. It must be forced to disk before a snapshot that was captured later counts.
+   *
+   * @param position in the file, in bytes; 0 begins the segment
+   */
+  void append(long streamId, long segment, long position, Block block);
+
+  /** Retention has removed all records of a segment. */
+  void delete(long streamId, long segment);
+
+  void deleteStream(long streamId);
+}
