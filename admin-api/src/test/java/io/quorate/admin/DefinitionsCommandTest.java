@@ -92,7 +92,7 @@ class DefinitionsCommandTest {
     Files.writeString(
         file,
         """
-        {"queues": [{"vhost": "/", "name": "log", "type": "stream"}, {"vhost": "/", "name": "jobs"}]}
+        {"queues": [{"vhost": "/", "name": "log", "type": "ring"}, {"vhost": "/", "name": "jobs"}]}
         """);
     TestCluster.Result refused = quorate("definitions", "import", file.toString());
     assertThat(refused.code()).isEqualTo(1);

@@ -823,10 +823,10 @@ class HttpApiTest {
 
     String impossible =
         "{\"queues\":[{\"name\":\"log\",\"vhost\":\"/\",\"durable\":true,"
-            + "\"arguments\":{\"x-queue-type\":\"stream\"}}]}";
+            + "\"arguments\":{\"x-queue-type\":\"ring\"}}]}";
     HttpResponse<String> refused = send("POST", "definitions", impossible);
     assertThat(refused.statusCode()).isEqualTo(400);
-    assertThat(refused.body()).contains("nothing was imported", "stream");
+    assertThat(refused.body()).contains("nothing was imported", "ring");
     assertThat(send("DELETE", "queues/%2F/defined").statusCode()).isEqualTo(204);
   }
 

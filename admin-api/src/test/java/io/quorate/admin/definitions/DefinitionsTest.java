@@ -215,10 +215,10 @@ class DefinitionsTest {
     assertThat(cluster.catalog.queues()).isEmpty();
   }
 
-  private static final String WITH_STREAM =
+  private static final String WITH_UNKNOWN_TYPES =
       """
       {"queues": [
-        {"vhost": "/", "name": "log", "durable": true, "arguments": {"x-queue-type": "stream"}},
+        {"vhost": "/", "name": "log", "durable": true, "arguments": {"x-queue-type": "ring"}},
         {"vhost": "/", "name": "jobs", "durable": true, "type": "quorum"},
         {"vhost": "/", "name": 5}],
        "exchanges": [{"vhost": "/", "name": "recent", "type": "x-recent-history"}],
@@ -227,20 +227,20 @@ class DefinitionsTest {
 
   @Test
   void everythingRefusedIsReportedAndNothingChanges() {
-    ImportReport report = read(WITH_STREAM, APPLY);
+    ImportReport report = read(WITH_UNKNOWN_TYPES, APPLY);
     assertThat(report.isApplied()).isFalse();
     assertThat(report.refused())
         .containsExactly(
             "queues[2]: invalid 'name': expected a text, got 5 (line 4)",
             "exchange 'recent' in vhost '/': unknown exchange type 'x-recent-history' (line 5)",
-            "invalid arg 'x-queue-type' for queue 'log' in vhost '/': received the value 'stream'"
-                + " of type 'longstr', expected 'classic' or 'quorum' (line 2)");
+            "invalid arg 'x-queue-type' for queue 'log' in vhost '/': received the value 'ring'"
+                + " of type 'longstr', expected 'classic', 'quorum' or 'stream' (line 2)");
     assertThat(cluster.requests).isZero();
   }
 
   @Test
   void theRestIsImportedOnRequest() {
-    ImportReport report = read(WITH_STREAM, new Options(null, false, true));
+    ImportReport report = read(WITH_UNKNOWN_TYPES, new Options(null, false, true));
     assertThat(report.isApplied()).isTrue();
     assertThat(report.refused()).hasSize(3);
     assertThat(report.warnings())

@@ -184,7 +184,7 @@ class ChannelErrorsTest {
         mistake(
             406,
             MethodType.QUEUE_DECLARE,
-            "expected 'classic' or 'quorum'",
+            "expected 'classic', 'quorum' or 'stream'",
             (c, n) -> c.queueDeclare(n, true, false, false, Map.of("x-queue-type", "heap"))),
         mistake(
             406,

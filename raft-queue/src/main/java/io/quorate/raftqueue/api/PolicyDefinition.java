@@ -46,8 +46,8 @@ public record PolicyDefinition(
           "target-group-size");
 
   /**
-   * Keys of RabbitMQ for federation and streams, which Quorate does not have. From level 2 on they
-   * are valid and have no effect, as those of {@link #WITHOUT_EFFECT}.
+   * Keys of RabbitMQ for federation and for the tuning of streams, which Quorate does not have.
+   * From level 2 on they are valid and have no effect, as those of {@link #WITHOUT_EFFECT}.
    */
   public static final Set<String> OF_MISSING_FEATURES =
       Set.of(
@@ -55,13 +55,29 @@ public record PolicyDefinition(
           "federation-upstream-set",
           "federation-upstream-pattern",
           "initial-cluster-size",
-          "max-age",
           "stream-filter-size-bytes",
           "stream-max-segment-size-bytes");
 
   /** As in RabbitMQ, a policy with one of these keys applies to no queue but a stream. */
   private static final Set<String> OF_STREAMS_ONLY =
       Set.of("initial-cluster-size", "max-age", "stream-max-segment-size-bytes");
+
+  /**
+   * Names the stream that keeps the acked messages of a queue. It is no argument of queues, since
+   * who may declare a queue need not be allowed to write to that stream.
+   */
+  public static final String HISTORY_STREAM = "history-stream";
+
+  /** Keys of queues that no row of {@link QueueArgument} marks as such. */
+  private static final Set<String> OF_QUEUES_ONLY =
+      Set.of(
+          "ha-mode",
+          "ha-params",
+          "ha-promote-on-failure",
+          "ha-promote-on-shutdown",
+          "ha-sync-mode",
+          "target-group-size",
+          HISTORY_STREAM);
 
   /** The order in which policies are tried. */
   public static final Comparator<PolicyDefinition> ORDER =
@@ -72,5 +88,22 @@ public record PolicyDefinition(
   /** Whether a policy with these keys passes over all classic and quorum queues. */
   public static boolean isForStreams(Set<String> keys) {
     return !Collections.disjoint(keys, OF_STREAMS_ONLY);
+  }
+
+  /**
+   * Whether it can apply to a queue of a type. As in RabbitMQ, one key that does not fit rules that
+   * out: a length limit that is meant for queues must not remove the records of a stream.
+   */
+  public boolean fits(QueueType type) {
+    return type == QueueType.STREAM
+        ? settings.keySet().stream().noneMatch(PolicyDefinition::isOfQueuesOnly)
+        : !isForStreams(settings.keySet());
+  }
+
+  private static boolean isOfQueuesOnly(String key) {
+    QueueArgument row = QueueArgument.find("x-" + key);
+    return row == null
+        ? OF_QUEUES_ONLY.contains(key)
+        : row != QueueArgument.VERSION && !row.isOf(QueueType.STREAM);
   }
 }

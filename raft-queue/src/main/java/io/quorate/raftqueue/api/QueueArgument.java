@@ -62,9 +62,9 @@ public enum QueueArgument {
   MASTER_LOCATOR("queue-master-locator", Values.ANY, Use.PLACEMENT),
   INITIAL_GROUP_SIZE("quorum-initial-group-size", atLeast(1), Use.PLACEMENT),
   TARGET_GROUP_SIZE("quorum-target-group-size", Values.ANY, Use.PLACEMENT),
-  MAX_AGE("max-age", Values.ANY, Use.OF_STREAMS),
-  MAX_SEGMENT_SIZE("stream-max-segment-size-bytes", Values.ANY, Use.OF_STREAMS),
-  INITIAL_CLUSTER_SIZE("initial-cluster-size", Values.ANY, Use.OF_STREAMS);
+  MAX_AGE("max-age", Values.AGE, Use.OF_STREAMS, Merge.LOWEST_AGE),
+  MAX_SEGMENT_SIZE("stream-max-segment-size-bytes", atLeast(0), Use.OF_STREAMS),
+  INITIAL_CLUSTER_SIZE("initial-cluster-size", atLeast(1), Use.OF_STREAMS);
 
   /** What an argument does, and who can set it. */
   public enum Use {
@@ -78,7 +78,7 @@ public enum QueueArgument {
     PROPERTY,
     /** It chooses the replicas of a new queue; a later declaration can have another value. */
     PLACEMENT,
-    /** Only streams have it, so a new queue with this argument is refused. */
+    /** Only streams have it, so a new queue of another type is refused with it. */
     OF_STREAMS
   }
 
@@ -88,6 +88,8 @@ public enum QueueArgument {
     LOWEST,
     /** The lowest number; 0 means no limit. */
     LOWEST_ABOVE_0,
+    /** The shortest {@link StreamAge}. */
+    LOWEST_AGE,
     ARGUMENT,
     POLICY,
     /** The argument for a classic queue, else the policy. */
@@ -103,6 +105,8 @@ public enum QueueArgument {
   public record Values(Class<?> type, long min, long max, List<Object> choices, String text) {
     static final Values ANY = new Values(Object.class, 0, 0, List.of(), "any value");
     static final Values STRING = new Values(String.class, 0, 0, List.of(), "a string");
+    public static final Values AGE =
+        new Values(String.class, 0, Long.MAX_VALUE, List.of(), StreamAge.EXPECTED);
     static final Values BOOLEAN = new Values(Boolean.class, 0, 0, List.of(), "a boolean");
     static final Values INTEGER =
         new Values(Number.class, Long.MIN_VALUE, Long.MAX_VALUE, List.of(), "an integer");
@@ -166,6 +170,20 @@ public enum QueueArgument {
     return use;
   }
 
+  /** False for an argument of streams and a queue, and for one of queues and a stream. */
+  public boolean isOf(QueueType type) {
+    return switch (this) {
+      case TYPE,
+          MAX_LENGTH_BYTES,
+          TRANSFORMATION,
+          LEADER_LOCATOR,
+          CONSUMER_TIMEOUT,
+          TARGET_GROUP_SIZE ->
+          true;
+      default -> (use == Use.OF_STREAMS) == (type == QueueType.STREAM);
+    };
+  }
+
   /** Why queues of a type cannot have this argument; null if they can. */
   public @Nullable String refusal(QueueType type) {
     return refusals.get(type);
@@ -192,7 +210,7 @@ public enum QueueArgument {
       case CONSUMER_TIMEOUT -> false;
       case MAX_IN_MEMORY_LENGTH, MAX_IN_MEMORY_BYTES -> type == QueueType.QUORUM;
       case MAX_PRIORITY, MODE, VERSION -> type == QueueType.CLASSIC;
-      default -> use != Use.PLACEMENT && use != Use.OF_STREAMS;
+      default -> use != Use.PLACEMENT && isOf(type);
     };
   }
 
@@ -202,7 +220,7 @@ public enum QueueArgument {
   }
 
   public boolean isPolicyKey(boolean ofOperator) {
-    return use == Use.LIMIT || (use == Use.SETTING && !ofOperator);
+    return use == Use.LIMIT || this == MAX_AGE || (use == Use.SETTING && !ofOperator);
   }
 
   /** The keys of a policy and an operator policy, sorted, each with the value that applies. */
@@ -237,6 +255,9 @@ public enum QueueArgument {
         merge == Merge.POLICY || (merge == Merge.ARGUMENT_IF_CLASSIC && type != QueueType.CLASSIC);
     Object own =
         isPolicyFirst ? prefer(merge, ofPolicy, declared) : prefer(merge, declared, ofPolicy);
+    if (type == QueueType.STREAM && ofPolicy != null && this != TRANSFORMATION) {
+      own = ofPolicy; // as in RabbitMQ, a policy can also lengthen the retention
+    }
     return isPolicyKey(true) ? prefer(merge, operatorPolicy.get(policyKey), own) : own;
   }
 
@@ -255,6 +276,10 @@ public enum QueueArgument {
   }
 
   private static long limitOf(Merge merge, @Nullable Object value) {
+    if (merge == Merge.LOWEST_AGE) {
+      long age = value instanceof String text ? StreamAge.parseMs(text) : StreamAge.INVALID;
+      return age == StreamAge.INVALID ? QueueSettings.UNLIMITED : age;
+    }
     long least = merge == Merge.LOWEST_ABOVE_0 ? 1 : 0;
     return value instanceof Number number && number.longValue() >= least
         ? number.longValue()

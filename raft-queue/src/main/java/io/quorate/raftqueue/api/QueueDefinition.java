@@ -26,6 +26,10 @@ public record QueueDefinition(
     return String.valueOf(arguments.getOrDefault("x-queue-type", "classic"));
   }
 
+  public boolean isStream() {
+    return QueueType.STREAM.label().equals(arguments.get("x-queue-type"));
+  }
+
   /** Whether it only holds the id of an MQTT client. Figures of queues leave it out. */
   public boolean isClaim() {
     return name.startsWith(InternalQueues.MQTT_CLIENT);

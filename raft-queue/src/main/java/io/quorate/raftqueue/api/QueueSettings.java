@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param messageTtl how long a message may stay in the queue
  * @param expires how long the queue may be unused
  * @param maxLength maximum ready messages
- * @param maxBytes maximum bytes of ready messages, bodies and properties
+ * @param maxBytes maximum bytes of ready messages, bodies and properties; of a stream, its segments
  * @param deadLetterExchange where messages go that the queue drops; null: nowhere
  * @param deadLetterRoutingKey null: the message's own keys
  * @param keepsDeadLetters whether a dead letter stays until a queue has taken it ({@code
@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param messageGroups whether one consumer at a time receives the messages of a group
  * @param transformation the steps that change messages for their consumers; null without any
  * @param lastValue whether a message replaces the one before it with the same routing key
+ * @param maxAgeMs how long a stream keeps a record
+ * @param historyStream the stream that gets the acked messages of a queue; null: none
  */
 public record QueueSettings(
     long messageTtl,
@@ -49,7 +51,9 @@ public record QueueSettings(
     int defaultPriority,
     boolean messageGroups,
     @Nullable String transformation,
-    boolean lastValue) {
+    boolean lastValue,
+    long maxAgeMs,
+    @Nullable String historyStream) {
 
   public static final long UNLIMITED = Long.MAX_VALUE;
 
@@ -111,7 +115,9 @@ public record QueueSettings(
         groups ? 0 : type.defaultPriority,
         groups && !single,
         text.apply(QueueArgument.TRANSFORMATION),
-        Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE)));
+        Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE)),
+        limit.applyAsLong(QueueArgument.MAX_AGE),
+        policy.get(PolicyDefinition.HISTORY_STREAM) instanceof String name ? name : null);
   }
 
   /** How long a consumer may keep a message; {@code ownMs} is 0 unless it has a timeout itself. */

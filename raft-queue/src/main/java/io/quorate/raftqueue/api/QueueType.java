@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /** The values of {@code x-queue-type}, and the defaults in which the types differ. */
 public enum QueueType {
   CLASSIC("classic", "classic_queues", QueueSettings.UNLIMITED, 0, 0),
-  QUORUM("quorum", "quorum_queues", 20, 31, 4);
+  QUORUM("quorum", "quorum_queues", 20, 31, 4),
+  STREAM("stream", "streams", QueueSettings.UNLIMITED, 0, 0);
 
   private final String label;
   private final String policyTarget;

@@ -75,8 +75,9 @@ final class ChangeChecks {
   private CatalogOperation encodeSupported(CatalogChange change, CatalogState state) {
     RequestCheck.require(change, transformationProblem);
     if (!hasVerdicts(state) && change instanceof CatalogChange.DeclareQueue declare) {
-      // Release 0.1.0 refused them before the log, so the rules of level 1 let them pass.
-      CommandResult.Refused refused = QueueArguments.checkStreamArguments(declare);
+      // Release 0.1.0 refused the arguments of streams before the log, so the rules of level 1 let
+      // them pass.
+      CommandResult.Refused refused = StreamArguments.checkNames(declare);
       if (refused != null) {
         throw refused.toException();
       }

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,28 +76,35 @@ final class Policies {
     if (policies.isEmpty() || queue.isInternal()) {
       return null;
     }
-    String ofType = QueueType.of(queue.arguments()).policyTarget();
-    return find(queue.vhost(), queue.name(), operator, List.of("all", "queues", ofType));
+    QueueType type = QueueType.of(queue.arguments());
+    List<String> targets = List.of("all", "queues", type.policyTarget());
+    return find(
+        queue.vhost(),
+        queue.name(),
+        operator,
+        policy -> targets.contains(policy.appliesTo()) && policy.fits(type));
   }
 
   /** The alternate exchange that the policy of an exchange names, or null. */
   @Nullable String alternateExchange(ExchangeDefinition exchange) {
     PolicyDefinition policy =
-        find(exchange.vhost(), exchange.name(), false, List.of("all", EXCHANGES));
+        find(
+            exchange.vhost(),
+            exchange.name(),
+            false,
+            one -> List.of("all", EXCHANGES).contains(one.appliesTo()));
     return policy != null && policy.settings().get(ExchangeNode.ALTERNATE) instanceof String name
         ? name
         : null;
   }
 
   private @Nullable PolicyDefinition find(
-      String vhost, String name, boolean operator, List<String> targets) {
+      String vhost, String name, boolean operator, Predicate<PolicyDefinition> canApply) {
     for (Policy policy : policies) {
       PolicyDefinition definition = policy.definition();
       if (definition.operator() == operator
           && definition.vhost().equals(vhost)
-          && targets.contains(definition.appliesTo())
-          && (targets.contains(EXCHANGES)
-              || !PolicyDefinition.isForStreams(definition.settings().keySet()))) {
+          && canApply.test(definition)) {
         BoundedPattern.Result result = policy.pattern().search(name);
         if (result != BoundedPattern.Result.NOT_FOUND) {
           // If it is undecided, this policy and any lower one could drop messages by mistake.

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.QueueArgument.Use;
 import io.quorate.raftqueue.api.QueueArgument.Values;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueType;
+import io.quorate.raftqueue.api.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.TableValues;
@@ -31,8 +32,10 @@ public final class QueueArguments {
 
   private QueueArguments() {}
 
-  static boolean isType(String name) {
-    return QueueType.find(name) != null;
+  /** Not streams: the broker's own durable queues, and most clients, need what queues can do. */
+  static boolean isDefaultType(String name) {
+    QueueType type = QueueType.find(name);
+    return type != null && type != QueueType.STREAM;
   }
 
   /** Whether the arguments change the rules of the queue. */
@@ -50,6 +53,11 @@ public final class QueueArguments {
           ? null
           : "expected the name of an exchange, got " + TableValues.describe(value);
     }
+    if (key.equals(PolicyDefinition.HISTORY_STREAM) && !operator) {
+      return value instanceof String name && !name.isEmpty()
+          ? null
+          : "expected the name of a stream, got " + TableValues.describe(value);
+    }
     if (PolicyDefinition.WITHOUT_EFFECT.contains(key)
         || PolicyDefinition.OF_MISSING_FEATURES.contains(key)) {
       return null;
@@ -64,7 +72,12 @@ public final class QueueArguments {
               .toList();
       return operator
           ? "not a limit, expected one of " + known
-          : "unknown key, expected " + ExchangeNode.ALTERNATE + " or one of " + known;
+          : "unknown key, expected "
+              + ExchangeNode.ALTERNATE
+              + ", "
+              + PolicyDefinition.HISTORY_STREAM
+              + " or one of "
+              + known;
     }
     return isValid(row.validPolicyValues(), value)
         ? null
@@ -130,22 +143,11 @@ public final class QueueArguments {
     return problem == null ? null : invalid(command, QueueArgument.TRANSFORMATION, problem);
   }
 
-  /** Refuses the arguments that only streams have. */
-  static @Nullable Refused checkStreamArguments(DeclareQueue command) {
-    for (String name : command.arguments().keySet()) {
-      QueueArgument row = QueueArgument.find(name);
-      if (row != null && row.use() == Use.OF_STREAMS) {
-        return invalid(command, row, "it is for streams, and there are no streams");
-      }
-    }
-    return null;
-  }
-
   /** Refuses invalid values, and properties that a queue of its type cannot have. */
   static @Nullable Refused check(DeclareQueue command) {
-    Refused ofStreams = checkStreamArguments(command);
-    if (ofStreams != null) {
-      return ofStreams;
+    Refused misplaced = StreamArguments.checkNames(command);
+    if (misplaced != null) {
+      return misplaced;
     }
     Map<String, Object> arguments = command.arguments();
     QueueType type = QueueType.of(arguments);
@@ -153,8 +155,11 @@ public final class QueueArguments {
       QueueArgument row = QueueArgument.find(argument.getKey());
       if (row != null && row.isChecked(type) && !isValid(row.validValues(), argument.getValue())) {
         String received = TableValues.describe(argument.getValue());
+        String cause = row == QueueArgument.MAX_AGE ? "invalid_max_age: " : "";
         return invalid(
-            command, row, "received " + received + ", expected " + row.validValues().text());
+            command,
+            row,
+            cause + "received " + received + ", expected " + row.validValues().text());
       }
     }
     if (arguments.containsKey(QueueArgument.DEAD_LETTER_ROUTING_KEY.label())
@@ -188,12 +193,20 @@ public final class QueueArguments {
     if (command.name().startsWith(SERVER_NAMED)) {
       return Refusals.precondition("Cannot declare a server-named queue for type " + type.label());
     }
-    if (command.durable() && !command.exclusive()) {
-      return null;
+    boolean isStream = type == QueueType.STREAM;
+    if (isStream && command.autoDelete()) {
+      return invalidProperty(command, "auto-delete");
     }
+    if (command.exclusive() || !command.durable()) {
+      return invalidProperty(command, command.exclusive() ? "exclusive-owner" : "non-durable");
+    }
+    return isStream ? StreamArguments.checkTuning(command.arguments()) : null;
+  }
+
+  private static Refused invalidProperty(DeclareQueue command, String property) {
     return Refusals.precondition(
         "invalid property '"
-            + (command.exclusive() ? "exclusive-owner" : "non-durable")
+            + property
             + "' for "
             + Refusals.queue(command.vhost(), command.name()));
   }
@@ -211,6 +224,9 @@ public final class QueueArguments {
   private static boolean isValid(Values valid, @Nullable Object value) {
     if (!valid.choices().isEmpty()) {
       return valid.choices().stream().anyMatch(choice -> TableValues.same(choice, value));
+    }
+    if (valid.equals(Values.AGE)) {
+      return value instanceof String text && StreamAge.parseMs(text) != StreamAge.INVALID;
     }
     if (valid.type() != Number.class) {
       return valid.type() == Object.class || valid.type().isInstance(value);

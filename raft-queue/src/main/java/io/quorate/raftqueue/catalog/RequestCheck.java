@@ -77,7 +77,7 @@ public final class RequestCheck {
 
   private static @Nullable Refused checkVhost(VhostDefinition vhost) {
     String type = vhost.defaultQueueType();
-    return type == null || QueueArguments.isType(type)
+    return type == null || QueueArguments.isDefaultType(type)
         ? checkLimits("vhost", vhost.name(), vhost.limits(), VHOST_LIMITS)
         : Refusals.precondition(
             "invalid default queue type of vhost '%s': expected classic or quorum, got %s"

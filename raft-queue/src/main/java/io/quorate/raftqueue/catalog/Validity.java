@@ -96,7 +96,7 @@ final class Validity {
       QueueDefinition queue = queue(state, c.id());
       return queue == null
           ? Refusals.precondition("this node does not know queue " + c.id() + "; try again")
-          : QueueArguments.check(QueueCommands.declaration(queue.withArguments(c.arguments())));
+          : checkArguments(queue, queue.withArguments(c.arguments()));
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       return checkExchange(c.exchange());
     } else if (change instanceof CatalogChange.PutPolicy c) {
@@ -108,6 +108,11 @@ final class Validity {
     }
     BindingDefinition binding = binding(change);
     return binding == null ? null : Refusals.checkRoutingKey(binding.routingKey());
+  }
+
+  private static @Nullable Refused checkArguments(QueueDefinition before, QueueDefinition after) {
+    Refused refused = StreamArguments.checkChange(before, after);
+    return refused == null ? QueueArguments.check(QueueCommands.declaration(after)) : refused;
   }
 
   private static @Nullable Refused checkQueue(DeclareQueue command) {

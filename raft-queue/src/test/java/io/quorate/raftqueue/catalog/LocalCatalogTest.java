@@ -64,7 +64,7 @@ class LocalCatalogTest {
                 queue("/", "new", Map.of()),
                 bind,
                 bind,
-                queue("/", "stream", Map.of("x-queue-type", "stream")),
+                queue("/", "ring", Map.of("x-queue-type", "ring")),
                 queue("/", "old", Map.of("x-max-length", 1)),
                 queue("none", "new", Map.of())));
     assertThat(effects)
@@ -78,7 +78,7 @@ class LocalCatalogTest {
             "true",
             "true",
             "false",
-            "invalid arg 'x-queue-type' for queue 'stream' in vhost '/'",
+            "invalid arg 'x-queue-type' for queue 'ring' in vhost '/'",
             "inequivalent arg 'x-max-length' for queue 'old' in vhost '/'",
             "no vhost 'none'");
     assertThat(catalog.queues()).extracting(QueueDefinition::name).containsExactly("old");

@@ -157,7 +157,7 @@ class RefusalTextTest {
           x-max-length-bytes | an integer of at least 0
           x-delivery-limit | an integer
           x-single-active-consumer | a boolean
-          x-queue-type | 'classic' or 'quorum'
+          x-queue-type | 'classic', 'quorum' or 'stream'
           x-overflow | 'drop-head', 'reject-publish' or 'reject-publish-dlx'
           """)
   void queueArgumentsOfTheWrongType(String name, String expected) {

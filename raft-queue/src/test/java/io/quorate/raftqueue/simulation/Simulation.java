@@ -487,7 +487,9 @@ final class Simulation implements AutoCloseable {
         rules.defaultPriority(),
         rules.messageGroups(),
         null,
-        rules.lastValue());
+        rules.lastValue(),
+        rules.maxAgeMs(),
+        rules.historyStream());
   }
 
   static QueueSettings rule(
