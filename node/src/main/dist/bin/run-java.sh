@@ -15,8 +15,14 @@ trap 'report_unexpected_exit $?' EXIT
 
 # For a node, and for the run that trains its cache. With the default limits of inlining, the optimizing compiler copies Netty and protobuf into
 # each caller, and takes half of a small machine for minutes.
-# shellcheck disable=SC2034 # used by the scripts that source this file
-COMPILER_OPTIONS='-XX:FreqInlineSize=120 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9'
+COMPILER_OPTIONS='-XX:FreqInlineSize=120 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9 -XX:CompileCommand=quiet'
+# These packages run once for each log entry or read, and spend that time in the kernel. The first compiler is enough for them, and they were half
+# of the other one's work. A limit of one node makes it give up at once; a file of directives would do the same, but prints a line.
+for package in org.apache.ratis.server org.apache.ratis.proto org.apache.ratis.statemachine org.apache.ratis.thirdparty.io \
+  io.netty.channel io.netty.util io.netty.handler io.grpc io.micrometer sun.nio.ch java.util.concurrent java.util.stream jdk.internal.classfile \
+  io.quorate.link io.quorate.raftqueue.raft io.quorate.raftqueue.link io.quorate.raftqueue.cluster io.quorate.raftqueue.fitness; do
+  COMPILER_OPTIONS="$COMPILER_OPTIONS -XX:CompileCommand=MaxNodeLimit,$package*::*,1"
+done
 
 # Sets JAVA_FOUND, JAVA_VERSION_FOUND, JAVA_CLASS_PATH and AOT_CACHE, the file of the AOT cache for this Java and this build; empty if none is wanted.
 choose_java() {

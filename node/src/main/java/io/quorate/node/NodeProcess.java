@@ -3,7 +3,6 @@ package io.quorate.node;
 import ch.qos.logback.classic.LoggerContext;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
-import io.quorate.node.lifecycle.CompilerPriority;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.MemoryRelease;
 import io.quorate.node.lifecycle.StartException;
@@ -44,7 +43,6 @@ final class NodeProcess {
         ProcessHandle.current().pid());
     configuration.describe().forEach(line -> LOG.info("  {}", line));
     configuration.warnings().forEach(line -> LOG.warn("{}", line));
-    CompilerPriority.lower();
     MemoryRelease.start();
     try (NodeAssembly node = NodeAssembly.start(configuration, stop)) {
       result = stop.join();
