@@ -12,6 +12,7 @@ import io.quorate.admin.v1.Usage;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +72,14 @@ final class NodeCommand extends CommandGroup {
     return (node.getReachable() ? "up" : "down")
         + (node.getState() == NodeState.NODE_STATE_ACTIVE
             ? ""
-            : ", " + EnumNames.of(node.getState()));
+            : ", " + EnumNames.of(node.getState()))
+        + (node.getState() == NodeState.NODE_STATE_STANDBY ? ", " + lag(node) : "");
+  }
+
+  private static String lag(Node node) {
+    return node.hasStandbyLagMs()
+        ? String.format(Locale.ROOT, "%.1f s behind", node.getStandbyLagMs() / 1e3)
+        : "not caught up";
   }
 
   private static String groups(List<Integer> groups) {

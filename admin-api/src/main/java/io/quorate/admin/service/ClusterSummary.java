@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Problem.Kind;
 import io.quorate.raftqueue.api.admin.Upgrade;
 import io.quorate.raftqueue.settings.FormerName;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -86,8 +87,12 @@ public final class ClusterSummary {
         .formatted(shards);
   }
 
-  private static Node node(ClusterStatus.Node node, List<Shard> groups) {
+  private Node node(ClusterStatus.Node node, List<Shard> groups) {
     Node.Builder reply = Node.newBuilder();
+    Duration lag = status.standbyLag(node.id());
+    if (lag != null) {
+      reply.setStandbyLagMs(lag.toMillis());
+    }
     Release release = node.release();
     if (release != null) {
       reply

@@ -72,7 +72,15 @@ public final class Maintenance {
           Reason.PRECONDITION_FAILED,
           "node " + node.id() + " was removed: start one with a new number");
     }
-    Membership changed = current.with(node.withState(state));
+    boolean isStandby = node.state() == Membership.State.STANDBY;
+    if (isStandby && state != Membership.State.LEAVING) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "node %d is a standby: it can be stopped or removed, and takes over with cluster.lost"
+              .formatted(node.id()));
+    }
+    // A standby node has nothing to give away, and one that leaves would get a vote in the catalog.
+    Membership changed = current.with(node.withState(isStandby ? Membership.State.REMOVED : state));
     if (changed.nodes().values().stream()
         .noneMatch(other -> other.state() == Membership.State.ACTIVE)) {
       throw new RefusedException(

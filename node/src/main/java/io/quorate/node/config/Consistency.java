@@ -87,6 +87,11 @@ final class Consistency {
       }
     }
     int id = configuration.get(NodeSettings.NODE_ID);
+    if (Boolean.parseBoolean(configuration.get(ClusterSettings.STANDBY))
+        && !configuration.joins()) {
+      problems.add(
+          "node.standby is set: expected cluster.join too, since a standby founds no cluster");
+    }
     if (configuration.joins() && !configuration.get(NodeSettings.CLUSTER_NODES).isEmpty()) {
       problems.add(
           "cluster.join and cluster.nodes are both set: expected one, since a node that joins"

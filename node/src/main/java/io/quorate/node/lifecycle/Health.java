@@ -1,6 +1,7 @@
 package io.quorate.node.lifecycle;
 
 import io.quorate.node.http.Page;
+import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -77,7 +78,7 @@ public final class Health {
     if (scope != null && !scope.equals(List.of("node"))) {
       return Page.text(400, "invalid scope: expected node, got " + String.join(", ", scope));
     }
-    List<String> problems = problems(scope == null ? clusterProblems() : catalogProblems());
+    List<String> problems = problems(scope == null ? clusterProblems() : servingProblems());
     return problems.isEmpty()
         ? Page.text(200, "ready")
         : Page.text(503, "not ready\n" + String.join("\n", problems));
@@ -110,8 +111,16 @@ public final class Health {
   }
 
   /** A node that is cut off from the majority knows no leader of the catalog. */
-  private List<String> catalogProblems() {
+  private List<String> servingProblems() {
     Member current = member;
+    if (current != null
+        && current.status.nodes().stream()
+            .anyMatch(
+                node ->
+                    node.id() == current.status.nodeId()
+                        && node.state() == Membership.State.STANDBY)) {
+      return List.of("the node is a standby, and serves no clients");
+    }
     boolean hasLeader =
         current != null
             && current.status.groups().stream()

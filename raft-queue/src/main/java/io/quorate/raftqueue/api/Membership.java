@@ -43,7 +43,9 @@ public record Membership(
     /** Gives its replicas to other nodes. */
     LEAVING,
     /** Has no replica and must not take part any more. Its number is not given again. */
-    REMOVED
+    REMOVED,
+    /** Has a copy of every group, but no vote, no leadership and no clients. From level 2 on. */
+    STANDBY
   }
 
   /**
@@ -129,18 +131,28 @@ public record Membership(
     return nodes.values().stream().filter(Node::isMember).map(Node::id).toList();
   }
 
-  /** The nodes that take part, also those that leave. */
+  /** The standby nodes, by number. */
+  public List<Integer> standbys() {
+    return nodes.values().stream()
+        .filter(node -> node.state() == State.STANDBY)
+        .map(Node::id)
+        .toList();
+  }
+
+  /** The nodes that take part, also those that leave and the standby nodes. */
   public List<Node> present() {
     return nodes.values().stream().filter(node -> node.state() != State.REMOVED).toList();
   }
 
   /**
    * The nodes that should have a replica of each group, the catalog ({@code -1}) first. That is on
-   * all nodes, so that those that leave know when they may stop.
+   * all nodes, so that those that leave know when they may stop. Without the {@link #standbys}.
    */
   public Map<Integer, List<Integer>> groups() {
     Map<Integer, List<Integer>> groups = new LinkedHashMap<>();
-    groups.put(CATALOG, present().stream().map(Node::id).toList());
+    groups.put(
+        CATALOG,
+        present().stream().filter(node -> node.state() != State.STANDBY).map(Node::id).toList());
     groups.putAll(shards);
     return groups;
   }

@@ -26,6 +26,7 @@ import io.quorate.raftqueue.cluster.health.FitnessMonitor;
 import io.quorate.raftqueue.cluster.health.Problems;
 import io.quorate.raftqueue.cluster.health.ReplicaReadiness;
 import io.quorate.raftqueue.cluster.health.SlowCluster;
+import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.login.Authenticator;
 import io.quorate.raftqueue.cluster.login.Tokens;
 import io.quorate.raftqueue.cluster.membership.LostNodes;
@@ -139,6 +140,7 @@ public final class ClusterMember implements AutoCloseable {
   final NodeAdmission admission;
   final MaintenanceTasks maintenance;
   final FitnessMonitor fitness;
+  final StandbyLag standbyLag;
   final NodeStart start = new NodeStart(this);
   private final CompletableFuture<Void> failed = new CompletableFuture<>();
 
@@ -215,13 +217,14 @@ public final class ClusterMember implements AutoCloseable {
     this.background = Executors.newScheduledThreadPool(2, DaemonThreads.named("quorate-cluster"));
     this.links = new NodeLinks(config.nodeId(), leaders);
     this.rpc = new NodeRpc(links);
-    this.usage = new PeerUsage(links, rpc, level::current);
 
     this.catalog =
         new LocalCatalog(
             catalogEvents::onQueueDeleted, ClusterSettings.catalogBytes(config.settings()));
     catalog.setDefaultQueueType(ClusterSettings.defaultQueueType(config.settings()));
     this.members = new Members(config, catalog);
+    this.usage = new PeerUsage(links, members, rpc);
+    this.standbyLag = new StandbyLag(config.nodeId(), members, groups, leaders, rpc);
     this.propagation =
         new PropagationTracker(
             this::catalogFollowers,
@@ -328,7 +331,7 @@ public final class ClusterMember implements AutoCloseable {
   /** The nodes for which the reply to a change of the catalog waits. */
   private Set<Integer> catalogFollowers() {
     Set<Integer> nodes = links.connectedFrontends();
-    nodes.removeIf(node -> status.isSittingOut(node, RaftGroup.CATALOG));
+    nodes.removeIf(node -> members.isStandby(node) || status.isSittingOut(node, RaftGroup.CATALOG));
     return nodes;
   }
 
@@ -399,7 +402,8 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Sets what learns that this node has been unfit for so long that its clients should move.
+   * Sets what learns that clients should use other nodes: this one has been unfit for long, or is a
+   * standby.
    *
    * @param listener receives the reason, and null when the node serves again. It must not block
    */

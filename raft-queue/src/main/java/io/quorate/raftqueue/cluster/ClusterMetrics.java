@@ -10,6 +10,8 @@ import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.shard.ReplicaStats;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 
@@ -32,6 +34,26 @@ final class ClusterMetrics {
     metrics.registerLimits(member.config.nodeId(), member.flowControl, member.diskAlarm);
     metrics.registerReplicas(member.replicas);
     metrics.registerLinks(member.links);
+    metrics.gauge(
+        "quorate.standby.lag.seconds",
+        "Time within which confirmed messages may be missing on a standby node",
+        member,
+        ClusterMetrics::standbyLagSeconds);
+  }
+
+  /** A standby node shows its own lag, and any other node the longest. */
+  private static double standbyLagSeconds(ClusterMember member) {
+    List<Integer> standbys = member.members.current().standbys();
+    int self = member.config.nodeId();
+    return (standbys.contains(self) ? List.of(self) : standbys)
+        .stream()
+            .mapToDouble(
+                node -> {
+                  Duration lag = member.standbyLag.of(node);
+                  return lag == null ? Double.POSITIVE_INFINITY : lag.toNanos() / 1e9;
+                })
+            .max()
+            .orElse(0);
   }
 
   private void registerLimits(int node, PublisherFlowControl flowControl, DiskAlarm diskAlarm) {

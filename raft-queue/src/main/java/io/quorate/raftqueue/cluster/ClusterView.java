@@ -18,6 +18,7 @@ import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.shard.ReplicaDigest;
 import io.quorate.raftqueue.shard.ShardReplica;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -90,6 +91,11 @@ final class ClusterView implements ClusterStatus {
       alarms.add(Alarm.DISK);
     }
     return alarms;
+  }
+
+  @Override
+  public @Nullable Duration standbyLag(int node) {
+    return member.standbyLag.of(node);
   }
 
   @Override

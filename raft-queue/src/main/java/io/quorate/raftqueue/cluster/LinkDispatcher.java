@@ -173,6 +173,7 @@ final class LinkDispatcher implements LinkListener {
         ping.putShardBytes(group, replica.stats().messageBytes());
       }
     }
+    member.standbyLag.report(ping);
     Ping sent = ping.build();
     member.diskSpace.read(member.config.nodeId(), sent);
     return sent;
@@ -180,7 +181,9 @@ final class LinkDispatcher implements LinkListener {
 
   @Override
   public void pinged(int node, Ping ping) {
-    member.flowControl.setAlarms(node, NodeAlarms.fromPing(ping));
+    member.flowControl.setAlarms(
+        node, member.members.isStandby(node) ? NodeAlarms.NONE : NodeAlarms.fromPing(ping));
+    member.standbyLag.read(node, ping);
     member.diskSpace.read(node, ping);
     member.raft.onPing(node, PeerLink.PING_MS);
     member.fitness.onPing(node, ping);

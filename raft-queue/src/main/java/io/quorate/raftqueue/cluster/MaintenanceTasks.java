@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.membership.LeaderBalancer;
 import io.quorate.raftqueue.fitness.DiskDemand;
 import io.quorate.raftqueue.limits.LimitSettings;
@@ -58,6 +59,10 @@ final class MaintenanceTasks {
     PacedTask.schedule(
         background, MEMORY_CHECK_MS, IDLE_CHECK_MS, "memory check", this::checkMemory);
     PacedTask.schedule(background, DISK_CHECK_MS, IDLE_CHECK_MS, "disk check", this::checkDisk);
+    if (member.members.isStandby(member.config.nodeId())) {
+      PeriodicTask.schedule(
+          background, StandbyLag.ASK_MS, "standby lag", member.standbyLag::askLeaders);
+    }
   }
 
   private void tick() {

@@ -101,6 +101,16 @@ public interface RaftGroup {
    */
   CompletableFuture<Void> changeMembers(List<Integer> expected, List<Integer> members);
 
+  /** Returns the nodes that get the log without being members: they never vote or lead. */
+  default List<Integer> listeners() {
+    return List.of();
+  }
+
+  /** As {@link #changeMembers}, for the {@link #listeners}. */
+  default CompletableFuture<Void> changeListeners(List<Integer> listeners) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("no listeners"));
+  }
+
   /**
    * Returns the role, the term, the log indexes and the members of this replica. There are no
    * members while they change.

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.raft;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * This node's replica of a group, as it is on disk before it starts.
@@ -10,9 +11,18 @@ import java.util.Set;
  * @param term term of its last entry
  * @param index index of its last entry
  * @param members the members as this replica knows them; during a change, the old and the new ones
+ * @param listeners the standby nodes that this replica knows
  * @param writtenMs when the log was last written, in milliseconds since 1970
  */
-public record StoredReplica(long term, long index, List<Set<Integer>> members, long writtenMs) {
+public record StoredReplica(
+    long term, long index, List<Set<Integer>> members, Set<Integer> listeners, long writtenMs) {
+
+  /** The nodes that may have a replica. */
+  public List<Integer> holders() {
+    return Stream.concat(members.stream().flatMap(Set::stream), listeners.stream())
+        .distinct()
+        .toList();
+  }
 
   /** Whether the group can elect a leader without some of its members. */
   public boolean hasMajorityWithout(Collection<Integer> lost) {

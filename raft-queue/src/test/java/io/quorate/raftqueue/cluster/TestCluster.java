@@ -79,16 +79,29 @@ final class TestCluster implements AutoCloseable {
 
   /** As {@link #join()}, with a given address and with a given time to ask the members. */
   int join(String host, int port, Duration limit) throws IOException {
+    return join(host, "127.0.0.1", port, limit, false);
+  }
+
+  /** As {@link #join()}, for a standby that listens on 127.0.0.1 and is reached at a host. */
+  int joinAsStandby(String host, int port) throws IOException {
+    return join(host, host, port, Duration.ofSeconds(30), true);
+  }
+
+  private int join(String host, String laterHost, int port, Duration limit, boolean isStandby)
+      throws IOException {
     String seeds =
         nodes.stream().map(node -> "127.0.0.1:" + node.raftPort()).collect(Collectors.joining(","));
     int id = nodes.size() + 1;
     ClusterJoin join = new ClusterJoin("test", "directory" + id, 0, host, port);
     SettingValues settings =
-        SettingValues.DEFAULTS.with(ClusterSettings.KEY, keyFile).with(ClusterSettings.JOIN, seeds);
+        SettingValues.DEFAULTS
+            .with(ClusterSettings.KEY, keyFile)
+            .with(ClusterSettings.JOIN, seeds)
+            .with(ClusterSettings.STANDBY, "" + isStandby);
     Path data = directory.resolve("node" + id);
     assertThat(join.run(settings, data, limit)).isEqualTo(id);
     assertThat(join.run(settings, data, limit)).isEqualTo(id);
-    nodes.add(new ClusterConfig.Node(id, "127.0.0.1", port));
+    nodes.add(new ClusterConfig.Node(id, laterHost, port));
     asked.put(id, seeds);
     start(id);
     return id;
@@ -131,6 +144,10 @@ final class TestCluster implements AutoCloseable {
     return members.keySet().stream()
         .map(id -> registries.get(id).get(name).gauge().value())
         .toList();
+  }
+
+  double gauge(int node, String name) {
+    return registries.get(node).get(name).gauge().value();
   }
 
   /** The value of a counter of a node. */
@@ -198,7 +215,7 @@ final class TestCluster implements AutoCloseable {
   void start(int id) throws IOException {
     List<ClusterConfig.Node> known = asked.containsKey(id) ? List.of(nodes.get(id - 1)) : nodes;
     ClusterConfig config =
-        ClusterConfig.of("test", id, known, directory(id))
+        new ClusterConfig("test", id, known, "127.0.0.1", directory(id), SettingValues.DEFAULTS)
             .with(ClusterSettings.SHARDS, 2)
             .with(ClusterSettings.KEY, keyFile)
             .with(ClusterSettings.JOIN, asked.getOrDefault(id, ""))

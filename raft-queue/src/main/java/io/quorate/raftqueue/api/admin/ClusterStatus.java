@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +24,14 @@ public interface ClusterStatus {
   /** Whether a node takes part and can be reached from this one. */
   default boolean isReachable(int node) {
     return nodes().stream().anyMatch(other -> other.id() == node && other.reachable());
+  }
+
+  /**
+   * How far a standby node is behind: it has everything that was confirmed longer ago. Null for
+   * other nodes, and until it has caught up once.
+   */
+  default @Nullable Duration standbyLag(int node) {
+    return null;
   }
 
   /** Whether an alarm of a node blocks the publishers of the cluster. */

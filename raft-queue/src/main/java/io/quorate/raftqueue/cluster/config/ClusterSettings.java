@@ -60,6 +60,14 @@ public final class ClusterSettings {
           "Name of the rack, room or availability zone of this node. The replicas of each "
               + "shard are spread over the zones.");
 
+  public static final Setting<String> STANDBY =
+      GROUP.declare(
+          "node.standby",
+          ValueTypes.oneOf("false", "true"),
+          "false",
+          "Whether this node joins as a standby, which has a copy of all data but serves no"
+              + " clients. The setting is ignored once the node has joined.");
+
   public static final Setting<Duration> REPLACE_AFTER =
       GROUP.declare(
           "cluster.replace-after",

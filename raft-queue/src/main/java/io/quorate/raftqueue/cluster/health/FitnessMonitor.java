@@ -87,14 +87,16 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
   private final Attendance attendance;
   private final Set<RaftGroup> satOut = new HashSet<>();
   private boolean hasStarted;
-  private boolean isTurningAway;
 
   private volatile @Nullable PacedTask ticks;
   private volatile FitnessReport report = FitnessReport.FIT;
   private volatile long reportedMs = nowMs() - Fitness.MIN_LIMIT_MS;
   private volatile DiskDemand diskDemand = DiskDemand.ALL;
-  private volatile Consumer<@Nullable String> clientListener = reason -> {};
   private volatile List<Problem> problems = List.of();
+
+  // Guarded by this.
+  private Consumer<@Nullable String> clientListener = reason -> {};
+  private @Nullable String turnedAway;
 
   /**
    * @param logger writes to the log, which may be on the disk that hangs
@@ -132,8 +134,18 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
   }
 
   /** See {@code ClusterMember.onTurningClientsAway}. */
-  public void setClientListener(Consumer<@Nullable String> listener) {
+  public synchronized void setClientListener(Consumer<@Nullable String> listener) {
     clientListener = listener;
+    if (turnedAway != null) {
+      listener.accept(turnedAway);
+    }
+  }
+
+  private synchronized void turnClientsAway(@Nullable String reason) {
+    if ((reason == null) != (turnedAway == null)) {
+      turnedAway = reason;
+      clientListener.accept(reason);
+    }
   }
 
   public void onPing(int other, Ping ping) {
@@ -230,10 +242,13 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
   }
 
   private void actOnLastingAilments(FitnessReport now) {
-    if (isTurningAway != attendance.isTurningClientsAway()) {
-      isTurningAway = !isTurningAway;
-      clientListener.accept(
-          isTurningAway ? "node %d is unfit: %s".formatted(node, describe(now)) : null);
+    if (parts.members().isStandby(node)) {
+      turnClientsAway("node %d is a standby".formatted(node));
+    } else {
+      turnClientsAway(
+          attendance.isTurningClientsAway()
+              ? "node %d is unfit: %s".formatted(node, describe(now))
+              : null);
     }
     if (attendance.isDiskLost()) {
       onFailed.accept(

@@ -53,6 +53,7 @@ public record ClusterJoin(String cluster, String directory, int node, String hos
     String keyFile = settings.get(ClusterSettings.KEY);
     ClusterKey key = keyFile.isEmpty() ? null : ClusterKey.read(Path.of(keyFile));
     String seeds = settings.get(ClusterSettings.JOIN);
+    boolean isStandby = Boolean.parseBoolean(settings.get(ClusterSettings.STANDBY));
     JoinRequest request =
         JoinRequest.newBuilder()
             .setCluster(cluster)
@@ -62,7 +63,9 @@ public record ClusterJoin(String cluster, String directory, int node, String hos
             .setRaftPort(port)
             .setZone(settings.get(ClusterSettings.ZONE))
             .setRelease(Release.THIS.version())
-            .setMinLevel(Release.THIS.minLevel())
+            .setStandby(isStandby)
+            // A member of release 0.1.0 would give the node a vote.
+            .setMinLevel(Math.max(Release.THIS.minLevel(), isStandby ? Release.LEVEL_2 : 0))
             .setMaxLevel(Release.THIS.maxLevel())
             .build();
     long end = System.nanoTime() + limit.toNanos();

@@ -174,7 +174,7 @@ public final class LostNodes {
   private Map<Integer, RecoveryReply> awaitOthers(
       Collection<StoredReplica> found, NodeLinks links, NodeRpc rpc) throws InterruptedException {
     Set<Integer> members = new TreeSet<>();
-    found.forEach(replica -> replica.members().forEach(members::addAll));
+    found.forEach(replica -> members.addAll(replica.holders()));
     Map<Integer, RecoveryReply> replies = new HashMap<>();
     while (true) {
       // Nodes that this one does not know yet as members may have connected.
@@ -271,7 +271,7 @@ public final class LostNodes {
         .setGroup(group)
         .setTerm(replica.term())
         .setIndex(replica.index())
-        .addAllMembers(replica.members().stream().flatMap(Set::stream).distinct().toList())
+        .addAllMembers(replica.holders())
         .build();
   }
 
@@ -349,6 +349,11 @@ public final class LostNodes {
     List<Integer> remaining = List.copyOf(replies.keySet());
     SortedMap<Integer, Membership.Node> changed = new TreeMap<>(current.nodes());
     changed.replaceAll((id, node) -> contains(id) ? node.withState(State.REMOVED) : node);
+    if (changed.values().stream().noneMatch(Membership.Node::isMember)) {
+      LOG.warn("no active node is left: the standby nodes take over");
+      changed.replaceAll(
+          (id, node) -> node.state() == State.STANDBY ? node.withState(State.ACTIVE) : node);
+    }
     SortedMap<Integer, List<Integer>> shards = new TreeMap<>(current.shards());
     Set<Integer> founding = new TreeSet<>(current.founding());
     shards.replaceAll(

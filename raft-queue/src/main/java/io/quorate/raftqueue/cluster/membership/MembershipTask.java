@@ -16,8 +16,6 @@ import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.replica.LocalGroups;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Each node connects to the others, and starts and deletes its replicas.
- *   <li>The leader of each group adds and removes one Raft member at a time.
+ *   <li>The leader of each group changes its Raft members: {@link GroupReconciler}.
  *   <li>The leader of the catalog plans which nodes should have the replicas.
  * </ul>
  */
@@ -57,9 +55,7 @@ public final class MembershipTask {
   private final Consumer<Membership.Node> connect;
   private final Runnable onRemoved;
   private final LevelTimer levelTimer;
-
-  /** Groups whose Raft members this node is changing. */
-  private final Set<Integer> changing = ConcurrentHashMap.newKeySet();
+  private final GroupReconciler reconciler;
 
   /** Shards that do not need the replica of this node any more, as their leaders say. */
   private final Set<Integer> unused = ConcurrentHashMap.newKeySet();
@@ -102,6 +98,7 @@ public final class MembershipTask {
     this.connect = connect;
     this.onRemoved = onRemoved;
     this.levelTimer = new LevelTimer(config.settings().get(ClusterSettings.UPGRADE_AFTER));
+    this.reconciler = new GroupReconciler(config.nodeId(), status::isReachable);
     setLocation(config.nodeId(), location(config));
   }
 
@@ -124,7 +121,16 @@ public final class MembershipTask {
     }
     followAsNode(current);
     if (current.version() > 0) { // else the configuration counts, which may be outdated
-      current.groups().forEach(this::followAsLeader);
+      List<Integer> standbys = standbysOf(current);
+      current
+          .groups()
+          .forEach(
+              (id, voters) -> {
+                RaftGroup group = groups.get(id);
+                if (group != null && isLeader(id)) {
+                  reconciler.step(group, voters, standbys);
+                }
+              });
     }
     if (!isLeader(RaftGroup.CATALOG)) {
       unreachableNanos.clear();
@@ -143,6 +149,11 @@ public final class MembershipTask {
         change(members.founders()); // with version 1
       }
     }
+  }
+
+  /** The nodes that get a copy of each group. After a loss they may be about to take over. */
+  private List<Integer> standbysOf(Membership current) {
+    return lostNodes.areIn(current) ? List.of() : current.standbys();
   }
 
   private boolean isLeader(int group) {
@@ -181,15 +192,16 @@ public final class MembershipTask {
         .shards()
         .forEach(
             (shard, replicas) -> {
-              boolean isWanted = replicas.contains(config.nodeId());
+              boolean isMember = replicas.contains(config.nodeId());
+              boolean isWanted = isMember || standbysOf(current).contains(config.nodeId());
               boolean exists = groups.containsKey(shard);
               boolean isUnused = unused.remove(shard);
               if (isWanted && !exists) {
-                boolean founds = current.founding().contains(shard);
+                boolean founds = isMember && current.founding().contains(shard);
                 localGroups.startShard(shard, founds ? replicas : List.of());
               } else if (!isWanted && isUnused) {
                 localGroups.removeShard(shard);
-              } else if (!isWanted && exists) {
+              } else if (!isWanted && exists && self.state() != State.STANDBY) {
                 ifNoMember(shard, () -> unused.add(shard));
               }
             });
@@ -203,72 +215,6 @@ public final class MembershipTask {
             voters -> {
               if (voters != null && !voters.contains(config.nodeId())) {
                 action.run();
-              }
-            });
-  }
-
-  // ---- as the leader of a group
-
-  private void followAsLeader(int group, List<Integer> wanted) {
-    RaftGroup raft = groups.get(group);
-    if (raft == null || !isLeader(group) || changing.contains(group)) {
-      return;
-    }
-    List<Integer> voters = raft.status().members();
-    if (voters.isEmpty()) {
-      return; // A change is in progress.
-    }
-    List<Integer> next = nextVoters(config.nodeId(), voters, wanted, status::isReachable);
-    if (next != null) {
-      changeVoters(raft, voters, next);
-    }
-  }
-
-  /**
-   * The next single change from the present Raft members to the wanted ones; null if none is
-   * possible now. No replica is removed before its successor has joined.
-   *
-   * @param self the leader, which is never removed: {@link LeaderBalancer} transfers its leadership
-   *     first. 0 if it may have done so
-   */
-  static @Nullable List<Integer> nextVoters(
-      int self, List<Integer> voters, List<Integer> wanted, Predicate<Integer> isReachable) {
-    List<Integer> next = new ArrayList<>(voters);
-    if (!voters.containsAll(wanted)) {
-      Integer added =
-          wanted.stream()
-              .filter(node -> !voters.contains(node) && isReachable.test(node))
-              .findFirst()
-              .orElse(null);
-      if (added == null) {
-        return null;
-      }
-      next.add(added);
-      return next;
-    }
-    Integer surplus =
-        voters.stream()
-            .filter(node -> !wanted.contains(node) && node != self)
-            .min(Comparator.comparing(isReachable::test)) // dead nodes first
-            .orElse(null);
-    return next.remove(surplus) && next.stream().filter(isReachable).count() * 2 > next.size()
-        ? next
-        : null;
-  }
-
-  private void changeVoters(RaftGroup raft, List<Integer> from, List<Integer> to) {
-    int group = raft.id();
-    changing.add(group);
-    LOG.info("{}: changing the replicas from nodes {} to {}", Members.groupName(group), from, to);
-    raft.changeMembers(from, to)
-        .whenComplete(
-            (done, failure) -> {
-              changing.remove(group);
-              if (failure == null) {
-                LOG.info("{}: the replicas are on nodes {}", Members.groupName(group), to);
-              } else {
-                LOG.info(
-                    "{}: replicas not changed: {}", Members.groupName(group), failure.getMessage());
               }
             });
   }
@@ -343,7 +289,8 @@ public final class MembershipTask {
         .anyMatch(
             group -> {
               List<Integer> found = voters.get(group.getKey());
-              return found != null && nextVoters(0, found, group.getValue(), isReachable) != null;
+              return found != null
+                  && GroupReconciler.nextVoters(0, found, group.getValue(), isReachable) != null;
             });
   }
 

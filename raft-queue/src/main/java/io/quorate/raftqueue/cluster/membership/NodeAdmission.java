@@ -53,6 +53,11 @@ public final class NodeAdmission {
     if (current.version() == 0 || request.getDirectory().isEmpty()) {
       return RefusedException.future(Reason.UNAVAILABLE, "the cluster is not founded yet");
     }
+    if (request.getStandby() && current.level() < Release.LEVEL_2) {
+      return RefusedException.future(
+          Reason.PRECONDITION_FAILED,
+          "a standby node needs feature level 2: finish the upgrade with 'quorate cluster upgrade'");
+    }
     Release release =
         new Release(request.getRelease(), request.getMinLevel(), request.getMaxLevel());
     if (!release.supports(current.level())) {
@@ -89,7 +94,7 @@ public final class NodeAdmission {
                 request.getRaftPort(),
                 request.getZone(),
                 request.getDirectory(),
-                State.ACTIVE));
+                request.getStandby() ? State.STANDBY : State.ACTIVE));
     LOG.info("node {} joins at {}:{}", number, request.getHost(), request.getRaftPort());
     return catalog
         .changeCatalog(new PutMembership(next))

@@ -85,6 +85,11 @@ public final class Members {
         ClusterId.random());
   }
 
+  public boolean isStandby(int node) {
+    Membership.Node known = current().nodes().get(node);
+    return known != null && known.state() == Membership.State.STANDBY;
+  }
+
   /** The nodes that should have a replica of a group; none if the group is unknown. */
   public List<Integer> replicas(int group) {
     return current().groups().getOrDefault(group, List.of());

@@ -6,7 +6,6 @@ import io.quorate.link.v1.UsageReply;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.link.PeerLink;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -18,13 +17,13 @@ public final class PeerUsage {
 
   private final NodeLinks links;
   private final NodeRpc rpc;
-  private final IntSupplier level;
+  private final Members members;
   private volatile ToLongFunction<String> ownCounts = what -> 0;
 
-  public PeerUsage(NodeLinks links, NodeRpc rpc, IntSupplier level) {
+  public PeerUsage(NodeLinks links, Members members, NodeRpc rpc) {
     this.links = links;
     this.rpc = rpc;
-    this.level = level;
+    this.members = members;
   }
 
   public void setOwnCounts(ToLongFunction<String> counts) {
@@ -34,9 +33,12 @@ public final class PeerUsage {
   /** Never fails: the clients of a node that does not reply must be able to come here. */
   public CompletableFuture<Long> count(String what) {
     CompletableFuture<Long> sum = CompletableFuture.completedFuture(0L);
-    if (level.getAsInt() >= Release.LEVEL_2) {
+    if (members.current().level() >= Release.LEVEL_2) {
       for (PeerLink link : links.peers()) {
-        sum = sum.thenCombine(rpc.usage(link.node(), what).exceptionally(failure -> 0L), Long::sum);
+        if (!members.isStandby(link.node())) {
+          sum =
+              sum.thenCombine(rpc.usage(link.node(), what).exceptionally(failure -> 0L), Long::sum);
+        }
       }
     }
     return sum;

@@ -244,7 +244,9 @@ public final class ShardReplicas implements ReplicaServices {
 
   @Override
   public Set<Integer> connectedFrontends() {
-    return links.connectedFrontends();
+    Set<Integer> nodes = links.connectedFrontends();
+    nodes.removeIf(members::isStandby); // they have no consumers to hand over
+    return nodes;
   }
 
   @Override

@@ -170,6 +170,10 @@ final class Followers {
    */
   int neededPromiseMs() {
     Follower[] known = followers;
+    RaftServer.Division division = group.division();
+    if (division != null && known.length > 0) {
+      known = quorums(division.getRaftConf()).quorums[0].followers;
+    }
     long now = System.nanoTime();
     long[] roundTrips = new long[known.length];
     for (int i = 0; i < known.length; i++) {
@@ -203,6 +207,18 @@ final class Followers {
       FollowerInfo info = follower.appender.getFollower();
       if (leader.isFollowerBootstrapping(info)) {
         leader.onFollowerSuccessAppendEntries(info); // for such a follower it only looks
+      }
+    }
+  }
+
+  /**
+   * Ends the addition of listeners, which Ratis does for members only. They would never run, and
+   * the next change of the members would wait for them.
+   */
+  void admit(List<Integer> listeners) {
+    for (Follower follower : followers) {
+      if (listeners.contains(RatisGroup.nodeOf(follower.id))) {
+        RatisInternals.setCaughtUp(follower.appender.getFollower());
       }
     }
   }

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.raft.ratis;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.RaftServer;
 
@@ -30,10 +31,26 @@ final class GroupMembers {
 
   /** Returns the members by number. During a change, both the old and the new ones. */
   List<Integer> all() {
+    return withRole(RaftPeerRole.FOLLOWER);
+  }
+
+  /** As {@link #all}, for the nodes that get the log without a vote. */
+  List<Integer> listeners() {
+    return withRole(RaftPeerRole.LISTENER);
+  }
+
+  /** Returns whether this node is a listener. Ratis gives it that role only at its next start. */
+  boolean listens() {
+    RaftServer.Division division = group.division();
+    return division != null
+        && division.getRaftConf().getPeer(server.getId(), RaftPeerRole.LISTENER) != null;
+  }
+
+  private List<Integer> withRole(RaftPeerRole role) {
     RaftServer.Division division = group.division();
     return division == null
         ? List.of()
-        : division.getRaftConf().getAllPeers().stream()
+        : division.getRaftConf().getAllPeers(role).stream()
             .map(peer -> Objects.requireNonNull(RatisGroup.nodeOf(peer.getId())))
             .sorted()
             .toList();
@@ -67,7 +84,8 @@ final class GroupMembers {
   }
 
   /** See {@link io.quorate.raftqueue.raft.RaftGroup#changeMembers}. */
-  CompletableFuture<Void> change(List<Integer> expected, List<Integer> members) {
+  CompletableFuture<Void> change(
+      List<Integer> expected, List<Integer> members, List<Integer> listeners) {
     CompletableFuture<Void> changed =
         RatisCalls.confirmed(
             () ->
@@ -81,9 +99,11 @@ final class GroupMembers {
                             .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                             .setServersInCurrentConf(addresses.members(expected))
                             .setServersInNewConf(addresses.members(members))
+                            .setListenersInCurrentConf(addresses.members(listeners()))
+                            .setListenersInNewConf(addresses.members(listeners))
                             .build())));
     checkNewMembers(changed);
-    return changed;
+    return changed.whenComplete((done, failure) -> group.followers().admit(listeners()));
   }
 
   private void checkNewMembers(CompletableFuture<Void> change) {

@@ -318,7 +318,7 @@ final class GroupStateMachine extends BaseStateMachine {
    */
   @Override
   public void close() {
-    if (!group.members().includeSelf()) {
+    if (!group.members().includeSelf() && !group.members().listens()) {
       return;
     }
     Throwable known = startFailure;

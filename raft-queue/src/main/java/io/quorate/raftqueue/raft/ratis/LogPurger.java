@@ -108,13 +108,12 @@ final class LogPurger {
     return segments;
   }
 
-  /** Those of the other members; on a leader also that of a node that is becoming one. */
+  /**
+   * Those of the other members and listeners; on a leader also that of a node that is becoming one.
+   */
   private static Collection<Long> commitIndexes(RaftServer.Division division) {
     Map<RaftPeerId, Long> indexes = new HashMap<>();
-    division
-        .getRaftConf()
-        .getAllPeers()
-        .forEach(peer -> indexes.put(peer.getId(), KeptLog.UNKNOWN));
+    division.getGroup().getPeers().forEach(peer -> indexes.put(peer.getId(), KeptLog.UNKNOWN));
     for (CommitInfoProto info : division.getCommitInfos()) {
       indexes.put(RaftPeerId.valueOf(info.getServer().getId()), info.getCommitIndex());
     }

@@ -376,7 +376,18 @@ final class RatisGroup implements RaftGroup {
 
   @Override
   public CompletableFuture<Void> changeMembers(List<Integer> expected, List<Integer> next) {
-    return leadership.epoch() == 0 ? notLeader() : members.change(expected, next);
+    return leadership.epoch() == 0 ? notLeader() : members.change(expected, next, listeners());
+  }
+
+  @Override
+  public List<Integer> listeners() {
+    return members.listeners();
+  }
+
+  @Override
+  public CompletableFuture<Void> changeListeners(List<Integer> next) {
+    List<Integer> voters = members.all();
+    return leadership.epoch() == 0 ? notLeader() : members.change(voters, voters, next);
   }
 
   @Override
@@ -443,7 +454,7 @@ final class RatisGroup implements RaftGroup {
     return new ClusterStatus.Group(
         id,
         nodeOf(info.getLeaderId()),
-        info.getCurrentRole().name(),
+        members.listens() ? "LISTENER" : info.getCurrentRole().name(),
         info.getCurrentTerm(),
         current.getRaftLog().getLastCommittedIndex(),
         applier.appliedIndex(),

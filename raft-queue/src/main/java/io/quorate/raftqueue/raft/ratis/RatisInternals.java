@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -8,6 +9,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.JvmPauseMonitor;
 
@@ -51,6 +53,15 @@ final class RatisInternals {
     UpdaterSignal signal = new UpdaterSignal();
     replace(updater, "awaitForSignal", AwaitForSignal.class, old -> signal);
     return signal;
+  }
+
+  /** Makes a leader count a follower as one that it has added. */
+  static void setCaughtUp(FollowerInfo follower) {
+    try {
+      replace(follower, "caughtUp", Boolean.class, old -> true);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Ends a thread that looks for pauses, which {@link ElectionTimer} measures itself. */

@@ -98,6 +98,7 @@ final class ReplicaFiles {
             .filter(peers -> !peers.isEmpty())
             .map(ReplicaFiles::nodes)
             .toList(),
+        nodes(current.getListenersList()),
         writtenMs);
   }
 

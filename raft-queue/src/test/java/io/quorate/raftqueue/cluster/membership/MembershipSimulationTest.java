@@ -113,7 +113,7 @@ class MembershipSimulationTest {
               .filter(node -> before.contains(node) && isUp(node))
               .findFirst()
               .orElseGet(() -> before.stream().filter(this::isUp).findFirst().orElseThrow());
-      List<Integer> after = MembershipTask.nextVoters(leader, before, wanted, this::isUp);
+      List<Integer> after = GroupReconciler.nextVoters(leader, before, wanted, this::isUp);
       if (after != null) {
         assertThat(Math.abs(after.size() - before.size())).as(run).isEqualTo(1);
         assertThat(hasMajority(after)).as(run).isTrue();
