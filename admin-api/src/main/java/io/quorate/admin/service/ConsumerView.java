@@ -1,5 +1,6 @@
 package io.quorate.admin.service;
 
+import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
@@ -83,15 +84,7 @@ public record ConsumerView(
    * @param settings of its queue
    */
   ConsumerView with(@Nullable Long ms, @Nullable String activeId, QueueSettings settings) {
-    Object own = arguments.get("x-consumer-timeout");
-    boolean isInteger =
-        own instanceof Long
-            || own instanceof Integer
-            || own instanceof Short
-            || own instanceof Byte;
-    long timeoutMs =
-        settings.timeoutOfConsumer(
-            isInteger && own instanceof Number number ? number.longValue() : 0);
+    long timeoutMs = settings.timeoutOfConsumer(ConsumerOptions.timeoutMs(arguments));
     return new ConsumerView(
         id,
         consumerTag,

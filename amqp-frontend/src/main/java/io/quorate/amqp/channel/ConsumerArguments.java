@@ -2,8 +2,8 @@ package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.protocol.ProtocolException;
-import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.FieldValues;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.Map;
 import java.util.Set;
@@ -44,7 +44,7 @@ final class ConsumerArguments {
       return 0;
     }
     Object priority = arguments.get(PRIORITY);
-    if (PublishHeaders.isInteger(priority)) {
+    if (FieldValues.isInteger(priority)) {
       return ((Number) priority).longValue();
     }
     throw Errors.invalidQueueArgument(

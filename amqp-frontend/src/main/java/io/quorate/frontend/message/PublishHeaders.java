@@ -1,5 +1,7 @@
 package io.quorate.frontend.message;
 
+import static io.quorate.raftqueue.api.FieldValues.isInteger;
+
 import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -123,12 +125,5 @@ public final class PublishHeaders {
       }
     }
     return headers;
-  }
-
-  public static boolean isInteger(@Nullable Object value) {
-    return value instanceof Byte
-        || value instanceof Short
-        || value instanceof Integer
-        || value instanceof Long;
   }
 }

@@ -32,11 +32,8 @@ public record ConsumerOptions(
    */
   public static long timeoutMs(Map<String, ? extends @Nullable Object> arguments) {
     Object timeout = arguments.get(TIMEOUT_ARGUMENT);
-    return timeout instanceof Long
-            || timeout instanceof Integer
-            || timeout instanceof Short
-            || timeout instanceof Byte
-        ? Math.max(0, ((Number) timeout).longValue())
+    return FieldValues.isInteger(timeout) && timeout instanceof Number number
+        ? Math.max(0, number.longValue())
         : 0;
   }
 

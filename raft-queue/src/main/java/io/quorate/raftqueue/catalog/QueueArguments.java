@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.FieldValues;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueArgument.Use;
@@ -231,7 +232,7 @@ public final class QueueArguments {
     if (valid.type() != Number.class) {
       return valid.type() == Object.class || valid.type().isInstance(value);
     }
-    return TableValues.isInteger(value)
+    return FieldValues.isInteger(value)
         && value instanceof Number number
         && number.longValue() >= valid.min()
         && number.longValue() <= valid.max();

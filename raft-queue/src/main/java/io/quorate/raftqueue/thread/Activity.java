@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.thread;
 
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -18,7 +18,7 @@ public final class Activity {
   private static final long RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final LongSupplier nanoTime;
-  private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+  private final Set<Runnable> waiting = ConcurrentHashMap.newKeySet();
   private volatile long usedNanos;
 
   public Activity(LongSupplier nanoTime) {
@@ -39,7 +39,10 @@ public final class Activity {
     return nanoTime.getAsLong() - usedNanos > TimeUnit.MILLISECONDS.toNanos(IDLE_MS);
   }
 
-  /** Runs a task once, on the thread of the next use; at once unless idle. It must not block. */
+  /**
+   * Runs a task once, however often it is given, on the thread of the next use; at once unless
+   * idle. It must not block.
+   */
   public void whenUsed(Runnable task) {
     waiting.add(task);
     if (!isIdle()) {
@@ -48,8 +51,13 @@ public final class Activity {
   }
 
   private void runWaiting() {
-    for (Runnable task = waiting.poll(); task != null; task = waiting.poll()) {
-      task.run();
+    if (waiting.isEmpty()) {
+      return;
+    }
+    for (Runnable task : waiting) {
+      if (waiting.remove(task)) {
+        task.run();
+      }
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.catalog.routing;
 
+import static io.quorate.raftqueue.api.FieldValues.isInteger;
+
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.Date;
@@ -126,14 +128,6 @@ public final class TableValues {
 
   private static boolean hasParts(Object value) {
     return value instanceof byte[] || value instanceof List || value instanceof Map;
-  }
-
-  /** Whether the value is of one of AMQP's integer types. */
-  public static boolean isInteger(@Nullable Object value) {
-    return value instanceof Integer
-        || value instanceof Long
-        || value instanceof Short
-        || value instanceof Byte;
   }
 
   private static boolean isFloating(Object value) {

@@ -2,7 +2,6 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.thread.Activity;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Whether a leader sleeps (decision 0084). A group that nobody has used for some seconds lets its
@@ -19,7 +18,7 @@ final class GroupSleep {
 
   private final RatisGroup group;
   private final Activity uses = new Activity(System::nanoTime);
-  private final AtomicBoolean isWaitingForUse = new AtomicBoolean();
+  private final Runnable wake = this::wake;
   private volatile long wokeMs = PeerPings.NEVER;
 
   GroupSleep(RatisGroup group) {
@@ -37,15 +36,12 @@ final class GroupSleep {
     if (!uses.isIdle()) {
       return false;
     }
-    if (isWaitingForUse.compareAndSet(false, true)) {
-      uses.whenUsed(this::wake);
-    }
+    uses.whenUsed(wake);
     return true;
   }
 
   private void wake() {
     wokeMs = GroupTimeouts.nowMs();
-    isWaitingForUse.set(false);
     group.followers().wakeAppenders();
   }
 

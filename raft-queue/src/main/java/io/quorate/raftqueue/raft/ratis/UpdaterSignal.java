@@ -11,7 +11,7 @@ final class UpdaterSignal extends KeptSignal {
   private static final long IDLE_WAIT_S = 30;
 
   private final Activity commits = new Activity(System::nanoTime);
-  private volatile boolean waitsForCommit;
+  private final Runnable wake = this::signal;
 
   /** An entry was committed without a signal. Any thread. */
   void onCommit() {
@@ -23,14 +23,7 @@ final class UpdaterSignal extends KeptSignal {
     if (!commits.isIdle()) {
       return super.await(time, unit);
     }
-    if (!waitsForCommit) {
-      waitsForCommit = true;
-      commits.whenUsed(
-          () -> {
-            waitsForCommit = false;
-            signal();
-          });
-    }
+    commits.whenUsed(wake);
     return super.await(IDLE_WAIT_S, TimeUnit.SECONDS);
   }
 }
