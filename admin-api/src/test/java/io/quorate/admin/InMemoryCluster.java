@@ -23,6 +23,7 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.Permissions;
@@ -574,6 +575,19 @@ public final class InMemoryCluster {
   }
 
   private final class Copy implements Catalog {
+    @Override
+    public List<ParameterDefinition> parameters() {
+      return List.of();
+    }
+
+    @Override
+    public @Nullable ParameterDefinition parameter(String vhost, String component, String name) {
+      return null;
+    }
+
+    @Override
+    public void onChanged(Runnable listener) {}
+
     @Override
     public Membership membership() {
       return membership;

@@ -26,6 +26,13 @@ public interface Catalog {
     return queues().stream().filter(queue -> !queue.isClaim()).toList();
   }
 
+  /** The queues that were declared as a {@link TransitQueue}. */
+  default List<QueueDefinition> transitQueues() {
+    return queues().stream()
+        .filter(queue -> TransitQueue.source(queue.arguments()) != null)
+        .toList();
+  }
+
   /** The settings of a queue that are in force now. Matches patterns: not for each message. */
   QueueSettings settings(QueueDefinition queue);
 
@@ -40,6 +47,14 @@ public interface Catalog {
 
   /** The policy that a queue has, or its operator policy; null without one. */
   @Nullable PolicyDefinition policy(QueueDefinition queue, boolean operator);
+
+  /** All parameters, sorted by virtual host, component and name. */
+  List<ParameterDefinition> parameters();
+
+  @Nullable ParameterDefinition parameter(String vhost, String component, String name);
+
+  /** Runs {@code listener} after each entry, which may change nothing. It must not block. */
+  void onChanged(Runnable listener);
 
   /** All virtual hosts, sorted by name. */
   List<VhostDefinition> vhosts();

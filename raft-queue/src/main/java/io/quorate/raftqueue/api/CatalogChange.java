@@ -147,6 +147,16 @@ public sealed interface CatalogChange {
   record DeletePolicy(String vhost, String name, boolean operator) implements CatalogChange {}
 
   /**
+   * Creates or replaces a parameter. Refused with PRECONDITION_FAILED if it has another {@link
+   * ParameterDefinition#revision}: it was changed meanwhile.
+   */
+  record PutParameter(ParameterDefinition parameter) implements CatalogChange {}
+
+  /** Deletes a parameter if it has this revision; one that does not exist is no error. */
+  record DeleteParameter(String vhost, String component, String name, long revision)
+      implements CatalogChange {}
+
+  /**
    * Replaces the {@link Membership}. Refused with PRECONDITION_FAILED unless its version follows
    * that of the catalog: it was changed meanwhile.
    */

@@ -136,6 +136,10 @@ public final class CatalogCodec {
               .setVhost(c.vhost())
               .setName(c.name())
               .setOperator(c.operator()));
+    } else if (change instanceof CatalogChange.PutParameter c) {
+      operation.setPutParameter(Parameters.encode(c.parameter()));
+    } else if (change instanceof CatalogChange.DeleteParameter c) {
+      operation.setDeleteParameter(Parameters.encode(c));
     } else if (change instanceof PutMembership c) {
       operation.setPutMembership(DefinitionCodec.encode(c.membership()));
     } else if (change instanceof ConnectionClosed c) {
@@ -194,6 +198,9 @@ public final class CatalogCodec {
         CatalogOperation.DeletePolicy c = operation.getDeletePolicy();
         yield new DeletePolicy(c.getVhost(), c.getName(), c.getOperator());
       }
+      case PUT_PARAMETER ->
+          new CatalogChange.PutParameter(Parameters.decode(operation.getPutParameter()));
+      case DELETE_PARAMETER -> Parameters.decodeDeletion(operation.getDeleteParameter());
       case PUT_MEMBERSHIP ->
           new PutMembership(DefinitionCodec.decode(operation.getPutMembership()));
       case CONNECTION_CLOSED -> new ConnectionClosed(operation.getConnectionClosed());

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -36,6 +37,7 @@ public record CatalogSnapshot(
     List<UserDefinition> users,
     Map<Integer, Long> incarnations,
     List<PolicyDefinition> policies,
+    List<ParameterDefinition> parameters,
     Membership membership) {
 
   static CatalogSnapshot of(CatalogState state) {
@@ -62,6 +64,7 @@ public record CatalogSnapshot(
         List.copyOf(state.users().values()),
         new TreeMap<>(state.incarnations()),
         state.policies().definitions(),
+        state.parameters().list(),
         state.membership());
   }
 

@@ -55,6 +55,7 @@ final class CatalogState {
   private final Map<String, UserDefinition> users = new ConcurrentHashMap<>();
   private final Map<Integer, Long> incarnations = new TreeMap<>();
   private final QueueTable queues = new QueueTable();
+  private final Parameters parameters = new Parameters();
   private final Changes changes = new Changes();
   private volatile Policies policies = Policies.NONE;
   private volatile Membership membership = Membership.NONE;
@@ -98,6 +99,7 @@ final class CatalogState {
     snapshot.users().forEach(user -> users.put(user.name(), user));
     incarnations.putAll(snapshot.incarnations());
     policies = Policies.of(snapshot.policies());
+    snapshot.parameters().forEach(parameters::restore);
     vhosts.values().forEach(this::setAlternates);
   }
 
@@ -138,6 +140,13 @@ final class CatalogState {
     } else if (change instanceof DeletePolicy c) {
       setPolicies(Policies.of(policies.without(c.vhost(), c.name(), c.operator())));
       return CommandResult.DONE;
+    } else if (change instanceof CatalogChange.PutParameter c) {
+      String vhost = c.parameter().vhost();
+      return vhost.isEmpty() || vhosts.containsKey(vhost)
+          ? parameters.put(c.parameter(), appliedIndex, verdict, changes)
+          : Refusals.noVhost(vhost);
+    } else if (change instanceof CatalogChange.DeleteParameter c) {
+      return parameters.delete(c, changes);
     } else if (change instanceof PutVhost c) {
       return putVhost(c.vhost(), verdict);
     } else if (change instanceof DeleteVhost c) {
@@ -306,6 +315,7 @@ final class CatalogState {
     deleteQueues(
         queues.all().stream().filter(queue -> queue.definition().vhost().equals(name)).toList());
     vhosts.remove(name);
+    parameters.deleteVhost(name);
     policies =
         Policies.of(
             policies.definitions().stream().filter(one -> !one.vhost().equals(name)).toList());
@@ -424,6 +434,10 @@ final class CatalogState {
 
   Map<Integer, Long> incarnations() {
     return incarnations;
+  }
+
+  Parameters parameters() {
+    return parameters;
   }
 
   QueueTable queues() {

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
@@ -48,6 +49,7 @@ public final class LocalCatalog implements Catalog {
   private final Consumer<QueueDefinition> onQueueDeleted;
   private final ChangeChecks checks;
   private final List<Runnable> accessListeners = new CopyOnWriteArrayList<>();
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile CatalogState state = new CatalogState();
 
   /** An empty catalog without a limit. */
@@ -157,6 +159,7 @@ public final class LocalCatalog implements Catalog {
     if (access != accessVersion()) {
       accessListeners.forEach(Runnable::run);
     }
+    listeners.forEach(Runnable::run);
     return results;
   }
 
@@ -181,6 +184,7 @@ public final class LocalCatalog implements Catalog {
       lock.unlockWrite(stamp);
     }
     accessListeners.forEach(Runnable::run);
+    listeners.forEach(Runnable::run);
   }
 
   /** Index of the last applied entry; -1 if there is none. */
@@ -262,6 +266,26 @@ public final class LocalCatalog implements Catalog {
   @Override
   public List<QueueDefinition> queues() {
     return read(s -> s.queues().all().stream().map(QueueDestination::definition).toList());
+  }
+
+  @Override
+  public List<QueueDefinition> transitQueues() {
+    return read(s -> s.queues().transitQueues());
+  }
+
+  @Override
+  public List<ParameterDefinition> parameters() {
+    return read(s -> s.parameters().list());
+  }
+
+  @Override
+  public @Nullable ParameterDefinition parameter(String vhost, String component, String name) {
+    return state.parameters().get(vhost, component, name);
+  }
+
+  @Override
+  public void onChanged(Runnable listener) {
+    listeners.add(listener);
   }
 
   @Override

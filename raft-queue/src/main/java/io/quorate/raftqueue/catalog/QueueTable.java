@@ -2,6 +2,7 @@ package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.Collection;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ final class QueueTable {
 
   private final Map<String, Set<QueueDestination>> byOwner = new HashMap<>();
   private final Map<Integer, Set<QueueDestination>> byLocalShard = new HashMap<>();
+  private final Map<Long, QueueDestination> transit = new LinkedHashMap<>();
 
   @Nullable QueueDestination get(long id) {
     return byId.get(id);
@@ -35,6 +37,9 @@ final class QueueTable {
     if (byId.put(definition.ref().id(), queue) != null) {
       throw new IllegalStateException("queue id " + definition.ref().id() + " was assigned twice");
     }
+    if (TransitQueue.source(definition.arguments()) != null) {
+      transit.put(definition.ref().id(), queue);
+    }
     if (definition.owner() != null) {
       byOwner.computeIfAbsent(definition.owner(), key -> new LinkedHashSet<>(2)).add(queue);
     }
@@ -48,12 +53,19 @@ final class QueueTable {
   void remove(QueueDestination queue) {
     QueueDefinition definition = queue.definition();
     byId.remove(definition.ref().id());
+    transit.remove(definition.ref().id());
     if (definition.owner() != null) {
       removeFrom(byOwner, definition.owner(), queue);
     }
     if (!definition.ref().replicated()) {
       removeFrom(byLocalShard, definition.ref().shard(), queue);
     }
+  }
+
+  List<QueueDefinition> transitQueues() {
+    return transit.isEmpty()
+        ? List.of()
+        : transit.values().stream().map(QueueDestination::definition).toList();
   }
 
   /** A copy, so that the caller can remove queues while it iterates. */

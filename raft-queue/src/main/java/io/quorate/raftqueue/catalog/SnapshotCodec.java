@@ -4,6 +4,7 @@ import io.quorate.log.v1.CatalogRecord;
 import io.quorate.log.v1.StoredNode;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -65,6 +66,9 @@ final class SnapshotCodec {
     for (PolicyDefinition policy : snapshot.policies()) {
       writer.write(CatalogRecord.newBuilder().setPolicy(DefinitionCodec.encode(policy)));
     }
+    for (ParameterDefinition parameter : snapshot.parameters()) {
+      writer.write(CatalogRecord.newBuilder().setParameter(Parameters.encode(parameter)));
+    }
     writer.write(
         CatalogRecord.newBuilder()
             .setEnd(CatalogRecord.End.newBuilder().setRecords(writer.records)));
@@ -112,6 +116,7 @@ final class SnapshotCodec {
             new ArrayList<>(),
             new TreeMap<>(),
             new ArrayList<>(),
+            new ArrayList<>(),
             DefinitionCodec.decode(header.getMembership()));
     long records = 1;
     CatalogRecord record = next(in);
@@ -153,6 +158,7 @@ final class SnapshotCodec {
               .incarnations()
               .put(record.getNode().getNode(), record.getNode().getIncarnation());
       case POLICY -> snapshot.policies().add(DefinitionCodec.decode(record.getPolicy()));
+      case PARAMETER -> snapshot.parameters().add(Parameters.decode(record.getParameter()));
       case HEADER, END, KIND_NOT_SET ->
           throw new IllegalArgumentException("unexpected record " + record.getKindCase());
     }

@@ -101,6 +101,8 @@ final class Validity {
       return checkExchange(c.exchange());
     } else if (change instanceof CatalogChange.PutPolicy c) {
       return checkPolicy(c.policy());
+    } else if (change instanceof CatalogChange.PutParameter c) {
+      return Refusals.checkName("parameter", c.parameter().name());
     } else if (change instanceof CatalogChange.PutVhost c) {
       return Refusals.checkName("vhost", c.vhost().name());
     } else if (change instanceof CatalogChange.PutUser c) {

@@ -20,11 +20,14 @@ import io.quorate.raftqueue.shard.ReplicaDigest;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class ClusterView implements ClusterStatus {
 
   private final ClusterMember member;
+
+  /** What replies to {@link #ask}, by the prefix of the request. */
+  private final Map<ByteString, Function<ByteString, CompletableFuture<ByteString>>> handlers =
+      new ConcurrentHashMap<>();
 
   ClusterView(ClusterMember member) {
     this.member = member;
@@ -60,7 +67,25 @@ final class ClusterView implements ClusterStatus {
 
   @Override
   public void onAsked(Function<ByteString, CompletableFuture<ByteString>> handler) {
-    member.replicaRequests.setAdmin(handler);
+    onAsked(ByteString.EMPTY, handler);
+  }
+
+  @Override
+  public void onAsked(
+      ByteString prefix, Function<ByteString, CompletableFuture<ByteString>> handler) {
+    handlers.put(prefix, handler);
+    member.replicaRequests.setAdmin(this::reply);
+  }
+
+  private CompletableFuture<ByteString> reply(ByteString request) {
+    return handlers.entrySet().stream()
+        .filter(handler -> request.startsWith(handler.getKey()))
+        .max(Comparator.comparingInt(handler -> handler.getKey().size()))
+        .map(handler -> handler.getValue().apply(request.substring(handler.getKey().size())))
+        .orElseGet(
+            () ->
+                RefusedException.future(
+                    RefusedException.Reason.UNAVAILABLE, "the administration has not started"));
   }
 
   @Override

@@ -174,6 +174,7 @@ class CatalogModelTest {
             s.users(),
             s.incarnations(),
             s.policies(),
+            s.parameters(),
             s.membership()));
   }
 

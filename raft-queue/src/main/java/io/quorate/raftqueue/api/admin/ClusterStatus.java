@@ -141,6 +141,12 @@ public interface ClusterStatus {
   /** Sets what replies to {@link #ask} on this node. It must not block. */
   void onAsked(Function<ByteString, CompletableFuture<ByteString>> handler);
 
+  /** As {@link #onAsked(Function)}, for the requests that begin with a prefix, which it removes. */
+  default void onAsked(
+      ByteString prefix, Function<ByteString, CompletableFuture<ByteString>> handler) {
+    throw new UnsupportedOperationException("only the administration replies here");
+  }
+
   /** Begins a backup of all groups. */
   Backup backup();
 

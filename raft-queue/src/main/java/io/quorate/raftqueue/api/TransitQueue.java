@@ -1,0 +1,51 @@
+package io.quorate.raftqueue.api;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue between a queue and a bridge to another cluster. While it has a consumer, the cluster
+ * moves messages into it and numbers them, so that the other cluster takes each once. Policies do
+ * not apply to it; in exchange it has a fixed limit.
+ */
+public final class TransitQueue {
+
+  /** The argument that names the queue from which its messages come. */
+  public static final String OF = "x-transit-of";
+
+  /**
+   * How far the numbers of its messages may be apart. A destination that gets every second message
+   * then has 1,000 ranges to remember, which is its limit.
+   */
+  public static final int WINDOW = 2_000;
+
+  /** Leaves room for the messages of an earlier leader. */
+  private static final long MAX_LENGTH = 2L * WINDOW;
+
+  private static final String OVERFLOW = "reject-publish";
+
+  private TransitQueue() {}
+
+  public static Map<String, Object> arguments(String source) {
+    return Map.of(
+        OF, source, "x-queue-type", "classic", "x-max-length", MAX_LENGTH, "x-overflow", OVERFLOW);
+  }
+
+  /** The queue from which its messages come; null if these are not a transit queue's arguments. */
+  public static @Nullable String source(Map<String, ?> arguments) {
+    return arguments.get(OF) instanceof String source
+            && arguments.get("x-max-length") instanceof Number length
+            && length.longValue() == MAX_LENGTH
+            && OVERFLOW.equals(arguments.get("x-overflow"))
+        ? source
+        : null;
+  }
+
+  /** Whether a queue can have one. The readers of a stream do not take its messages. */
+  public static boolean fits(QueueDefinition source) {
+    return source.ref().replicated()
+        && !source.autoDelete()
+        && !source.type().equals("stream")
+        && source(source.arguments()) == null;
+  }
+}
