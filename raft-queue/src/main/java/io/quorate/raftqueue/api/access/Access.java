@@ -162,6 +162,16 @@ public final class Access {
     return isGranted(Right.READ, queue);
   }
 
+  /** Publishes to a stream without an exchange, as the stream protocol does. */
+  public void writeStream(String stream) {
+    requireQueue(Right.WRITE, stream);
+  }
+
+  /** Whether a publisher of a stream may go on. */
+  public boolean mayWriteStream(String stream) {
+    return isGranted(Right.WRITE, stream);
+  }
+
   public void publish(String exchange) {
     if (permissions.write() != NamePattern.ALL && !writable.contains(exchange)) {
       requireExchange(Right.WRITE, exchange);

@@ -29,6 +29,7 @@ public interface ClientConnections {
    * @param connectedAtMs milliseconds since 1970
    * @param heartbeatSeconds 0 without heartbeats
    * @param clientProperties an AMQP table, see {@link CatalogChange}
+   * @param stream null unless the protocol is {@code stream}, which has no channels
    */
   record ClientConnection(
       String name,
@@ -49,7 +50,105 @@ public interface ClientConnections {
       Map<String, @Nullable Object> clientProperties,
       QueueStats.Traffic receivedBytes,
       QueueStats.Traffic sentBytes,
-      List<ClientChannel> channels) {}
+      List<ClientChannel> channels,
+      @Nullable StreamClient stream) {
+
+    /** Of a protocol with channels. */
+    public ClientConnection(
+        String name,
+        String user,
+        String vhost,
+        String state,
+        String protocol,
+        String mechanism,
+        boolean encrypted,
+        String host,
+        int port,
+        String peerHost,
+        int peerPort,
+        long connectedAtMs,
+        int channelMax,
+        int frameMax,
+        int heartbeatSeconds,
+        Map<String, @Nullable Object> clientProperties,
+        QueueStats.Traffic receivedBytes,
+        QueueStats.Traffic sentBytes,
+        List<ClientChannel> channels) {
+      this(
+          name,
+          user,
+          vhost,
+          state,
+          protocol,
+          mechanism,
+          encrypted,
+          host,
+          port,
+          peerHost,
+          peerPort,
+          connectedAtMs,
+          channelMax,
+          frameMax,
+          heartbeatSeconds,
+          clientProperties,
+          receivedBytes,
+          sentBytes,
+          channels,
+          null);
+    }
+
+    public ClientConnection with(StreamClient client) {
+      return new ClientConnection(
+          name,
+          user,
+          vhost,
+          state,
+          protocol,
+          mechanism,
+          encrypted,
+          host,
+          port,
+          peerHost,
+          peerPort,
+          connectedAtMs,
+          channelMax,
+          frameMax,
+          heartbeatSeconds,
+          clientProperties,
+          receivedBytes,
+          sentBytes,
+          channels,
+          client);
+    }
+  }
+
+  /** What a connection of the stream protocol has instead of channels. */
+  record StreamClient(List<StreamPublisher> publishers, List<StreamSubscription> subscriptions) {}
+
+  /**
+   * The counts are of entries: a sub-batch is one.
+   *
+   * @param reference empty without deduplication
+   */
+  record StreamPublisher(
+      int id, String stream, String reference, long published, long confirmed, long errored) {}
+
+  /**
+   * @param offset of the last record that was sent or passed over
+   * @param lag the records behind it, as of its last read
+   * @param consumed the records that were sent
+   * @param activity {@code up}; in a group {@code single_active} or {@code waiting}
+   */
+  record StreamSubscription(
+      int id,
+      String stream,
+      long offset,
+      long lag,
+      int credits,
+      long consumed,
+      boolean isActive,
+      String activity,
+      Map<String, String> properties) {}
 
   /**
    * @param prefetch of new consumers; 0 without a limit
