@@ -150,7 +150,8 @@ public interface Broker {
    * queue before those of another.
    *
    * <p>Refused with PRECONDITION_FAILED, without any effect, if a limit refuses a message or if a
-   * delivery is no longer with its consumer.
+   * delivery is no longer with its consumer. Likewise if a stream has another offset stored than
+   * the expected one, or if the offsets are in several shards.
    */
   CompletableFuture<Void> commit(Commit commit);
 
@@ -216,6 +217,12 @@ public interface Broker {
 
   /** Whether the queue was in the memory of a node that has been unreachable for 3 s. */
   boolean isLost(QueueRef queue);
+
+  /** What only streams can do. */
+  default Streams streams() {
+    throw new RefusedException(
+        RefusedException.Reason.COMMAND_INVALID, "this broker has no streams");
+  }
 
   // ---- flow control
 

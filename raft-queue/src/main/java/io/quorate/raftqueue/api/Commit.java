@@ -3,10 +3,22 @@ package io.quorate.raftqueue.api;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** What a client commits: all of it takes effect, or nothing. */
-public record Commit(List<Publish> messages, List<Release> releases) {
+public record Commit(List<Publish> messages, List<Release> releases, List<Offset> offsets) {
+  public Commit(List<Publish> messages, List<Release> releases) {
+    this(messages, releases, List.of());
+  }
+
+  /**
+   * As {@link Streams#storeOffset}, on a condition. A commit has one for each stream and name.
+   *
+   * @param expected what is stored now; empty if nothing is
+   */
+  public record Offset(QueueRef stream, String name, long offset, OptionalLong expected) {}
+
 
   /** A message for queues, as {@link Broker#publish} takes it. */
   public record Publish(Message message, PublishOptions options, List<QueueRef> queues) {}

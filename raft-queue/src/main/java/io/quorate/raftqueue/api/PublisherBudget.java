@@ -40,6 +40,11 @@ public interface PublisherBudget {
    */
   @Nullable Pause charge(Message message, List<QueueRef> queues);
 
+  /** As the other {@code charge}, for entries that were just appended to a stream. */
+  default @Nullable Pause charge(AppendedEntries entries, QueueDefinition stream) {
+    return null;
+  }
+
   /** The connection has nothing more to publish now: others get its room, or its place in line. */
   void endTurn();
 }

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import com.google.protobuf.ByteString;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The figures of a queue that only monitoring reads. Bytes are those of bodies and properties.
@@ -13,6 +14,7 @@ import java.util.Map;
  * @param quietMs since a message has entered the queue, was delivered or was acknowledged
  * @param events since the leader began to lead, by {@link MessageEvent#label}; without those that
  *     have not happened
+ * @param stream null unless it is one. Its records count as ready messages
  */
 public record QueueDetails(
     long bytes,
@@ -23,7 +25,32 @@ public record QueueDetails(
     long memory,
     ByteString headProperties,
     long quietMs,
-    Map<String, QueueStats.Traffic> events) {
+    Map<String, QueueStats.Traffic> events,
+    @Nullable StreamStats stream) {
+
+  /** Of a queue that is no stream. */
+  public QueueDetails(
+      long bytes,
+      long readyBytes,
+      long unackedBytes,
+      long residentMessages,
+      long residentBytes,
+      long memory,
+      ByteString headProperties,
+      long quietMs,
+      Map<String, QueueStats.Traffic> events) {
+    this(
+        bytes,
+        readyBytes,
+        unackedBytes,
+        residentMessages,
+        residentBytes,
+        memory,
+        headProperties,
+        quietMs,
+        events,
+        null);
+  }
 
   public QueueStats.Traffic count(MessageEvent event) {
     return events.getOrDefault(event.label(), QueueStats.Traffic.NONE);
