@@ -19,7 +19,6 @@ public record Commit(List<Publish> messages, List<Release> releases, List<Offset
    */
   public record Offset(QueueRef stream, String name, long offset, OptionalLong expected) {}
 
-
   /** A message for queues, as {@link Broker#publish} takes it. */
   public record Publish(Message message, PublishOptions options, List<QueueRef> queues) {}
 

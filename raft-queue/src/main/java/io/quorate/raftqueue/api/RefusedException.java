@@ -43,6 +43,10 @@ public final class RefusedException extends RuntimeException {
         Reason.NOT_FOUND, "no queue '" + name + "' in vhost '" + vhost + "'");
   }
 
+  public static RefusedException noStream() {
+    return new RefusedException(Reason.PRECONDITION_FAILED, "expected a stream, got a queue");
+  }
+
   public static RefusedException noExchange(String name, String vhost) {
     return new RefusedException(
         Reason.NOT_FOUND, "no exchange '" + name + "' in vhost '" + vhost + "'");

@@ -11,8 +11,7 @@ import java.util.List;
  * @param firstOffset of the stream at the replica that was read: its oldest record
  * @param endOffset there: the offset of the next record that it is going to get
  */
-public record StreamRead(
-    List<Block> blocks, StreamCursor next, long firstOffset, long endOffset) {
+public record StreamRead(List<Block> blocks, StreamCursor next, long firstOffset, long endOffset) {
   /**
    * @param maxBytes of all blocks; a first block may exceed it. The broker may return less
    * @param waits whether a read at the end waits for a block; else it returns none

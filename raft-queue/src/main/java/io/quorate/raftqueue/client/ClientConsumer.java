@@ -2,6 +2,7 @@ package io.quorate.raftqueue.client;
 
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.PendingRelease;
+import io.quorate.link.v1.Reply;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
@@ -56,6 +57,9 @@ final class ClientConsumer implements ConsumerHandle {
   /** Its listener was notified of its end. */
   boolean ended;
 
+  /** Whether a leader has said that its queue is a stream. */
+  private boolean readsStream;
+
   /** Its client has given up: deliveries are requeued. */
   boolean orphaned;
 
@@ -85,6 +89,20 @@ final class ClientConsumer implements ConsumerHandle {
 
   @Nullable DeliveryListener listener() {
     return listener;
+  }
+
+  /** Null unless it belongs to a group of a stream. */
+  @Nullable ClientMember member() {
+    return listener instanceof ClientMember member ? member : null;
+  }
+
+  /** The leader has accepted it. */
+  void onAccepted(Reply reply) {
+    active = true;
+    readsStream = reply.hasSubscribed();
+    if (listener instanceof ClientMember member) {
+      member.onJoined(reply.getSubscribed().getRank());
+    }
   }
 
   boolean autoAck() {
@@ -147,7 +165,11 @@ final class ClientConsumer implements ConsumerHandle {
   ConsumerState.Builder toState(List<PendingRelease> releases) {
     Set<Long> kept = new TreeSet<>(unacked.keySet());
     releases.forEach(release -> release.getPositionsList().forEach(kept::remove));
-    return ConsumerState.newBuilder()
+    ConsumerState.Builder state = ConsumerState.newBuilder().setReadsStream(readsStream);
+    if (listener instanceof ClientMember member) {
+      state.setMember(member.toState());
+    }
+    return state
         .setId(id)
         .setQueueId(queue.id())
         .setAutoAck(options.autoAck())

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.client;
 import io.quorate.link.v1.Attach;
 import io.quorate.link.v1.Credit;
 import io.quorate.link.v1.PendingRelease;
+import io.quorate.link.v1.Turn;
 import io.quorate.link.v1.Work;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.QueueRef;
@@ -129,6 +130,35 @@ final class ConsumerTable {
     consumers.clear();
     forGets.clear();
     credited.clear();
+  }
+
+  // ---- members of groups
+
+  void onTurn(Turn turn, List<Runnable> callbacks) {
+    ClientConsumer consumer = consumers.get(turn.getConsumer());
+    ClientMember member = consumer == null || consumer.cancelling ? null : consumer.member();
+    if (member != null) {
+      member.onTurn(turn, callbacks);
+    }
+  }
+
+  /** The leader has replied to a step down or a cancel. */
+  void onTurnEnded(long id) {
+    ClientConsumer consumer = consumers.get(id);
+    ClientMember member = consumer == null ? null : consumer.member();
+    if (consumer != null && member != null && (consumer.cancelling || member.awaitsConfirm())) {
+      member.onTurnEnded();
+    }
+  }
+
+  /** The attachment has ended. */
+  void pauseMembers(List<Runnable> callbacks) {
+    for (ClientConsumer consumer : consumers.values()) {
+      ClientMember member = consumer.member();
+      if (member != null && !consumer.cancelling) {
+        member.pause(callbacks);
+      }
+    }
   }
 
   // ---- messages to the leader

@@ -1,7 +1,10 @@
 package io.quorate.raftqueue.client;
 
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
+import java.util.Arrays;
+import java.util.function.BiConsumer;
 
 /**
  * Ends when all of several operations have ended, with the last of their outcomes in the order of
@@ -30,5 +33,21 @@ public final class JoinedCompletion implements Completion {
       }
     }
     target.done(joined);
+  }
+
+  /** Splits an operation whose positions would not fit into a Raft entry. */
+  static void split(
+      long[] positions, Completion completion, BiConsumer<long[], Completion> operation) {
+    int max = MessageSize.MAX_POSITIONS;
+    if (positions.length <= max) {
+      operation.accept(positions, completion);
+      return;
+    }
+    int parts = (positions.length + max - 1) / max;
+    Completion joined = new JoinedCompletion(completion, parts);
+    for (int from = 0; from < positions.length; from += max) {
+      operation.accept(
+          Arrays.copyOfRange(positions, from, Math.min(positions.length, from + max)), joined);
+    }
   }
 }

@@ -4,6 +4,7 @@ import io.quorate.link.v1.Attached;
 import io.quorate.link.v1.Deliveries;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.Reply;
+import io.quorate.link.v1.Request;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.MessageSize;
@@ -57,9 +58,11 @@ final class LeaderMessages {
     }
     message.getRepliesList().forEach(reply -> replied(reply, callbacks));
     message.getDeliveriesList().forEach(deliveries -> delivered(deliveries, callbacks));
+    message.getTurnsList().forEach(turn -> consumers.onTurn(turn, callbacks));
     message.getEndedConsumersList().forEach(id -> consumers.ended(id, callbacks));
     if (message.getNotLeader()) {
       connection.leaderLost();
+      consumers.pauseMembers(callbacks);
     }
   }
 
@@ -101,9 +104,13 @@ final class LeaderMessages {
       callbacks.add(() -> pending.future().completeExceptionally(refusal));
       return;
     }
+    Request request = pending.request();
+    if (request.hasStepDown() || request.hasCancel()) { // under the lock: an attachment may follow
+      consumers.onTurnEnded(request.hasCancel() ? request.getCancel() : request.getStepDown());
+    }
     ClientConsumer consumer = pending.consumer();
     if (consumer != null) {
-      consumer.active = true;
+      consumer.onAccepted(reply);
       if (reply.hasGet()) {
         ClientConsumer forGets = consumers.forGets(consumer);
         if (hasUnackedMessage(pending, reply)) {
@@ -127,7 +134,7 @@ final class LeaderMessages {
     } else if (reply.getGet().hasDelivery()) {
       undelivered++;
     } else if (pending.request().hasConsume()) {
-      consumer.active = true;
+      consumer.onAccepted(reply);
       consumer.orphaned = true;
       consumers.add(consumer);
       client.cancel(consumer);

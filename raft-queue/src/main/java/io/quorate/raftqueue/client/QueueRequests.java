@@ -151,7 +151,8 @@ public final class QueueRequests {
         details.getMemory(),
         details.getHeadProperties(),
         details.getQuietMs(),
-        events);
+        events,
+        details.hasStream() ? StreamRequests.stats(details.getStream()) : null);
   }
 
   private static QueueStats.Dropped.Rates dropped(List<Double> byReason) {

@@ -16,16 +16,14 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
-import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueRef;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -104,6 +102,16 @@ public final class ShardClient {
   }
 
   /**
+   * As the other {@code send}.
+   *
+   * @param bytes as in {@link #publish}
+   * @param urgent as in {@link #ack}
+   */
+  public void send(Operation.Builder operation, long bytes, boolean urgent, Completion completion) {
+    submit(operation, bytes, completion, List.of(), urgent);
+  }
+
+  /**
    * Commits a transaction that this shard decides.
    *
    * @param bytes as in {@link #publish}
@@ -130,7 +138,7 @@ public final class ShardClient {
   private List<Release> releases(List<Operation> operations) {
     List<Release> releases = new ArrayList<>();
     for (Operation operation : operations) {
-      if (!operation.hasEnqueue()) {
+      if (operation.hasAck() || operation.hasRequeue()) {
         DeliveredMessages messages =
             operation.hasAck() ? operation.getAck() : operation.getRequeue();
         releases.addAll(
@@ -202,7 +210,7 @@ public final class ShardClient {
       boolean urgent,
       Completion completion,
       BiFunction<Operation.Builder, DeliveredMessages, Operation.Builder> kind) {
-    split(
+    JoinedCompletion.split(
         positions,
         completion,
         (some, done) -> {
@@ -214,22 +222,6 @@ public final class ShardClient {
           Operation.Builder operation = kind.apply(Operation.newBuilder(), messages.build());
           submit(operation, 0, done, release(consumer, some), urgent);
         });
-  }
-
-  /** Splits an operation whose positions would not fit into a Raft entry. */
-  private static void split(
-      long[] positions, Completion completion, BiConsumer<long[], Completion> operation) {
-    int max = MessageSize.MAX_POSITIONS;
-    if (positions.length <= max) {
-      operation.accept(positions, completion);
-      return;
-    }
-    int parts = (positions.length + max - 1) / max;
-    Completion joined = new JoinedCompletion(completion, parts);
-    for (int from = 0; from < positions.length; from += max) {
-      operation.accept(
-          Arrays.copyOfRange(positions, from, Math.min(positions.length, from + max)), joined);
-    }
   }
 
   private List<Release> release(long consumer, long[] positions) {
@@ -307,12 +299,16 @@ public final class ShardClient {
     return new QueueRequests((queue, request) -> request(queue, request, null));
   }
 
+  public StreamRequests streams() {
+    return new StreamRequests(this, lock);
+  }
+
   /**
    * Sends a request that runs after all operations before it.
    *
    * @param consumer that is active once the leader accepts it, or receives what a get brings
    */
-  private CompletableFuture<Reply> request(
+  CompletableFuture<Reply> request(
       QueueRef queue, Request.Builder request, @Nullable ClientConsumer consumer) {
     synchronized (lock) {
       if (connection.isClosed()) {
@@ -417,18 +413,14 @@ public final class ShardClient {
         return;
       }
     }
-    synchronized (inbound) {
-      List<Runnable> callbacks = new ArrayList<>();
-      synchronized (lock) {
-        if (!connection.abandon()) {
-          return;
-        }
-        operations.restart(0, callbacks);
-        requests.restart(Refusals.unreachable(), callbacks);
-        consumers.endAll(callbacks);
-      }
-      callbacks.forEach(Runnable::run);
-    }
+    handle(
+        callbacks -> {
+          if (connection.abandon()) {
+            operations.restart(0, callbacks);
+            requests.restart(Refusals.unreachable(), callbacks);
+            consumers.endAll(callbacks);
+          }
+        });
   }
 
   /** True from {@link #abandonAfter} until the shard has a leader again. */
@@ -441,23 +433,31 @@ public final class ShardClient {
   // ---- the leader
 
   public void leaderFound(LeaderRoute leader) {
-    synchronized (lock) {
-      connection.leaderFound(leader);
-    }
+    handle(
+        callbacks -> {
+          consumers.pauseMembers(callbacks);
+          connection.leaderFound(leader);
+        });
   }
 
   public void leaderLost() {
-    synchronized (lock) {
-      connection.leaderLost();
-    }
+    handle(
+        callbacks -> {
+          consumers.pauseMembers(callbacks);
+          connection.leaderLost();
+        });
   }
 
   /** Handles a message of the leader, unless it belongs to an earlier attachment. */
   public void receive(FromShard message) {
+    handle(callbacks -> messages.receive(message, callbacks));
+  }
+
+  private void handle(Consumer<List<Runnable>> event) {
     synchronized (inbound) {
       List<Runnable> callbacks = new ArrayList<>();
       synchronized (lock) {
-        messages.receive(message, callbacks);
+        event.accept(callbacks);
       }
       callbacks.forEach(Runnable::run);
     }

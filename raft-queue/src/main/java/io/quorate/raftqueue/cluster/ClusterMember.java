@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.RemovedException;
@@ -18,6 +19,7 @@ import io.quorate.raftqueue.catalog.replica.ReadBarrier;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.backup.BackupSnapshots;
 import io.quorate.raftqueue.cluster.broker.ClusterBroker;
+import io.quorate.raftqueue.cluster.broker.ClusterStreams;
 import io.quorate.raftqueue.cluster.broker.QueuePlacement;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -310,7 +312,12 @@ public final class ClusterMember implements AutoCloseable {
             new QueuePlacement(config, members, leaders),
             new Authenticator(Tokens.of(config.settings())),
             usage,
-            flowControl);
+            flowControl,
+            new ClusterStreams(
+                clients,
+                (stream, cursor, options) ->
+                    RefusedException.future(
+                        RefusedException.Reason.UNAVAILABLE, "no replica has the records")));
     this.membership =
         new MembershipTask(
             config,

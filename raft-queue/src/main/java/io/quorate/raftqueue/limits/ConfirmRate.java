@@ -17,6 +17,7 @@ final class ConfirmRate {
   static final long LEAST_COST = 1 << 20;
 
   private static final long QUEUEING_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long SHORT_QUEUEING_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long LONGEST_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LongSupplier nanoClock;
@@ -34,6 +35,7 @@ final class ConfirmRate {
   private long windowStartNanos;
   private long confirmedBeforeWindow;
   private long costOfLastWindow;
+  private boolean isShortened;
 
   ConfirmRate(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -66,10 +68,21 @@ final class ConfirmRate {
     long window = Math.min(LONGEST_WINDOW_NANOS, QUEUEING_NANOS + 2 * roundTripNanos);
     long elapsed = now - windowStartNanos;
     if (elapsed >= window) {
-      costOfLastWindow = (long) ((double) (confirmed - confirmedBeforeWindow) * window / elapsed);
+      long time =
+          isShortened ? Math.min(window, SHORT_QUEUEING_NANOS + 2 * roundTripNanos) : window;
+      isShortened = false;
+      costOfLastWindow = (long) ((double) (confirmed - confirmedBeforeWindow) * time / elapsed);
       confirmedBeforeWindow = confirmed;
       windowStartNanos = now;
     }
+  }
+
+  /**
+   * The next time is 20 ms and two round trips. Publishers of streams use up any budget, and the
+   * queues of the shard would wait behind it all the time.
+   */
+  void shorten() {
+    isShortened = true;
   }
 
   long costInShortTime() {

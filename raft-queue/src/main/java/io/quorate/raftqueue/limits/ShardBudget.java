@@ -70,6 +70,11 @@ public final class ShardBudget {
     announce(begun);
   }
 
+  /** See {@link ConfirmRate#shorten}. */
+  public synchronized void onStreamPublisher() {
+    rate.shorten();
+  }
+
   /** Whether the shard has used up its part of the node's bytes. */
   public synchronized boolean isFull() {
     return rate.inFlight() >= byteLimit();

@@ -227,6 +227,9 @@ final class MessageApplier {
     if (queue != null) {
       NavigableSet<Long> unacked = new TreeSet<>(purge.getExceptPositionsList());
       state.holds().addPositions(queue.id(), unacked);
+      for (long chunk : queue.messages().chunksWith(Column.HISTORY)) { // they were acked before
+        queue.messages().forEachValue(chunk, Column.HISTORY, (at, value) -> unacked.add(at));
+      }
       long purged = queue.messages().purge(purge.getUpToPosition(), unacked);
       queue.annotations().removeIf(position -> !queue.messages().has(position));
       state.ledger().add(queue.id(), Item.PURGED, purged);

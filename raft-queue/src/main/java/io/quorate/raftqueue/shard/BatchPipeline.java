@@ -1,10 +1,13 @@
 package io.quorate.raftqueue.shard;
 
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
+import io.quorate.raftqueue.api.Block;
 import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -12,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +51,7 @@ final class BatchPipeline {
   private final int batchThreshold;
   private final long ackDelayNanos;
   private final IntSupplier level;
+  private final LongSupplier clusterTimeMs;
   private final BooleanSupplier stillLeads;
   private final ArrayDeque<FullBatch> full = new ArrayDeque<>();
   private Batch.Builder open = Batch.newBuilder();
@@ -74,6 +79,9 @@ final class BatchPipeline {
   private long delayedUntil;
   private boolean delayed;
 
+  /** Whether followers should learn of a commit, and no entry was proposed since that tells it. */
+  private boolean hasUnannouncedCommit;
+
   /**
    * @param level of the cluster
    * @param stillLeads false once this leadership has ended: its batches must not be proposed in the
@@ -84,6 +92,7 @@ final class BatchPipeline {
       EventLoop loop,
       SettingValues settings,
       IntSupplier level,
+      LongSupplier clusterTimeMs,
       BooleanSupplier stillLeads) {
     this.propose = propose;
     this.loop = loop;
@@ -92,6 +101,7 @@ final class BatchPipeline {
     this.batchThreshold = settings.get(ShardSettings.BATCH_THRESHOLD);
     this.ackDelayNanos = TimeUnit.MICROSECONDS.toNanos(settings.get(ShardSettings.ACK_DELAY_US));
     this.level = level;
+    this.clusterTimeMs = clusterTimeMs;
     this.stillLeads = stillLeads;
   }
 
@@ -108,16 +118,25 @@ final class BatchPipeline {
     if (openOperations == 0) {
       openSince = loop.nanoTime();
     }
-    if (session == null || !operation.hasAck()) {
-      awaited++;
+    // An append stands for its records, or a stream's batches would never count as large.
+    int weight = Math.max(1, Math.min(operation.getAppend().getRecordCount(), Block.MAX_ENTRIES));
+    if (session == null || !canWait(operation)) {
+      awaited += weight;
     }
     Objects.requireNonNull(run).addOperations(operation);
     openBytes += operation.getSerializedSize() + 4L;
-    openOperations++;
+    openOperations += weight;
     openQueuesEntered += operation.getEnqueue().getQueueIdsCount();
     if (openBytes >= batchBytes || openQueuesEntered >= MAX_QUEUES_ENTERED) {
       closeBatch();
     }
+  }
+
+  /** Whether it is an ack, or takes the place of one. */
+  private static boolean canWait(Operation operation) {
+    return operation.hasAck()
+        || operation.hasStoreOffset()
+        || (operation.hasDrop() && operation.getDrop().getReason() == Drop.Reason.ACKED);
   }
 
   private void startRun(@Nullable Session session) {
@@ -131,6 +150,9 @@ final class BatchPipeline {
   private void closeBatch() {
     // At the end: the level is at least the one that its operations were decided at.
     open.setLevel(level.getAsInt());
+    if (open.getLevel() >= Release.LEVEL_2) {
+      open.setTimeMs(clusterTimeMs.getAsLong());
+    }
     long cost = openBytes + MessageSize.QUEUE_COST * openQueuesEntered;
     full.add(new FullBatch(open.build(), openOperations, awaited, cost, openSince));
     open = Batch.newBuilder();
@@ -163,6 +185,7 @@ final class BatchPipeline {
       lastOperations = next.operations();
       usuallyAwaited = Math.max(next.awaited(), usuallyAwaited - (usuallyAwaited + 7) / 8);
       window.onProposed(next.cost());
+      hasUnannouncedCommit = false;
       // If it fails, ReplicatedState.onLeadershipLost ends this pipeline.
       propose.accept(next.batch().toByteArray(), new Proposal(this, next.batch()));
     }
@@ -207,6 +230,18 @@ final class BatchPipeline {
       return 0;
     }
     return Math.max(0, openSince + ackDelayNanos - loop.nanoTime());
+  }
+
+  /** See {@link #takeUnannouncedCommit}. */
+  void announceCommit() {
+    hasUnannouncedCommit = true;
+  }
+
+  /** True once if followers would learn of a commit only with the next heartbeat. */
+  boolean takeUnannouncedCommit() {
+    boolean isDue = hasUnannouncedCommit && window.isEmpty();
+    hasUnannouncedCommit &= !isDue;
+    return isDue;
   }
 
   /** An entry of this pipeline was applied. */

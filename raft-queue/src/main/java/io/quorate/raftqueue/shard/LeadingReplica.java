@@ -75,7 +75,13 @@ final class LeadingReplica implements LeaderContext {
     this.restart = restart;
     this.guard = guard;
     this.pipeline =
-        new BatchPipeline(propose, loop, settings, services.definitions()::level, stillLeads);
+        new BatchPipeline(
+            propose,
+            loop,
+            settings,
+            services.definitions()::level,
+            services::clusterTimeMs,
+            stillLeads);
     this.leader = new ShardLeader(this, services.connectedFrontends());
     this.reactions = new GuardedListener(leader, e -> onException(state.reachedQueueIds(), e));
     refreshCatalog();
@@ -125,6 +131,9 @@ final class LeadingReplica implements LeaderContext {
     long delay = pipeline.delayNanos(); // first: it may end before the last line, without a wake-up
     pipeline.flush();
     leader.flush();
+    if (pipeline.takeUnannouncedCommit()) {
+      group.announceCommit();
+    }
     if (delay > 0) {
       loop.wakeIn(delay);
     }
@@ -201,6 +210,11 @@ final class LeadingReplica implements LeaderContext {
   @Override
   public void requestFlush() {
     pipeline.requestFlush();
+  }
+
+  @Override
+  public void announceCommit() {
+    pipeline.announceCommit();
   }
 
   @Override

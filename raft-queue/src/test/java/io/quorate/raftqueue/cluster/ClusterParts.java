@@ -24,6 +24,6 @@ public final class ClusterParts {
   }
 
   public static PublisherBudget connectionBudget(PublisherFlowControl flowControl) {
-    return new ConnectionBudget(flowControl);
+    return new ConnectionBudget(flowControl, queue -> false);
   }
 }

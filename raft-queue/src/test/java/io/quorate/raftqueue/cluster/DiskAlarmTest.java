@@ -206,7 +206,7 @@ class DiskAlarmTest {
   @Test
   void aPauseForATurnEndsWithThePauseForRoomThatReplacesIt() {
     PublisherFlowControl flowControl = new PublisherFlowControl(LIMIT);
-    PublisherBudget budget = new ConnectionBudget(flowControl);
+    PublisherBudget budget = new ConnectionBudget(flowControl, queue -> false);
     Message message = ClusterMemberTest.message("m");
     flowControl.budget(0).addInFlight(LIMIT * 3 / 4);
     flowControl.setDiskAlarm(3, true, Set.of(1));
@@ -223,7 +223,7 @@ class DiskAlarmTest {
   @Test
   void aConnectionPausesOnlyAtAShardWithoutRoom() {
     PublisherFlowControl flowControl = new PublisherFlowControl(LIMIT);
-    PublisherBudget budget = new ConnectionBudget(flowControl);
+    PublisherBudget budget = new ConnectionBudget(flowControl, queue -> false);
     Message message = ClusterMemberTest.message("m");
     List<QueueRef> both = List.of(new QueueRef(1, 0), new QueueRef(2, 1));
     Ping ping = new NodeAlarms(Set.of(Alarm.DISK), Set.of(1)).toPing();

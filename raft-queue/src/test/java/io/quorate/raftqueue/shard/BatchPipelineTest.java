@@ -3,6 +3,7 @@ package io.quorate.raftqueue.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Enqueue;
@@ -61,7 +62,7 @@ class BatchPipelineTest {
   private final List<Integer> entries = new ArrayList<>();
   private final ManualLoop loop = new ManualLoop();
   private final BatchPipeline pipeline =
-      new BatchPipeline(this::propose, loop, SettingValues.DEFAULTS, () -> 1, () -> true);
+      new BatchPipeline(this::propose, loop, SettingValues.DEFAULTS, () -> 1, () -> 0, () -> true);
 
   private void add(int operations, int bytes) {
     for (int i = 0; i < operations; i++) {
@@ -84,6 +85,20 @@ class BatchPipelineTest {
     add(1, 10);
     pipeline.flush();
     assertThat(entries).containsExactly(1, 1);
+  }
+
+  @Test
+  void countsAnAppendAsItsRecords() {
+    Operation append =
+        Operation.newBuilder().setAppend(Append.newBuilder().setRecordCount(100)).build();
+    for (int i = 0; i < 3; i++) {
+      pipeline.add(null, append);
+      pipeline.flush();
+    }
+    assertThat(entries).containsExactly(1);
+    pipeline.applied();
+    pipeline.flush();
+    assertThat(entries).containsExactly(1, 2);
   }
 
   @Test

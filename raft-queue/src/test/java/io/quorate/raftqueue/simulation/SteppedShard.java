@@ -77,6 +77,14 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   /** Whether settings also reach the queues that no client has used. */
   boolean listsQueues;
 
+  /** Whether the queues are streams. */
+  boolean hasStreams;
+
+  boolean hasLease = true;
+
+  /** How often the leader has told its followers of a commit. */
+  int announcedCommits;
+
   /** Runs when the shard asks its node for something. */
   Runnable onQuestion = () -> {};
 
@@ -203,6 +211,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     if (waiting != null) {
       tasks.addAll(waiting);
     }
+  }
+
+  /** The timeouts for which something waits, in ms. */
+  Set<Long> timeouts() {
+    return Set.copyOf(timers.keySet());
   }
 
   /** What the metrics tell of the messages for other shards. */
@@ -455,8 +468,9 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   private QueueDefinition definition(long id) {
+    Map<String, Object> arguments = hasStreams ? Map.of("x-queue-type", "stream") : Map.of();
     return new QueueDefinition(
-        new QueueRef(id, SimRaft.SHARD), "/", "q" + id, true, false, autoDelete, null, Map.of());
+        new QueueRef(id, SimRaft.SHARD), "/", "q" + id, true, false, autoDelete, null, arguments);
   }
 
   @Override
@@ -472,6 +486,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   /** All queues have these arguments. */
   void declareWith(Map<String, Object> arguments) {
     settings = Simulation.declared(arguments);
+  }
+
+  void useSettings(QueueSettings others) {
+    settings = others;
+    replica.catalogChanged();
   }
 
   /** All queues have message groups. */
@@ -637,11 +656,13 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
     @Override
     public boolean leaseValid() {
-      return true;
+      return hasLease;
     }
 
     @Override
-    public void announceCommit() {}
+    public void announceCommit() {
+      announcedCommits++;
+    }
 
     @Override
     public CompletableFuture<Void> readBarrier() {

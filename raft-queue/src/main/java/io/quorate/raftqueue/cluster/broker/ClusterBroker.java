@@ -24,11 +24,13 @@ import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Streams;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.JoinedCompletion;
@@ -71,6 +73,7 @@ public final class ClusterBroker implements Broker {
   private final Authenticator authenticator;
   private final PeerUsage usage;
   private final Committer committer;
+  private final Streams streams;
   private final MessageCounts messageCounts;
 
   /**
@@ -88,7 +91,9 @@ public final class ClusterBroker implements Broker {
       QueuePlacement placement,
       Authenticator authenticator,
       PeerUsage usage,
-      PublisherFlowControl flowControl) {
+      PublisherFlowControl flowControl,
+      Streams streams) {
+    this.streams = streams;
     this.authenticator = authenticator;
     this.usage = usage;
     this.clusterName = ClusterSettings.displayName(config.settings(), config.cluster());
@@ -394,8 +399,18 @@ public final class ClusterBroker implements Broker {
   }
 
   @Override
+  public Streams streams() {
+    return streams;
+  }
+
+  private boolean isStream(QueueRef queue) {
+    QueueDefinition definition = catalog().queue(queue.id());
+    return definition != null && definition.isStream();
+  }
+
+  @Override
   public PublisherBudget newPublisherBudget() {
-    return new ConnectionBudget(flowControl);
+    return new ConnectionBudget(flowControl, this::isStream);
   }
 
   @Override

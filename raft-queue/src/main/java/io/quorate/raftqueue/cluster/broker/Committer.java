@@ -6,6 +6,7 @@ import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
 import io.quorate.log.v1.Session;
+import io.quorate.log.v1.StoreOffset;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Message;
@@ -32,10 +33,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Commits transactions. One shard decides each: its <em>home</em>, the one with most of the acks. A
- * single log entry there is the commit, and has what the other shards have to do.
+ * Commits transactions. One shard decides each: its <em>home</em>, that of its offsets, else the
+ * one with most of the acks. A single log entry there is the commit, and has what the other shards
+ * have to do.
  *
  * <pre>
  *   other shards hold acks, numbers --all held----> commit at home --> home forwards to other shards
@@ -52,6 +55,14 @@ final class Committer {
 
   /** What the leader may add for each queue of a message. */
   private static final int PLACEMENT_BYTES = 32;
+
+  /** See {@code StoreOffset.expected_offset}. */
+  private static final long NO_OFFSET = -1;
+
+  private static final String REFUSED =
+      "the transaction had no effect: a queue refuses its messages, or a delivery was requeued";
+  private static final String REFUSED_WITH_OFFSETS =
+      "the transaction had no effect: another offset was stored for its consumer, its stream is deleted, a queue refuses its messages, or a delivery was requeued";
 
   private final Session session;
   private final ClusterClock clock;
@@ -76,8 +87,14 @@ final class Committer {
     if (shards.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
-    int home = home(shards);
+    RefusedException invalid = checkOffsets(commit.offsets());
+    if (invalid != null) {
+      return CompletableFuture.failedFuture(invalid);
+    }
+    // Only the entry that commits can compare an offset.
+    int home = commit.offsets().isEmpty() ? home(shards) : commit.offsets().get(0).stream().shard();
     Transaction.Builder transaction = Transaction.newBuilder();
+    commit.offsets().forEach(offset -> transaction.addOperations(operation(offset)));
     Map<Integer, Hold.Builder> holds = new LinkedHashMap<>();
     for (Commit.Release release : commit.releases()) {
       int shard = release.queue().shard();
@@ -144,6 +161,7 @@ final class Committer {
         weights.merge(queue.shard(), MessageSize.payload(publish.message()), Long::sum);
       }
     }
+    commit.offsets().forEach(offset -> weights.putIfAbsent(offset.stream().shard(), 0L));
     weights.keySet().retainAll(clients.keySet());
     return weights;
   }
@@ -160,6 +178,34 @@ final class Committer {
         .orElseGet(
             () ->
                 clients.keySet().stream().filter(shard -> shard >= 0).min(Integer::compare).get());
+  }
+
+  /** Why these offsets cannot be committed; null if they can. */
+  private static @Nullable RefusedException checkOffsets(List<Commit.Offset> offsets) {
+    for (Commit.Offset offset : offsets) {
+      if (offset.stream().shard() != offsets.get(0).stream().shard()) {
+        return new RefusedException(
+            Reason.PRECONDITION_FAILED,
+            "the transaction had no effect: expected offsets of streams in one shard, got shards %d and %d"
+                .formatted(offsets.get(0).stream().shard(), offset.stream().shard()));
+      }
+      RefusedException invalid = ClusterStreams.checkName(offset.name());
+      if (invalid != null) {
+        return invalid;
+      }
+    }
+    return null;
+  }
+
+  private static Operation operation(Commit.Offset offset) {
+    return Operation.newBuilder()
+        .setStoreOffset(
+            StoreOffset.newBuilder()
+                .setQueueId(offset.stream().id())
+                .setName(offset.name())
+                .setOffset(offset.offset())
+                .setExpectedOffset(offset.expected().orElse(NO_OFFSET)))
+        .build();
   }
 
   private static Operation operation(Commit.Release release) {
@@ -225,7 +271,8 @@ final class Committer {
     }
     return all(
             holds.entrySet(),
-            (hold, done) -> client(hold.getKey()).hold(hold.getValue().setId(id).build(), done))
+            (hold, done) -> client(hold.getKey()).hold(hold.getValue().setId(id).build(), done),
+            REFUSED)
         .thenCompose(held -> commit(home, transaction.build(), bytes))
         .whenComplete(
             (committed, failure) -> {
@@ -238,7 +285,12 @@ final class Committer {
   }
 
   private CompletableFuture<Void> commit(int home, Transaction transaction, long bytes) {
-    return all(List.of(transaction), (one, done) -> client(home).commit(one, bytes, done))
+    boolean hasOffsets =
+        transaction.getOperationsCount() > 0 && transaction.getOperations(0).hasStoreOffset();
+    return all(
+            List.of(transaction),
+            (one, done) -> client(home).commit(one, bytes, done),
+            hasOffsets ? REFUSED_WITH_OFFSETS : REFUSED)
         .thenCompose(committed -> awaitForwarded(home, transaction));
   }
 
@@ -268,7 +320,7 @@ final class Committer {
 
   /** Runs an operation for each part. Completes when all are applied, and fails if one was not. */
   private static <T> CompletableFuture<Void> all(
-      Collection<T> parts, BiConsumer<T, Completion> operation) {
+      Collection<T> parts, BiConsumer<T, Completion> operation, String refusal) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     if (parts.isEmpty()) {
       result.complete(null);
@@ -279,7 +331,9 @@ final class Committer {
             outcome -> {
               switch (outcome) {
                 case ACCEPTED, UNROUTED -> result.complete(null);
-                case REJECTED -> result.completeExceptionally(refusal());
+                case REJECTED ->
+                    result.completeExceptionally(
+                        new RefusedException(Reason.PRECONDITION_FAILED, refusal));
                 case UNKNOWN ->
                     result.completeExceptionally(
                         new RefusedException(Reason.UNAVAILABLE, "the node is stopping"));
@@ -293,11 +347,5 @@ final class Committer {
   /** Whether the transaction can no longer commit; else the shards find out how it has ended. */
   private static boolean isRefusal(Throwable failure) {
     return RefusedException.is(failure, Reason.PRECONDITION_FAILED);
-  }
-
-  private static RefusedException refusal() {
-    return new RefusedException(
-        Reason.PRECONDITION_FAILED,
-        "the transaction had no effect: a queue refuses its messages, or a delivery was requeued");
   }
 }

@@ -1,8 +1,10 @@
 package io.quorate.raftqueue.cluster.broker;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.AppendedEntries;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.limits.ShardBudget;
@@ -10,6 +12,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,19 +23,42 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionBudget implements PublisherBudget {
 
+  /** A look at the catalog for each message would slow down the publishers of queues. */
+  private static final long SAMPLED_COST = 128 << 10;
+
   private final PublisherFlowControl flowControl;
+  private final Predicate<QueueRef> isStream;
   private final Map<Integer, ShardBudget.Account> accounts = new HashMap<>(4);
   private ShardBudget.@Nullable Turn turn;
 
   /** The end of the last pause for a disk that is low. */
   private @Nullable CompletableFuture<Void> room;
 
-  public ConnectionBudget(PublisherFlowControl flowControl) {
+  /** Since the catalog was last asked whether the connection publishes to a stream. */
+  private long unsampledCost;
+
+  public ConnectionBudget(PublisherFlowControl flowControl, Predicate<QueueRef> isStream) {
     this.flowControl = flowControl;
+    this.isStream = isStream;
   }
 
   @Override
   public @Nullable Pause charge(Message message, List<QueueRef> queues) {
+    return charge(
+        MessageSize.inFlight(message), queues, message.getExchange(), message.getRoutingKey());
+  }
+
+  @Override
+  public @Nullable Pause charge(AppendedEntries entries, QueueDefinition stream) {
+    return charge(
+        entries.cost() - MessageSize.QUEUE_COST, List.of(stream.ref()), "", stream.name());
+  }
+
+  /**
+   * @param bytes without the cost of the queues
+   */
+  private @Nullable Pause charge(long bytes, List<QueueRef> queues, String exchange, String key) {
+    sample(bytes, queues);
     if (room != null && !room.isDone()) {
       return null; // a message that was read before the pause; a turn must not replace that pause
     }
@@ -46,9 +73,9 @@ public final class ConnectionBudget implements PublisherBudget {
       return new Pause(room, true);
     }
     if (queues.size() == 1) {
-      long cost = MessageSize.cost(message, 1);
+      long cost = bytes + MessageSize.QUEUE_COST;
       ShardBudget.Account account = account(queues.get(0).shard());
-      return pauseAt(account.charge(cost) ? account : null, cost, message);
+      return pauseAt(account.charge(cost) ? account : null, cost, exchange, key);
     }
     Map<Integer, int[]> counts = new HashMap<>();
     for (QueueRef queue : queues) {
@@ -57,7 +84,7 @@ public final class ConnectionBudget implements PublisherBudget {
     long highestCost = 0;
     ShardBudget.Account worst = null;
     for (Map.Entry<Integer, int[]> count : counts.entrySet()) {
-      long cost = MessageSize.cost(message, count.getValue()[0]);
+      long cost = bytes + MessageSize.QUEUE_COST * count.getValue()[0];
       highestCost = Math.max(highestCost, cost);
       ShardBudget.Account account = account(count.getKey());
       if (account.charge(cost)
@@ -65,7 +92,18 @@ public final class ConnectionBudget implements PublisherBudget {
         worst = account;
       }
     }
-    return pauseAt(worst, highestCost, message);
+    return pauseAt(worst, highestCost, exchange, key);
+  }
+
+  private void sample(long bytes, List<QueueRef> queues) {
+    unsampledCost += bytes + MessageSize.QUEUE_COST * queues.size();
+    if (unsampledCost >= SAMPLED_COST && !queues.isEmpty()) {
+      unsampledCost = 0;
+      QueueRef queue = queues.get(ThreadLocalRandom.current().nextInt(queues.size()));
+      if (isStream.test(queue)) {
+        account(queue.shard()).shard().onStreamPublisher();
+      }
+    }
   }
 
   private ShardBudget.Account account(int shard) {
@@ -81,12 +119,12 @@ public final class ConnectionBudget implements PublisherBudget {
    * @param account at the shard that demands a turn; null if none does
    */
   private @Nullable Pause pauseAt(
-      ShardBudget.@Nullable Account account, long cost, Message message) {
+      ShardBudget.@Nullable Account account, long cost, String exchange, String key) {
     ShardBudget.Turn last = turn;
     if (last != null && last.use(cost)) {
       return null;
     }
-    ShardBudget.Turn next = account == null ? null : account.awaitTurn(destination(message));
+    ShardBudget.Turn next = account == null ? null : account.awaitTurn(destination(exchange, key));
     turn = next;
     if (last != null) {
       last.end(); // only now: its next turn may be due before those of the others
@@ -96,10 +134,8 @@ public final class ConnectionBudget implements PublisherBudget {
         : new Pause(next.begin(), account.shard().isFull());
   }
 
-  private static String destination(Message message) {
-    return message.getExchange().isEmpty()
-        ? "queue '" + message.getRoutingKey() + "'"
-        : "exchange '" + message.getExchange() + "'";
+  private static String destination(String exchange, String key) {
+    return exchange.isEmpty() ? "queue '" + key + "'" : "exchange '" + exchange + "'";
   }
 
   @Override

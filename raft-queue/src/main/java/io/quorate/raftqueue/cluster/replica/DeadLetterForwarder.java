@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Publishes dead letters to their exchange, as a producer that numbers its messages: each target
- * queue takes a dead letter once. Thread-safe.
+ * queue takes a dead letter once. Acked messages reach a history in the same way. Thread-safe.
  */
 public final class DeadLetterForwarder {
 
@@ -51,6 +51,10 @@ public final class DeadLetterForwarder {
 
   /** As {@link io.quorate.raftqueue.shard.ReplicaServices#forward}. */
   void forward(DeadLetter letter, Consumer<Fate> done) {
+    if (letter.reason() == Drop.Reason.ACKED) {
+      forwardToHistory(letter, done, false);
+      return;
+    }
     QueueDefinition source = catalog.queue(letter.queueId());
     if (source == null || !isRetainedWill(source)) {
       forward(letter, done, false);
@@ -100,17 +104,7 @@ public final class DeadLetterForwarder {
     List<QueueRef> targets =
         queues == null ? List.of() : queues.stream().filter(to -> !isCycle(to, formatted)).toList();
     if (targets.isEmpty() && !refreshed) {
-      broker
-          .get()
-          .refreshCatalog()
-          .whenComplete(
-              (nothing, failure) -> {
-                if (failure == null) {
-                  forward(letter, done, true);
-                } else {
-                  done.accept(Fate.UNSETTLED);
-                }
-              });
+      afterRefresh(() -> forward(letter, done, true), done);
       return;
     }
     if (targets.isEmpty()) {
@@ -123,12 +117,8 @@ public final class DeadLetterForwarder {
       }
       return;
     }
-    // A queue that deletes itself would take its waiting dead letters with it.
-    boolean canWait = !source.autoDelete() && settings.expires() == QueueSettings.UNLIMITED;
-    if (canWait
-        && !broker.get().isWritable(targets)
-        && broker.get().isWritable(List.of(source.ref()))) {
-      done.accept(Fate.UNSETTLED); // or the source's publishers, who go on, would fill a low disk
+    if (waitsForDisk(source, settings, targets)) {
+      done.accept(Fate.UNSETTLED);
       return;
     }
     PublishOptions options =
@@ -136,7 +126,7 @@ public final class DeadLetterForwarder {
             QueueSettings.UNLIMITED,
             delayMs(source.vhost(), exchange, formatted),
             formatted.priority(),
-            new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor()),
+            number(letter),
             PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)));
     broker
         .get()
@@ -160,6 +150,83 @@ public final class DeadLetterForwarder {
                         source, exchange, Fate.REFUSED, "its queue is full, set aside or deleted"));
               }
             });
+  }
+
+  /** An acked message goes to the stream of its queue's policy as it was published. */
+  private void forwardToHistory(DeadLetter letter, Consumer<Fate> done, boolean refreshed) {
+    QueueDefinition source = catalog.queue(letter.queueId());
+    QueueSettings settings = source == null ? QueueSettings.NONE : catalog.settings(source);
+    String name = settings.historyStream();
+    QueueDefinition stream =
+        source == null || name == null ? null : catalog.queue(source.vhost(), name);
+    if (source == null || stream == null || !stream.isStream()) {
+      if (!refreshed) {
+        afterRefresh(() -> forwardToHistory(letter, done, true), done);
+      } else if (source == null || name == null) {
+        done.accept(Fate.UNROUTABLE); // nobody wants the history any more
+      } else {
+        done.accept(missHistory(source, name, "there is no stream of this name"));
+      }
+      return;
+    }
+    List<QueueRef> targets = List.of(stream.ref());
+    if (waitsForDisk(source, settings, targets)) {
+      done.accept(Fate.UNSETTLED);
+      return;
+    }
+    broker
+        .get()
+        .publish(
+            letter.message().toBuilder().clearFailures().clearAnnotations().build(),
+            new PublishOptions(QueueSettings.UNLIMITED, 0, -1, number(letter), 0),
+            targets,
+            outcome -> {
+              if (outcome == Outcome.ACCEPTED) {
+                done.accept(Fate.TAKEN);
+              } else if (outcome != Outcome.UNKNOWN) {
+                done.accept(missHistory(source, stream.name(), "it is set aside or deleted"));
+              }
+            });
+  }
+
+  /** The message was processed, so it does not wait: a wrong policy must not fill the disk. */
+  private Fate missHistory(QueueDefinition source, String stream, String reason) {
+    if (isTimeToLog()) {
+      LOG.warn(
+          "queue '{}': an acknowledged message is missing from its history '{}', since {}",
+          source.name(),
+          stream,
+          reason);
+    }
+    return Fate.UNROUTABLE;
+  }
+
+  private static PublishOptions.Number number(DeadLetter letter) {
+    return new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor());
+  }
+
+  private void afterRefresh(Runnable again, Consumer<Fate> done) {
+    broker
+        .get()
+        .refreshCatalog()
+        .whenComplete(
+            (nothing, failure) -> {
+              if (failure == null) {
+                again.run();
+              } else {
+                done.accept(Fate.UNSETTLED);
+              }
+            });
+  }
+
+  /** Whether the source's publishers, who go on, would otherwise fill a low disk. */
+  private boolean waitsForDisk(
+      QueueDefinition source, QueueSettings settings, List<QueueRef> targets) {
+    // A queue that deletes itself would take its waiting dead letters with it.
+    boolean canWait = !source.autoDelete() && settings.expires() == QueueSettings.UNLIMITED;
+    return canWait
+        && !broker.get().isWritable(targets)
+        && broker.get().isWritable(List.of(source.ref()));
   }
 
   /** A session that has subscribed since the will was routed may not have found it retained. */
@@ -207,9 +274,7 @@ public final class DeadLetterForwarder {
   /** A dead letter is dropped: at most a line a minute. */
   private Fate lost(QueueDefinition source, String exchange, Fate fate, String reason) {
     lost.increment();
-    long now = clock.millis();
-    long last = lastLogged.get();
-    if (now - last >= LOG_INTERVAL_MS && lastLogged.compareAndSet(last, now)) {
+    if (isTimeToLog()) {
       LOG.warn(
           "queue '{}': dropped a dead letter for exchange '{}', since {}; {} on this node so far",
           source.name(),
@@ -218,6 +283,12 @@ public final class DeadLetterForwarder {
           lost.sum());
     }
     return fate;
+  }
+
+  private boolean isTimeToLog() {
+    long now = clock.millis();
+    long last = lastLogged.get();
+    return now - last >= LOG_INTERVAL_MS && lastLogged.compareAndSet(last, now);
   }
 
   private boolean isCycle(QueueRef target, DeadLetterFormat.Letter letter) {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.ConsumerState;
+import io.quorate.link.v1.MemberState;
 
 /** A consumer, or the gets of one node from one queue, in the memory of the leader. */
 final class Consumer {
@@ -59,6 +60,11 @@ final class Consumer {
   /** How long it may keep a message; 0 leaves that to the queue. */
   long timeoutMs() {
     return state.getTimeoutMs();
+  }
+
+  /** Its group in a stream, as it was when it came to this leader. */
+  MemberState member() {
+    return state.getMember();
   }
 
   boolean isForGets() {

@@ -80,12 +80,18 @@ final class Decisions {
         }
       }
       case ACK, REQUEUE -> {
-        DeliveredMessages messages = released(operation);
-        boolean hasRules = operation.hasRequeue() || messages.getRejected();
-        if (hasRules && !queues.knows(messages.getQueueId())) {
+        if (!queues.knows(released(operation).getQueueId())) {
           return false;
         }
         decided = decideRelease(frontend, operation, meant(frontend, operation));
+      }
+      case APPEND, STORE_OFFSET, RETAIN -> {
+        if (!createIfMissing(streamId(operation))) {
+          return false;
+        }
+        if (operation.hasAppend() && context.state().quarantines().has(streamId(operation))) {
+          decided = refusal(operation);
+        }
       }
       case TRANSACTION, HOLD -> {
         if (!knowsQueues(Transactions.parts(operation))) {
@@ -102,7 +108,7 @@ final class Decisions {
     if (decided.getSerializedSize() > context.bounds().operationBytes()) {
       decided = refuseOversized(decided, operation.getSequence() > frontend.proposedBefore);
     }
-    QueueLeader acked = decided.hasAck() ? queues.find(decided.getAck().getQueueId()) : null;
+    QueueLeader acked = operation.hasAck() ? queues.find(operation.getAck().getQueueId()) : null;
     boolean isAwaited = acked != null && acked.releases().isAckAwaited();
     append(frontend, decided);
     if (isAwaited) {
@@ -149,9 +155,11 @@ final class Decisions {
   private boolean knowsQueues(List<Operation> operations) {
     for (Operation operation : operations) {
       boolean known =
-          operation.hasEnqueue()
-              ? createMissingQueues(operation.getEnqueue())
-              : queues.knows(released(operation).getQueueId());
+          switch (operation.getKindCase()) {
+            case ENQUEUE -> createMissingQueues(operation.getEnqueue());
+            case STORE_OFFSET -> createIfMissing(streamId(operation));
+            default -> queues.knows(released(operation).getQueueId());
+          };
       if (!known) {
         return false;
       }
@@ -162,9 +170,11 @@ final class Decisions {
   /** An operation of a transaction as the log has it. */
   private Operation decide(
       FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
-    return operation.hasEnqueue()
-        ? decideEnqueue(operation)
-        : decideRelease(frontend, operation, meant);
+    return switch (operation.getKindCase()) {
+      case ENQUEUE -> decideEnqueue(operation);
+      case STORE_OFFSET -> operation; // only apply knows what is stored by then
+      default -> decideRelease(frontend, operation, meant);
+    };
   }
 
   /** An operation with what becomes of its message in each queue, if a queue has rules for it. */
@@ -188,24 +198,40 @@ final class Decisions {
   }
 
   private boolean createMissingQueues(Enqueue enqueue) {
-    for (long id : enqueue.getQueueIdsList()) {
-      if (!queues.knows(id)) {
-        return false;
-      }
-      QueueLeader known = queues.find(id);
-      if (context.state().queue(id) != null || (known != null && known.deletion().isCreated())) {
-        continue;
-      }
-      if (definitions.exists(id)) {
-        if (!queues.isCatalogRefreshed()) {
-          return false; // it may have been deleted
-        }
-        queues.get(id).deletion().createIfMissing();
-      } else if (id > definitions.lastQueueId()) {
+    for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
+      if (!createIfMissing(enqueue.getQueueIds(i))) {
         return false;
       }
     }
     return true;
+  }
+
+  /** False if it is not known yet whether the queue exists. */
+  private boolean createIfMissing(long id) {
+    if (!queues.knows(id)) {
+      return false;
+    }
+    QueueLeader known = queues.find(id);
+    if (context.state().queue(id) != null || (known != null && known.deletion().isCreated())) {
+      return true;
+    }
+    if (!definitions.exists(id)) {
+      return id <= definitions.lastQueueId();
+    }
+    if (!queues.isCatalogRefreshed()) {
+      return false; // it may have been deleted
+    }
+    queues.get(id).deletion().createIfMissing();
+    return true;
+  }
+
+  /** Of an operation that only streams have. */
+  static long streamId(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case APPEND -> operation.getAppend().getQueueId();
+      case STORE_OFFSET -> operation.getStoreOffset().getQueueId();
+      default -> operation.getRetain().getQueueId();
+    };
   }
 
   static DeliveredMessages released(Operation operation) {

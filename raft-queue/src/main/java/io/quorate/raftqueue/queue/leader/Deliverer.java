@@ -3,8 +3,6 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.GetReply;
 import io.quorate.link.v1.Reply;
-import io.quorate.log.v1.DeliveredMessages;
-import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
@@ -146,13 +144,7 @@ final class Deliverer {
     dispatch.onDelivered(queue, state.messages(), position, consumer);
     queue.ready.remove(position);
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more
-      queue.context.append(
-          Operation.newBuilder()
-              .setAck(
-                  DeliveredMessages.newBuilder()
-                      .setQueueId(queue.id())
-                      .addPositions(position)
-                      .setCause(DeliveredMessages.Cause.NO_ACK)));
+      queue.releases().autoAck(position);
     } else {
       send(message, consumer, get);
     }

@@ -82,6 +82,7 @@ public final class FailedDecisions {
         case ENQUEUE -> operation.getEnqueue().getQueueIdsList().stream();
         case ACK -> Stream.of(operation.getAck().getQueueId());
         case REQUEUE -> Stream.of(operation.getRequeue().getQueueId());
+        case APPEND, STORE_OFFSET, RETAIN -> Stream.of(Decisions.streamId(operation));
         case TRANSACTION, HOLD -> Transactions.parts(operation).stream().flatMap(Attempt::queuesOf);
         default -> Stream.empty();
       };

@@ -1,10 +1,13 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.Request;
+import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
@@ -111,6 +114,10 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     rules.lease.renew();
   }
 
+  boolean keepsHistory() {
+    return settings().historyStream() != null && context.definitions().level() >= Release.LEVEL_2;
+  }
+
   Dispatch dispatch() {
     QueueSettings now = settings();
     return now.messageGroups() ? BY_GROUP : now.singleActiveConsumer() ? SINGLE : ROUND_ROBIN;
@@ -212,6 +219,12 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   // ---- decide
 
   @Override
+  public void create() {
+    context.append(
+        Operation.newBuilder().setCreateQueue(CreateQueue.newBuilder().setQueueId(id())));
+  }
+
+  @Override
   public @Nullable Placement place(Enqueue enqueue) {
     return rules.place(enqueue);
   }
@@ -303,6 +316,11 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
 
   @Override
   public void onDropped(QueueState state, long position, Removal reason) {
+    if (reason == Removal.ACKED) {
+      onAcked(state, position);
+      onLetterAdded(state, position);
+      return;
+    }
     statistics.onDropped(reason);
     release(position);
     if (state.messages().isDeadLetter(position)) {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.MessageSize;
@@ -37,9 +38,30 @@ final class FifoReleases implements QueueLeader.Releases {
     }
     if (operation.hasAck() && !messages.getRejected()) {
       queue.statistics().onAckedByClient(valid.size());
+      if (queue.keepsHistory()) {
+        return operation.toBuilder().setDrop(toHistory().addAllPositions(valid)).build();
+      }
     }
     List<Long> retries = operation.hasAck() ? List.of() : queue.rules.delays.retryTimes(valid);
     return Decisions.withPositions(operation, valid, retries);
+  }
+
+  /** The leader itself acks a message for a consumer that sends no acks. */
+  void autoAck(long position) {
+    queue.context.append(
+        queue.keepsHistory()
+            ? Operation.newBuilder().setDrop(toHistory().addPositions(position))
+            : Operation.newBuilder()
+                .setAck(
+                    DeliveredMessages.newBuilder()
+                        .setQueueId(queue.id())
+                        .addPositions(position)
+                        .setCause(DeliveredMessages.Cause.NO_ACK)));
+  }
+
+  /** An ack whose messages stay as letters until the stream has them. */
+  private Drop.Builder toHistory() {
+    return Removal.ACKED.toDrop(queue.id()).setDeadLetter(true);
   }
 
   @Override

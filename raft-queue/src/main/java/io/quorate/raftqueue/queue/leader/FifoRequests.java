@@ -7,6 +7,7 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Purge;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.PendingGet;
@@ -21,6 +22,10 @@ final class FifoRequests {
     long id = request.getId();
     switch (request.getKindCase()) {
       case CONSUME -> {
+        if (request.getConsume().hasMember()) {
+          refuseAsNoStream(frontend, id);
+          return true;
+        }
         if (request.getConsume().getTakesOver() && !queue.subscriptions().endAll()) {
           return false;
         }
@@ -68,10 +73,16 @@ final class FifoRequests {
               "the transaction had no effect: a queue of another shard is full");
         }
       }
+      case STREAM, STEP_DOWN -> refuseAsNoStream(frontend, id);
       case DELETE, FORWARDED, KIND_NOT_SET ->
           frontend.refuse(id, Reason.UNAVAILABLE, "request of unknown kind");
     }
     return true;
+  }
+
+  private static void refuseAsNoStream(FrontendSession frontend, long requestId) {
+    RefusedException refusal = RefusedException.noStream();
+    frontend.refuse(requestId, refusal.reason(), String.valueOf(refusal.getMessage()));
   }
 
   private static void consume(

@@ -8,6 +8,7 @@ import io.quorate.link.v1.GetReply;
 import io.quorate.link.v1.Refusal;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
+import io.quorate.link.v1.Turn;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.RequestId;
 import io.quorate.log.v1.Session;
@@ -224,6 +225,10 @@ final class FrontendSession {
    */
   void consumerEnded(long consumer) {
     out().addEndedConsumers(consumer);
+  }
+
+  void tell(Turn.Builder turn) {
+    out().addTurns(turn);
   }
 
   void leadershipEnded() {

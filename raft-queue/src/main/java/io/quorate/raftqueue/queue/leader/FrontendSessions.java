@@ -138,7 +138,10 @@ final class FrontendSessions {
   private void handOver(FrontendSession session, ConsumerState consumer) {
     long queueId = consumer.getQueueId();
     if (context.definitions().exists(queueId) || queueId > context.definitions().lastQueueId()) {
-      queues.get(queueId).subscriptions().handOver(new Consumer(session, consumer), consumer);
+      queues
+          .get(queueId, consumer.getReadsStream())
+          .subscriptions()
+          .handOver(new Consumer(session, consumer), consumer);
     } else {
       session.consumerEnded(consumer.getId());
     }

@@ -58,6 +58,9 @@ public interface LeaderContext {
   /** A client waits for acks that were appended: they are proposed without further delay. */
   void requestFlush();
 
+  /** Readers at followers wait for the entry that is being applied. */
+  void announceCommit();
+
   /** Whether the lease is valid and this leadership has not ended. */
   boolean mayDeliver();
 

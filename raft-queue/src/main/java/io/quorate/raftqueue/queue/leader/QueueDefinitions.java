@@ -36,6 +36,11 @@ public interface QueueDefinitions {
     return find(queueId) != null;
   }
 
+  default boolean isStream(long queueId) {
+    QueueDefinition definition = find(queueId);
+    return definition != null && definition.isStream();
+  }
+
   default boolean isAutoDelete(long queueId) {
     QueueDefinition definition = find(queueId);
     return definition != null && definition.autoDelete();

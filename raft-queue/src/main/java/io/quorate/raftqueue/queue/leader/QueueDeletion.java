@@ -3,7 +3,6 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.DeleteRequest;
 import io.quorate.link.v1.Request;
 import io.quorate.log.v1.CloseQueue;
-import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.SetHadConsumer;
 import io.quorate.raftqueue.api.RefusedException.Reason;
@@ -53,8 +52,7 @@ final class QueueDeletion {
   void createIfMissing() {
     if (!isCreated()) {
       creationProposed = true;
-      context.append(
-          Operation.newBuilder().setCreateQueue(CreateQueue.newBuilder().setQueueId(queue.id())));
+      queue.create();
     }
   }
 
@@ -92,7 +90,9 @@ final class QueueDeletion {
       return false;
     }
     if (delete.getIfEmpty() && !queue.isEmpty()) {
-      return refuse(frontend, request, "not empty");
+      // What was acked a moment ago may be on its way to the history.
+      boolean mayBecomeEmpty = queue.readyCount() == 0 && queue.delayDeletion();
+      return !mayBecomeEmpty && refuse(frontend, request, "not empty");
     }
     if (delete.getIfEmpty() && queue.releases().anyRequeuing()) {
       return false;
@@ -100,7 +100,7 @@ final class QueueDeletion {
     if (!closing && !queue.delayDeletion()) {
       // Messages in flight are not counted yet: one that is applied first makes the operation void.
       QueueState state = queue.state();
-      long next = state == null ? 1 : state.messages().nextPosition();
+      long next = state == null ? 1 : state.nextPosition();
       close(
           CloseQueue.newBuilder()
               .setIfNextPosition(delete.getIfEmpty() ? next : 0)

@@ -18,40 +18,51 @@ import org.jspecify.annotations.Nullable;
 /**
  * One queue at its leader, as the rest of the shard's leader sees it. Each way to keep and hand out
  * messages implements it, and {@link QueueLeaders#get} chooses. Classic and quorum queues differ
- * only in their settings, so both are a {@link FifoLeader}.
+ * only in their settings, so both are a {@link FifoLeader}; a stream is a {@link StreamLeader}.
  *
  * <p>Requests and operations are decided here; the methods of {@link QueueListener} react when
- * operations for this queue were applied.
+ * operations for this queue were applied. The defaults are those of a queue that delivers nothing.
  */
 interface QueueLeader extends QueueListener {
 
   /** What the queue does with the acks and requeues of consumers. */
   interface Releases {
+    Releases NONE = new Releases() {};
 
     /**
      * An ack or a requeue as the log has it.
      *
      * @param meant whether the operation can be about a delivery
      */
-    Operation decide(FrontendSession frontend, Operation operation, Predicate<Unacked> meant);
+    default Operation decide(
+        FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+      return Decisions.withPositions(operation, List.of(), List.of());
+    }
 
     /** Whether a consumer has all messages that a transaction acks or requeues, each once. */
-    boolean hasAll(FrontendSession frontend, DeliveredMessages released, Predicate<Unacked> meant);
+    default boolean hasAll(
+        FrontendSession frontend, DeliveredMessages released, Predicate<Unacked> meant) {
+      return false;
+    }
 
     /** From here on no other operation releases these messages. */
-    void begin(List<Long> positions);
+    default void begin(List<Long> positions) {}
 
     /** That operation has no effect. Messages are requeued now if that was due meanwhile. */
-    void end(List<Long> positions);
+    default void end(List<Long> positions) {}
 
     /** Whether a delivery may be waiting until acks are applied. */
-    boolean isAckAwaited();
+    default boolean isAckAwaited() {
+      return false;
+    }
 
     /** Whether a requeue is in the log and not applied. */
-    boolean anyRequeuing();
+    default boolean anyRequeuing() {
+      return false;
+    }
 
     /** A transaction of another shard holds these messages now. */
-    void onHeld(List<Long> positions);
+    default void onHeld(List<Long> positions) {}
   }
 
   /** What becomes of the consumers of a frontend that attaches or goes away. */
@@ -62,13 +73,13 @@ interface QueueLeader extends QueueListener {
 
     void remove(Consumer consumer);
 
-    void removeGets(FrontendSession frontend);
+    default void removeGets(FrontendSession frontend) {}
 
     /** Messages that were lost with a link are ready again: no requeue is counted for them. */
-    void reclaim(FrontendSession lost);
+    default void reclaim(FrontendSession lost) {}
 
     /** Some consumers are gone: requeues all their messages. */
-    void requeueAll(Predicate<Consumer> gone);
+    default void requeueAll(Predicate<Consumer> gone) {}
   }
 
   interface Statistics {
@@ -112,11 +123,14 @@ interface QueueLeader extends QueueListener {
    */
   boolean isEmpty();
 
+  /** Appends the operations that give it a state; see {@link QueueDeletion#createIfMissing}. */
+  void create();
+
   /** What becomes of a message in this queue; null if it is stored without a limit. */
   @Nullable Placement place(Enqueue enqueue);
 
   /** A message that {@link #place} has accepted does not enter the queue. */
-  void unplace(Message message);
+  default void unplace(Message message) {}
 
   /** Answers a request, or refuses a kind that such a queue lacks. False if it has to wait. */
   boolean serve(FrontendSession frontend, Request request);
@@ -124,20 +138,26 @@ interface QueueLeader extends QueueListener {
   /**
    * Delivers what is ready, since a request is about to see the queue. False if that has to wait.
    */
-  boolean deliverPending();
+  default boolean deliverPending() {
+    return true;
+  }
 
   /** Whether a consumer or a get could receive a message. */
-  boolean anyCanReceive();
+  default boolean anyCanReceive() {
+    return false;
+  }
 
   /** Checks later whether the queue is used, if its settings ask for that. */
-  void scheduleLease();
+  default void scheduleLease() {}
 
   /** Whether the deletion of the queue has to wait a moment, for messages that are leaving it. */
-  boolean delayDeletion();
+  default boolean delayDeletion() {
+    return false;
+  }
 
   /** The queue is deleted: every request about it gets its reply. */
-  void onDeleted();
+  default void onDeleted() {}
 
   /** The leadership has ended. */
-  void stop();
+  default void stop() {}
 }

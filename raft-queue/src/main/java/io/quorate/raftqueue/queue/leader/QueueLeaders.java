@@ -74,11 +74,25 @@ final class QueueLeaders {
     }
   }
 
-  /** The leader of a queue, which may have no state yet. Only here is its class chosen. */
+  /** The leader of a queue, which may have no state yet. */
   QueueLeader get(long id) {
+    return get(id, false);
+  }
+
+  /**
+   * Only here is the class of a leader chosen.
+   *
+   * @param isKnownAsStream for a queue that neither the state nor this node's catalog has yet
+   */
+  QueueLeader get(long id, boolean isKnownAsStream) {
     QueueLeader queue = queues.get(id);
     if (queue == null) {
-      queue = new FifoLeader(id, context, this);
+      QueueState state = context.state().queue(id);
+      boolean isStream =
+          state == null
+              ? isKnownAsStream || context.definitions().isStream(id)
+              : state.stream() != null;
+      queue = isStream ? new StreamLeader(id, context, this) : new FifoLeader(id, context, this);
       queues.put(id, queue);
     }
     return queue;

@@ -54,7 +54,7 @@ final class ShardStatistics {
   static StatsReply of(QueueLeaders queues, QueueDefinitions definitions, List<Long> queueIds) {
     StatsReply.Builder reply = StatsReply.newBuilder();
     for (long id : queueIds) {
-      QueueLeader queue = queues.find(id);
+      QueueLeader queue = definitions.isStream(id) ? queues.get(id) : queues.find(id);
       if (queue == null ? definitions.exists(id) : !queue.deletion().isClosed()) {
         reply
             .addQueuesBuilder()

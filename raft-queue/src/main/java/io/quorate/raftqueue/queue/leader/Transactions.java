@@ -102,6 +102,10 @@ final class Transactions {
     return decided;
   }
 
+  private static boolean isRelease(Operation operation) {
+    return operation.hasAck() || operation.hasRequeue() || operation.hasDrop();
+  }
+
   /** It only ends the transaction. */
   static Transaction refusal(Transaction transaction) {
     Transaction.Builder refused = Transaction.newBuilder().setRefused(true);
@@ -114,7 +118,7 @@ final class Transactions {
 
   /** The same message can have been delivered to its consumer twice: only one ack counts. */
   private void beginRelease(Operation operation) {
-    QueueLeader queue = operation.hasEnqueue() ? null : queues.find(Holds.queueId(operation));
+    QueueLeader queue = isRelease(operation) ? queues.find(Holds.queueId(operation)) : null;
     if (queue != null) {
       queue.releases().begin(Holds.positions(operation));
     }
@@ -125,7 +129,7 @@ final class Transactions {
    * queue: after a failover two consumers can have had the same.
    */
   private boolean hasAll(FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
-    if (operation.hasEnqueue()) {
+    if (!isRelease(operation)) {
       return true;
     }
     DeliveredMessages messages = Decisions.released(operation);
@@ -138,7 +142,7 @@ final class Transactions {
     for (Operation operation : operations) {
       if (operation.hasEnqueue()) {
         undo(operation.getEnqueue());
-      } else {
+      } else if (isRelease(operation)) {
         QueueLeader queue = queues.find(Holds.queueId(operation));
         if (queue != null) {
           queue.releases().end(Holds.positions(operation));

@@ -25,6 +25,7 @@ class ConnectionBudgetTest {
   private static final long NODE_BYTES = 64 * MIB;
 
   private long nowMs;
+  private boolean hasStreams;
   private final PublisherFlowControl flowControl =
       new PublisherFlowControl(NODE_BYTES, () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
   private final List<Shard> shards = List.of(new Shard(0), new Shard(1));
@@ -59,7 +60,7 @@ class ConnectionBudgetTest {
   }
 
   private final class Publisher {
-    final PublisherBudget budget = new ConnectionBudget(flowControl);
+    final PublisherBudget budget = new ConnectionBudget(flowControl, queue -> hasStreams);
     final Message message;
     final List<Shard> targets;
     final int queuesInEach;
@@ -147,6 +148,18 @@ class ConnectionBudgetTest {
     assertThat(probe.pauses).isZero();
     assertThat(probe.longestWaitMs).isBetween(1L, 400L);
     assertThat(flood.confirmedCost).isGreaterThan(2 * 19_000 * 10_000L);
+  }
+
+  @Test
+  void publishersOfAStreamKeepTheShardBusyWithAShortBacklog() {
+    hasStreams = true;
+    Shard shard = shards.get(0);
+    shard.costPerMs = 100_000;
+    Publisher flood = new Publisher("stream", 10_000, 1, shard);
+    Publisher probe = probe(shard);
+    measure();
+    assertThat(probe.longestWaitMs).isBetween(1L, 60L);
+    assertThat(flood.confirmedCost).isGreaterThan(95_000 * 10_000L);
   }
 
   @Test

@@ -1,0 +1,127 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Retain;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.StreamState;
+import java.util.List;
+
+/**
+ * Decides which segments of a stream are deleted. Segments are closed at an eighth of each limit,
+ * so a stream exceeds its limits by about that much. It looks after an append, after a change of
+ * the settings, and when a segment is due: a stream without either lets its group sleep.
+ */
+final class Retention {
+  private static final int PARTS = 8;
+
+  // Tiny limits must not cost a file and an entry for each record.
+  private static final long MIN_SEGMENT_BYTES = 4 << 10;
+  private static final long MIN_INTERVAL_MS = 1_000;
+
+  private final StreamLeader leader;
+  private final LeaderContext context;
+
+  /** Whether a decision is in the log and not applied. */
+  private boolean isProposed;
+
+  /** When the next timer ends, in milliseconds since 1970. */
+  private long timerAtMs = Long.MAX_VALUE;
+
+  Retention(StreamLeader leader) {
+    this.leader = leader;
+    this.context = leader.context;
+  }
+
+  /** The stream is being created: its first segment has the right size too. */
+  void begin() {
+    long segmentBytes = segmentBytes(leader.settings());
+    if (segmentBytes != StreamState.SEGMENT_BYTES) {
+      propose(Retain.newBuilder().setSegmentBytes(segmentBytes));
+    }
+  }
+
+  void check() {
+    StreamState stream = leader.stream();
+    // An old catalog can have limits that were raised since.
+    if (stream == null
+        || isProposed
+        || leader.isSetAside()
+        || !leader.leaders.isCatalogRefreshed()) {
+      return;
+    }
+    QueueSettings limits = leader.settings();
+    long now = context.clusterTimeMs();
+    List<Segment> segments = stream.segments();
+    long first = firstKept(stream, limits, now);
+    long untilClose =
+        stream.isLastOpen() && limits.maxAgeMs() != QueueSettings.UNLIMITED
+            ? Math.max(MIN_INTERVAL_MS, limits.maxAgeMs() / PARTS)
+                - age(segments.get(segments.size() - 1).firstTimeMs(), now)
+            : Long.MAX_VALUE;
+    if (first > stream.firstOffset()
+        || untilClose <= 0
+        || stream.segmentBytes() != segmentBytes(limits)) {
+      propose(
+          Retain.newBuilder()
+              .setFirstOffset(first)
+              .setSegmentBytes(segmentBytes(limits))
+              .setClose(untilClose <= 0));
+    } else if (!segments.isEmpty() && limits.maxAgeMs() != QueueSettings.UNLIMITED) {
+      long untilDeletion = limits.maxAgeMs() - age(segments.get(0).lastTimeMs(), now);
+      checkAfter(Math.min(untilClose, untilDeletion), now);
+    }
+  }
+
+  /** A segment goes when all its records are too old, or when the later ones fill the stream. */
+  private static long firstKept(StreamState stream, QueueSettings limits, long now) {
+    long first = stream.firstOffset();
+    long laterBytes = stream.bytes();
+    for (Segment segment : stream.segments()) {
+      laterBytes -= segment.bytes();
+      if (laterBytes < Math.max(1, limits.maxBytes())
+          && age(segment.lastTimeMs(), now) < limits.maxAgeMs()) {
+        break;
+      }
+      first = segment.nextOffset();
+    }
+    return first;
+  }
+
+  private static long age(long timeMs, long now) {
+    return Math.max(0, now - timeMs);
+  }
+
+  private static long segmentBytes(QueueSettings limits) {
+    return Math.max(
+        MIN_SEGMENT_BYTES, Math.min(StreamState.SEGMENT_BYTES, limits.maxBytes() / PARTS));
+  }
+
+  private void propose(Retain.Builder retain) {
+    isProposed = true;
+    context.append(Operation.newBuilder().setRetain(retain.setQueueId(leader.id())));
+  }
+
+  private void checkAfter(long wantedMs, long now) {
+    long delayMs = Math.max(MIN_INTERVAL_MS, Math.min(QueueRules.MAX_DELAY_MS, wantedMs));
+    long atMs = now + delayMs;
+    if (atMs >= timerAtMs) {
+      return;
+    }
+    timerAtMs = atMs;
+    leader.leaders.schedule(
+        leader,
+        () -> {
+          if (timerAtMs == atMs && !leader.isDeleted()) {
+            timerAtMs = Long.MAX_VALUE;
+            check();
+          }
+        },
+        delayMs);
+  }
+
+  /** Also after a trim: then a decision may be proposed twice, which does no harm. */
+  void onRetained() {
+    isProposed = false;
+  }
+}

@@ -1,0 +1,212 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.link.v1.ConsumerState;
+import io.quorate.link.v1.MemberState;
+import io.quorate.link.v1.Reply;
+import io.quorate.link.v1.Request;
+import io.quorate.link.v1.StatsReply;
+import io.quorate.link.v1.StreamQuery;
+import io.quorate.link.v1.Subscribed;
+import io.quorate.log.v1.CreateQueue;
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Placement;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.stream.StreamState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream at its leader. It delivers nothing: readers pull from any replica, and are its consumers
+ * only to be counted, to learn of its deletion, and to take turns in {@link ConsumerGroups}.
+ */
+final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLeader.Subscriptions {
+  final ConsumerGroups groups = new ConsumerGroups();
+  private final QueueConsumers consumers = new QueueConsumers();
+  private final QueueDeletion deletion;
+  private final Retention retention;
+  private final StreamStatistics statistics;
+
+  private QueueSettings settings = QueueSettings.NONE;
+  private @Nullable Object settingsVersion;
+
+  StreamLeader(long id, LeaderContext context, QueueLeaders leaders) {
+    super(id, context, leaders);
+    this.deletion = new QueueDeletion(this, context, leaders);
+    this.retention = new Retention(this);
+    this.statistics = new StreamStatistics(this);
+  }
+
+  /** Null until its first operation. */
+  @Nullable StreamState stream() {
+    QueueState state = state();
+    return state == null ? null : state.stream();
+  }
+
+  QueueSettings settings() {
+    Object version = context.definitions().settingsVersion();
+    if (version != settingsVersion && context.definitions().exists(id())) {
+      settings = context.definitions().settings(id());
+      settingsVersion = version;
+    }
+    return settings;
+  }
+
+  @Override
+  public QueueConsumers consumers() {
+    return consumers;
+  }
+
+  @Override
+  public QueueDeletion deletion() {
+    return deletion;
+  }
+
+  @Override
+  public Releases releases() {
+    return Releases.NONE;
+  }
+
+  @Override
+  public Subscriptions subscriptions() {
+    return this;
+  }
+
+  @Override
+  public StreamStatistics statistics() {
+    return statistics;
+  }
+
+  @Override
+  public long readyCount() {
+    StreamState stream = stream();
+    return stream == null ? 0 : stream.records();
+  }
+
+  @Override
+  public boolean isEmpty() {
+    return readyCount() == 0;
+  }
+
+  // ---- decide
+
+  @Override
+  public void create() {
+    context.append(
+        Operation.newBuilder()
+            .setCreateQueue(CreateQueue.newBuilder().setQueueId(id()).setStream(true)));
+    retention.begin();
+  }
+
+  @Override
+  public @Nullable Placement place(Enqueue enqueue) {
+    return isSetAside() && !enqueue.hasForwarder()
+        ? Placement.newBuilder().setRefused(true).build()
+        : null;
+  }
+
+  @Override
+  public boolean serve(FrontendSession frontend, Request request) {
+    Reply.Builder reply = Reply.newBuilder().setId(request.getId());
+    switch (request.getKindCase()) {
+      case CONSUME ->
+          frontend.reply(reply.setSubscribed(subscribe(frontend, request.getConsume())));
+      case CANCEL -> {
+        Consumer consumer = frontend.consumers().remove(request.getCancel());
+        if (consumer != null) {
+          remove(consumer);
+        }
+        frontend.confirmLast(request.getId());
+      }
+      case STEP_DOWN -> {
+        Consumer consumer = frontend.consumers().get(request.getStepDown());
+        if (consumer != null) {
+          groups.onSteppedDown(consumer);
+          touch();
+        }
+        frontend.confirm(request.getId());
+      }
+      case STREAM -> {
+        StreamQuery query = request.getStream();
+        if (!query.hasTracking() && !context.mayDeliver()) {
+          touch(); // so there is another burst soon
+          return false;
+        }
+        frontend.reply(reply.setStream(statistics.answer(query)));
+      }
+      case REDECLARE -> frontend.reply(reply.setStats(statistics.ofQueue()));
+      case STATS ->
+          frontend.reply(
+              reply.setStats(
+                  request.getStats().getWithConsumers()
+                      ? StatsReply.getDefaultInstance() // none has messages
+                      : statistics.inDetail()));
+      case DRAIN, ROOM -> frontend.confirm(request.getId());
+      case GET, PURGE, PEEK, DELETE, FORWARDED, KIND_NOT_SET ->
+          frontend.refuse(
+              request.getId(), Reason.PRECONDITION_FAILED, "expected a queue, got a stream");
+    }
+    return true;
+  }
+
+  // ---- consumers
+
+  private Subscribed subscribe(FrontendSession frontend, ConsumerState state) {
+    Consumer consumer = new Consumer(frontend, state);
+    frontend.consumers().add(consumer);
+    consumers.add(consumer);
+    if (!state.hasMember()) {
+      return Subscribed.getDefaultInstance();
+    }
+    touch();
+    return Subscribed.newBuilder().setRank(groups.join(consumer, context.clusterTimeMs())).build();
+  }
+
+  @Override
+  public void handOver(Consumer consumer, ConsumerState state) {
+    if (consumer.cancelled && state.getMember().getRole() == MemberState.Role.WAITING) {
+      return;
+    }
+    consumer.frontend().consumers().add(consumer);
+    consumers.add(consumer);
+    if (state.hasMember()) {
+      groups.handOver(consumer, leaders.isDelivering());
+      touch();
+    }
+  }
+
+  @Override
+  public void remove(Consumer consumer) {
+    consumers.remove(consumer);
+    groups.remove(consumer);
+    touch();
+  }
+
+  // ---- react
+
+  @Override
+  int deliver(int maxSteps) {
+    StreamState stream = stream();
+    groups.giveTurns(name -> stream == null ? null : stream.offsets().get(name));
+    retention.check();
+    return 0;
+  }
+
+  @Override
+  public void onAppended(QueueState state, int records, long bytes) {
+    statistics.onAppended(records);
+    context.announceCommit();
+    QueueSettings limits = settings();
+    if (Math.min(limits.maxBytes(), limits.maxAgeMs()) != QueueSettings.UNLIMITED) {
+      touch();
+    }
+  }
+
+  @Override
+  public void onRetained(QueueState state) {
+    retention.onRetained();
+    context.announceCommit();
+    touch();
+  }
+}
