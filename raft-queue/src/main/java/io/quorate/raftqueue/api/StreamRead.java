@@ -13,6 +13,8 @@ import java.util.List;
  */
 public record StreamRead(List<Block> blocks, StreamCursor next, long firstOffset, long endOffset) {
   /**
+   * What a read asks for.
+   *
    * @param maxBytes of all blocks; a first block may exceed it. The broker may return less
    * @param waits whether a read at the end waits for a block; else it returns none
    */

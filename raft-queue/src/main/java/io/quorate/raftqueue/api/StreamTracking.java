@@ -14,6 +14,8 @@ public record StreamTracking(
     StreamStats stats, Map<String, Long> offsets, Map<String, Long> lastIds, List<Member> members) {
 
   /**
+   * A member of a group.
+   *
    * @param id {@link GroupMember#id} on its node
    * @param isActive also while it is stepping down
    */

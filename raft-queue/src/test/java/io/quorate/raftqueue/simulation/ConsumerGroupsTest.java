@@ -101,6 +101,27 @@ class ConsumerGroupsTest {
     assertThat(first.next).isEqualTo(2);
   }
 
+  @Test
+  void theNextMemberWaitsForTheOffsetThatAStoppedNodeHasSent() {
+    Run run = new Run(0, true, 0);
+    Run.Member first = run.join(1);
+    run.finish();
+    Run.Member second = run.join(2);
+    run.finish();
+
+    first.streams.storeOffset(STREAM, NAME, 41, false, outcome -> {});
+    run.shard.run();
+    first.state = State.GONE;
+    run.shard.frontend(1).client.close();
+    run.shard.run();
+    run.shard.settle();
+    run.shard.timeouts().forEach(run.shard::endTimeout);
+    run.shard.settle();
+
+    assertThat(second.state).isEqualTo(State.ACTIVE);
+    assertThat(second.next).isEqualTo(42);
+  }
+
   private static final class Run {
     final SteppedShard shard = new SteppedShard(Set.of(1, 2, 3), false, event -> {});
     final List<Member> members = new ArrayList<>();

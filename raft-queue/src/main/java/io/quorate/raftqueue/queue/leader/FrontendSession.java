@@ -115,6 +115,12 @@ final class FrontendSession {
     return state == null ? -1 : state.lastSequence();
   }
 
+  /** Whether none of the operations that it has sent is still going to be applied. */
+  boolean isSettled() {
+    long applied = appliedSequence();
+    return applied < 0 || applied >= Math.max(lastReceived, proposedBefore);
+  }
+
   /** Whether an operation was applied without an effect. */
   boolean isRefused(long sequence) {
     SessionState state = context.state().session(session);

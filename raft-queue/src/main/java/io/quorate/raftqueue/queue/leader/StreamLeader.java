@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.MemberState;
 import io.quorate.link.v1.Reply;
@@ -22,12 +24,18 @@ import org.jspecify.annotations.Nullable;
  * only to be counted, to learn of its deletion, and to take turns in {@link ConsumerGroups}.
  */
 final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLeader.Subscriptions {
+  private static final long WAIT_MS = 10;
+
   final ConsumerGroups groups = new ConsumerGroups();
   private final QueueConsumers consumers = new QueueConsumers();
   private final QueueDeletion deletion;
   private final Retention retention;
   private final StreamStatistics statistics;
 
+  /** Sessions that have ended with operations in the log: the next member needs their offsets. */
+  private final Set<FrontendSession> ended = new HashSet<>();
+
+  private boolean isWaiting;
   private QueueSettings settings = QueueSettings.NONE;
   private @Nullable Object settingsVersion;
 
@@ -180,6 +188,11 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   public void remove(Consumer consumer) {
     consumers.remove(consumer);
     groups.remove(consumer);
+    FrontendSession frontend = consumer.frontend();
+    if (!frontend.connected && !frontend.isSettled()) {
+      ended.add(frontend);
+      context.requestFlush();
+    }
     touch();
   }
 
@@ -188,7 +201,18 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   @Override
   int deliver(int maxSteps) {
     StreamState stream = stream();
-    groups.giveTurns(name -> stream == null ? null : stream.offsets().get(name));
+    ended.removeIf(FrontendSession::isSettled);
+    if (ended.isEmpty()) {
+      groups.giveTurns(name -> stream == null ? null : stream.offsets().get(name));
+    } else if (!isWaiting) {
+      isWaiting = true;
+      context.schedule(
+          () -> {
+            isWaiting = false;
+            touch();
+          },
+          WAIT_MS);
+    }
     retention.check();
     return 0;
   }
