@@ -285,6 +285,7 @@ final class ShardModel {
               m ->
                   m.position <= operation.getPurge().getUpToPosition()
                       && !isHeld(operation.getPurge().getQueueId(), m.position)
+                      && !m.isHistory
                       && !operation.getPurge().getExceptPositionsList().contains(m.position));
           addResult(operation.getPurge().getRequest(), before - queue.messages.size());
           count(operation.getPurge().getQueueId(), "purged", before - queue.messages.size());

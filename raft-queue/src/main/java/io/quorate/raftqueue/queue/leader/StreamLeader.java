@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.queue.leader;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.MemberState;
 import io.quorate.link.v1.Reply;
@@ -17,6 +15,8 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.stream.StreamState;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
