@@ -57,6 +57,15 @@ public interface ReplicatedState {
   void restore(@Nullable Path file, @Nullable Path attachments, long term, long index)
       throws IOException;
 
+  /**
+   * Begins what a follower needs before any snapshot that exists now. Any thread.
+   *
+   * @return null if it needs nothing
+   */
+  default @Nullable SnapshotPrelude beginPrelude(int follower) {
+    return null;
+  }
+
   /** The log cannot be written, for example because the disk is full. The node must stop. */
   void onLogFailed(Throwable cause);
 }

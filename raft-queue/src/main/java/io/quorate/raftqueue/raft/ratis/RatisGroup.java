@@ -125,6 +125,10 @@ final class RatisGroup implements RaftGroup {
     return division;
   }
 
+  ReplicatedState state() {
+    return state;
+  }
+
   GroupMembers members() {
     return members;
   }

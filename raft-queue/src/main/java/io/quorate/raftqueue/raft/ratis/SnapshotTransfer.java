@@ -30,7 +30,7 @@ final class SnapshotTransfer {
   private static final int REPLY_TIMEOUT_S = 120;
 
   /** From this size of the log on, the transfer must end before the log can be kept no longer. */
-  private static final long MAX_LOG_BYTES = SnapshotTaker.MAX_LOG_FOR_FOLLOWER / 2;
+  static final long MAX_LOG_BYTES = SnapshotTaker.MAX_LOG_FOR_FOLLOWER / 2;
 
   private sealed interface Event {}
 

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.thread.PacedTask;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -68,6 +69,7 @@ final class StreamLogAppender extends LogAppenderBase
   private final RatisGroup group;
   private final SideHeartbeats sideHeartbeats;
   private final FollowerPromises promises;
+  private final SnapshotGate gate;
   private final RatisConfig config;
   private final KeptSignal signal = new KeptSignal();
   private final PendingAppends pending = new PendingAppends();
@@ -112,6 +114,8 @@ final class StreamLogAppender extends LogAppenderBase
     this.sideHeartbeats = new SideHeartbeats(this, config.limits().electionTimeoutMinMs() / 4);
     this.connector = new FollowerConnector(toString(), follower.getId(), addresses, config);
     this.promises = new FollowerPromises(group, lease, config);
+    int node = Objects.requireNonNull(RatisGroup.nodeOf(follower.getId()));
+    this.gate = new SnapshotGate(group, node, this::triggerHeartbeat);
     this.maxBytesInFlight = config.limits().appendBytesInFlight();
     this.config = config;
   }
@@ -195,7 +199,7 @@ final class StreamLogAppender extends LogAppenderBase
   /** The snapshot that this appender is sending; null for none. Any thread. */
   ClusterStatus.@Nullable Copy copy() {
     SnapshotTransfer current = transfer;
-    return current == null ? null : current.progress();
+    return current == null ? gate.progress() : current.progress();
   }
 
   private void send(LeaderStream current) throws IOException, InterruptedException {
@@ -203,9 +207,13 @@ final class StreamLogAppender extends LogAppenderBase
     try {
       SnapshotInfo snapshot = shouldInstallSnapshot();
       if (snapshot == null) {
+        gate.reset();
         sendAppend(current, isFull() || !isNextInLog());
-      } else {
+      } else if (gate.admits(current, snapshot.getIndex())) {
         sendSnapshot(current, snapshot);
+      } else {
+        needsLog = true;
+        sendAppend(current, true);
       }
     } catch (IOException e) {
       disconnect(current);
@@ -306,6 +314,7 @@ final class StreamLogAppender extends LogAppenderBase
       started.run(current);
     } finally {
       transfer = null;
+      gate.reset();
     }
   }
 
@@ -324,7 +333,8 @@ final class StreamLogAppender extends LogAppenderBase
   /** Returns whether a heartbeat is due or entries can be sent. */
   private boolean shouldSendNow() {
     return !group.isSittingOut()
-        && (getHeartbeatWaitTimeMs() <= 0 || (hasAppendEntries() && !isFull() && isNextInLog()));
+        && (getHeartbeatWaitTimeMs() <= 0
+            || (hasAppendEntries() && !isFull() && isNextInLog() && !gate.isHolding()));
   }
 
   /**
@@ -349,6 +359,7 @@ final class StreamLogAppender extends LogAppenderBase
    */
   boolean isCatchingUp() {
     if (transfer == null
+        && !gate.isHolding()
         && getFollower().getMatchIndex() + CAUGHT_UP_ENTRIES
             >= getRaftLog().getLastCommittedIndex()) {
       needsLog = false;
@@ -540,6 +551,7 @@ final class StreamLogAppender extends LogAppenderBase
         return;
       }
       stream = null;
+      gate.reset();
       promises.endNap();
       pending.clear();
       long matched = getFollower().getMatchIndex();
