@@ -6,7 +6,6 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.RemovedException;
@@ -49,6 +48,7 @@ import io.quorate.raftqueue.cluster.replica.QueueQuarantine;
 import io.quorate.raftqueue.cluster.replica.ReplicaRequests;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.cluster.replica.ShardRouter;
+import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
@@ -130,6 +130,7 @@ public final class ClusterMember implements AutoCloseable {
 
   // Shards
   final ShardReplicas replicas;
+  final StreamReplicas streams;
   private final ReplicaReadiness readiness;
   final QueueQuarantine quarantine;
   final Map<Integer, ShardClient> clients = new ConcurrentHashMap<>();
@@ -245,11 +246,16 @@ public final class ClusterMember implements AutoCloseable {
         new CatalogMessenger(config.nodeId(), leaders, links, catalogReplica, background);
 
     ReadBarrier readBarrier = new ReadBarrier(groups, background, () -> closed);
+    CatalogQueues definitions = new CatalogQueues(catalog, catalogReplica);
+    this.streams =
+        new StreamReplicas(
+            config, members, leaders, groups, definitions, rpc, background, this::fail);
     this.replicas =
         new ShardReplicas(
             config,
             members,
-            new CatalogQueues(catalog, catalogReplica),
+            definitions,
+            streams,
             readBarrier::await,
             () -> lost.countDeparted(catalog::membership, readBarrier::await),
             clock,
@@ -276,7 +282,7 @@ public final class ClusterMember implements AutoCloseable {
             Map.of(LinkServer.MAGIC, linkServer::accept, Relay.MAGIC, router.relay()::accept));
     this.localGroups = new LocalGroups(config, raft, groups, replicas, meters, this::fail);
     this.snapshots =
-        new BackupSnapshots(config, groups, readBarrier, raft, replicas.snapshotWriter());
+        new BackupSnapshots(config, groups, readBarrier, raft, streams, replicas.snapshotWriter());
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
     this.quarantine =
         new QueueQuarantine(config.nodeId(), members, replicas, replicaRequests, rpc, background);
@@ -313,11 +319,7 @@ public final class ClusterMember implements AutoCloseable {
             new Authenticator(Tokens.of(config.settings())),
             usage,
             flowControl,
-            new ClusterStreams(
-                clients,
-                (stream, cursor, options) ->
-                    RefusedException.future(
-                        RefusedException.Reason.UNAVAILABLE, "no replica has the records")));
+            new ClusterStreams(clients, streams.reads()::read));
     this.membership =
         new MembershipTask(
             config,
@@ -494,6 +496,7 @@ public final class ClusterMember implements AutoCloseable {
     router.close();
     links.peers().forEach(PeerLink::close);
     linkServer.close();
+    streams.close();
     raft.close();
     leaders.close();
     replicas.stop();

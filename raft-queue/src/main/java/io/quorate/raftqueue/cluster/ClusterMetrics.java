@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
+import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
@@ -33,6 +34,7 @@ final class ClusterMetrics {
         AtomicLong::doubleValue);
     metrics.registerLimits(member.config.nodeId(), member.flowControl, member.diskAlarm);
     metrics.registerReplicas(member.replicas);
+    metrics.registerStreams(member.streams);
     metrics.registerLinks(member.links);
     metrics.gauge(
         "quorate.standby.lag.seconds",
@@ -128,6 +130,39 @@ final class ClusterMetrics {
         "Bytes of page files that were verified since the start",
         replicas,
         ShardReplicas::scrubbedBytes);
+  }
+
+  private void registerStreams(StreamReplicas streams) {
+    gauge(
+        "quorate.segments.bytes",
+        "Bytes of the streams of this node's replicas",
+        streams,
+        StreamReplicas::storedBytes);
+    gauge(
+        "quorate.segments.memory.bytes",
+        "Bytes of unwritten and recent records of streams in memory",
+        streams,
+        StreamReplicas::heapBytes);
+    gauge(
+        "quorate.segments.damaged",
+        "Files of streams that wait for their repair by another replica",
+        streams,
+        StreamReplicas::damagedSegments);
+    counter(
+        "quorate.segments.damages",
+        "Files of streams that were found damaged since the start, repaired or not",
+        streams,
+        StreamReplicas::damages);
+    counter(
+        "quorate.segments.scrubbed.bytes",
+        "Bytes of streams that were verified since the start",
+        streams,
+        StreamReplicas::scrubbedBytes);
+    counter(
+        "quorate.segments.skips",
+        "How often a reader's next record was removed before it was read",
+        streams,
+        StreamReplicas::skips);
   }
 
   private void registerLinks(NodeLinks links) {

@@ -72,6 +72,8 @@ final class LinkDispatcher implements LinkListener {
           member.propagation.setApplied(link.node(), message.getCatalogApplied().getIndex());
       case LOCATION -> member.membership.setLocation(link.node(), message.getLocation());
       case QUARANTINE -> member.quarantine.onRequest(link, message.getQuarantine());
+      case BLOCKS_QUERY -> member.streams.onRequest(link, message.getBlocksQuery());
+      case COPY -> member.streams.onRequest(link, message.getCopy());
       case USAGE_QUERY -> link.send(member.usage.reply(message.getUsageQuery()));
       case RECOVERY_QUERY ->
           link.send(
@@ -137,6 +139,8 @@ final class LinkDispatcher implements LinkListener {
           SNAPSHOT_DATA,
           ADMIN,
           QUARANTINE,
+          BLOCKS,
+          COPY,
           USAGE ->
           member.rpc.onReply(message);
       case HELLO, PONG, KIND_NOT_SET -> {}
@@ -170,7 +174,8 @@ final class LinkDispatcher implements LinkListener {
     for (int group : member.links.ledGroups()) {
       ShardReplica replica = member.replicas.get(group);
       if (replica != null) {
-        ping.putShardBytes(group, replica.stats().messageBytes());
+        ping.putShardBytes(
+            group, replica.stats().messageBytes() + member.streams.storedBytes(group));
       }
     }
     member.standbyLag.report(ping);

@@ -38,7 +38,8 @@ public final class LinkBudget {
 
   /** Whether the sender of a message has waited for room. */
   public static boolean isPaced(FromNode message) {
-    if (message.getFromShard().getDeliveriesCount() > 0) {
+    // The other node bounds the blocks that it asks for.
+    if (message.getFromShard().getDeliveriesCount() > 0 || message.hasBlocks()) {
       return true;
     }
     for (Reply reply : message.getFromShard().getRepliesList()) {

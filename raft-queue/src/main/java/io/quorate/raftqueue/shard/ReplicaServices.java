@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What the replicas of shards need of their node. Thread-safe; no call blocks. */
@@ -72,6 +73,16 @@ public interface ReplicaServices {
    * @param owner runs the callbacks of the pages
    */
   Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner);
+
+  /**
+   * Opens the streams of a new replica.
+   *
+   * @param applied for the loop; supplies null once the replica has failed
+   */
+  default ReplicaStreams openStreams(
+      int shard, EventLoop loop, Supplier<ReplicaStreams.@Nullable Applied> applied) {
+    return ReplicaStreams.NONE;
+  }
 
   /**
    * Requests messages of a queue from another replica of the shard. A position has the same message

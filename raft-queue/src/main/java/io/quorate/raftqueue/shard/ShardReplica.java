@@ -18,6 +18,7 @@ import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.SnapshotAbandonedException;
+import io.quorate.raftqueue.raft.SnapshotPrelude;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.BatchPipeline.Proposal;
 import java.io.IOException;
@@ -57,6 +58,7 @@ public final class ShardReplica implements ReplicatedState {
   private final ShardLeadership leadership;
   private final CatalogWatcher catalog;
   private final ShardPaging paging;
+  private final ReplicaStreams streams;
   private final SnapshotFiles snapshots;
   private final AtomicLong damagedPages = new AtomicLong();
   private final AtomicLong scrubbedBytes = new AtomicLong();
@@ -88,11 +90,17 @@ public final class ShardReplica implements ReplicatedState {
         new ShardLeadership(shard, loop, services, settings, this::provisionalQuarantines);
     this.catalog = new CatalogWatcher(loop, services.definitions(), this::retryBlocked);
     this.paging = new ShardPaging(loop, services.pageBudget());
+    this.streams = services.openStreams(shard, loop, this::applied);
     this.snapshots =
-        new SnapshotFiles(services.snapshotWriter(), settings.get(ShardSettings.SNAPSHOT_BYTES));
-    this.state = new ShardState(openPages(null));
+        new SnapshotFiles(
+            services.snapshotWriter(), streams, settings.get(ShardSettings.SNAPSHOT_BYTES));
+    this.state = new ShardState(openPages(null), streams.segments());
     this.repairer = newRepairer(state);
     loop.afterBurst(this::endBurst);
+  }
+
+  private ReplicaStreams.@Nullable Applied applied() {
+    return failed ? null : new ReplicaStreams.Applied(state, appliedIndex);
   }
 
   private Pages openPages(@Nullable Path snapshotFiles) {
@@ -141,6 +149,7 @@ public final class ShardReplica implements ReplicatedState {
       leader.endBurst();
     }
     catalog.endBurst(leader != null && leader.leader().awaitsCatalog());
+    streams.endBurst();
     paging.endBurst(state.store());
     stats =
         ReplicaStats.of(
@@ -317,6 +326,7 @@ public final class ShardReplica implements ReplicatedState {
     CompletableFuture<Void> done = new CompletableFuture<>();
     if (context == null) { // the window bounds a leader's own entries, and its caller must not wait
       loop.awaitRoom();
+      streams.awaitRoom();
     }
     loop.execute(() -> applyOnLoop(term, index, batch, proposer, start, done));
     return done;
@@ -532,10 +542,16 @@ public final class ShardReplica implements ReplicatedState {
           repairer = newRepairer(restored);
           restore.end();
           appliedIndex = index;
+          streams.onRestored(restored);
           digest = ReplicaDigest.NONE;
           done.complete(null);
         });
     done.join();
+  }
+
+  @Override
+  public @Nullable SnapshotPrelude beginPrelude(int follower) {
+    return streams.beginPrelude(follower);
   }
 
   private void abandonSnapshot() {

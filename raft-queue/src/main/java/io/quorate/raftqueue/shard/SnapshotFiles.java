@@ -31,6 +31,7 @@ final class SnapshotFiles {
   private static final int BUFFER_BYTES = 1 << 16;
 
   private final Executor writer;
+  private final ReplicaStreams streams;
   private final long minLogBytes;
 
   /** Size of the last snapshot, without its page files. */
@@ -39,7 +40,8 @@ final class SnapshotFiles {
   /**
    * @param minLogBytes minimum bytes of log entries between two snapshots
    */
-  SnapshotFiles(Executor writer, long minLogBytes) {
+  SnapshotFiles(Executor writer, ReplicaStreams streams, long minLogBytes) {
+    this.streams = streams;
     this.writer = writer;
     this.minLogBytes = minLogBytes;
   }
@@ -87,6 +89,7 @@ final class SnapshotFiles {
       }
       lastBytes = Files.size(file);
       snapshot.attach(attachments.toString());
+      streams.force();
     } catch (Pages.NotForcedException e) {
       done.completeExceptionally(e);
       onNotForced.accept(e);
@@ -107,11 +110,11 @@ final class SnapshotFiles {
   ShardState read(@Nullable Path file, Pages pages, ShardPaging.Restore restore)
       throws IOException {
     if (file == null) {
-      return new ShardState(pages);
+      return new ShardState(pages, streams.segments());
     }
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
       lastBytes = Files.size(file);
-      return ShardSnapshot.read(in, pages, restore::onRecord);
+      return ShardSnapshot.read(in, pages, streams.segments(), restore::onRecord);
     } catch (IOException | RuntimeException e) {
       restore.end();
       pages.close();

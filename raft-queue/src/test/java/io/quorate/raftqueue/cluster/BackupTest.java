@@ -261,7 +261,7 @@ class BackupTest {
         .hasSize((int) ready);
   }
 
-  private static void write(Backup backup, Path target) throws Exception {
+  static void write(Backup backup, Path target) throws Exception {
     try (backup) {
       Backup.Part part;
       do {

@@ -41,6 +41,7 @@ final class TestCluster implements AutoCloseable {
   private String keyFile = "";
   private int requestTimeoutMs = 20_000;
   private long scrubRate;
+  private long snapshotRate = SettingValues.DEFAULTS.get(ClusterSettings.SNAPSHOT_RATE);
   private boolean isSteady;
   private int replication = SettingValues.DEFAULTS.get(ClusterSettings.REPLICATION);
   private Duration replaceAfter = SettingValues.DEFAULTS.get(ClusterSettings.REPLACE_AFTER);
@@ -161,6 +162,11 @@ final class TestCluster implements AutoCloseable {
     return this;
   }
 
+  TestCluster snapshotRate(long bytes) {
+    snapshotRate = bytes;
+    return this;
+  }
+
   /** Encrypts what the nodes send to each other. */
   TestCluster encrypted() throws IOException {
     Path file = directory.resolve("cluster.pem");
@@ -229,6 +235,7 @@ final class TestCluster implements AutoCloseable {
             .with(ClusterSettings.ELECTION_TIMEOUT_MAX, Duration.ofMillis(600))
             .with(ClusterSettings.REQUEST_TIMEOUT, Duration.ofMillis(requestTimeoutMs))
             .with(PagingSettings.PAGE_OUT_BYTES, pageOutBytes)
+            .with(ClusterSettings.SNAPSHOT_RATE, snapshotRate)
             .with(PagingSettings.SCRUB_RATE, scrubRate);
     if (isSteady) {
       config =

@@ -121,6 +121,7 @@ public final class BackupRestore {
       for (BackupGroup group : manifest.getGroupsList()) {
         restore(group, manifest, founder);
       }
+      moveSegments();
       DurableFiles.write(marker, manifest.getId());
       Files.move(groups, data, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       DurableFiles.forceDirectory(config.dataDir());
@@ -186,8 +187,13 @@ public final class BackupRestore {
     Path state = state(group);
     Path pages = temporary.resolve("pages");
     for (BackupFile file : group.getFilesList().subList(1, group.getFilesCount())) {
-      Files.createDirectories(pages);
-      copy(file, pages.resolve(Path.of(file.getName()).getFileName()));
+      String segment = BackupSegments.segmentOf(file.getName());
+      Path target =
+          segment == null
+              ? pages.resolve(Path.of(file.getName()).getFileName())
+              : segments().resolve(group.getGroup() + "/" + segment);
+      Files.createDirectories(target.getParent());
+      copy(file, target);
     }
     // A shard without entries has the index -1.
     long index = Math.max(0, group.getIndex());
@@ -199,6 +205,19 @@ public final class BackupRestore {
       amendQueues(state);
     }
     founder.found(group.getGroup(), state, pages, group.getTerm(), index);
+  }
+
+  private Path segments() {
+    return temporary.resolve(BackupSegments.DIRECTORY);
+  }
+
+  /** Before the groups, without which nobody looks at them. */
+  private void moveSegments() throws IOException {
+    DurableFiles.delete(config.streamDirectory());
+    if (Files.exists(segments())) {
+      DurableFiles.forceTree(segments());
+      Files.move(segments(), config.streamDirectory(), StandardCopyOption.ATOMIC_MOVE);
+    }
   }
 
   private Path state(BackupGroup group) {
@@ -234,7 +253,7 @@ public final class BackupRestore {
    * now on must be new to all others.
    */
   private QueueRecord amend(QueueRecord queue) {
-    long last = queue.getNextPosition() - 1;
+    long last = queue.hasStream() ? 0 : queue.getNextPosition() - 1;
     return Producers.forgetLetters(queue, lastLetters).toBuilder()
         .setDeliveryWatermark(Math.max(queue.getDeliveryWatermark(), last))
         .build();

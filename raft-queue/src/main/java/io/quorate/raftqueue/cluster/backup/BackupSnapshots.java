@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.catalog.replica.ReadBarrier;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Snapshots of this node's replicas that backups are reading, here or on another node. Their page
- * files are hard links, so the replicas can delete their own. Thread-safe.
+ * files and segments are hard links, so the replicas can delete their own. Thread-safe.
  */
 public final class BackupSnapshots {
 
@@ -47,12 +48,14 @@ public final class BackupSnapshots {
   /**
    * @param reader on whose behalf the snapshot exists
    */
-  private record Snapshot(Object reader, Path directory, List<SnapshotFile> files) {}
+  private record Snapshot(
+      Object reader, Path directory, BackupSegments segments, List<SnapshotFile> files) {}
 
   private final Path directory;
   private final Map<Integer, RaftGroup> groups;
   private final ReadBarrier readBarrier;
   private final RaftNode raft;
+  private final StreamReplicas streams;
   private final Executor io;
   private final Map<Long, Snapshot> snapshots = new ConcurrentHashMap<>();
 
@@ -67,12 +70,14 @@ public final class BackupSnapshots {
       Map<Integer, RaftGroup> groups,
       ReadBarrier readBarrier,
       RaftNode raft,
+      StreamReplicas streams,
       Executor io)
       throws IOException {
     this.directory = config.dataDir().resolve(DIRECTORY);
     this.groups = groups;
     this.readBarrier = readBarrier;
     this.raft = raft;
+    this.streams = streams;
     this.io = io;
     DurableFiles.delete(directory);
   }
@@ -92,7 +97,8 @@ public final class BackupSnapshots {
     // Random: a reader must not get the files of another snapshot after this node has restarted.
     long id = ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
     Path files = directory.resolve(Long.toString(id));
-    snapshots.put(id, new Snapshot(reader, files, List.of()));
+    BackupSegments segments = new BackupSegments(streams.shard(group), files);
+    snapshots.put(id, new Snapshot(reader, files, segments, List.of()));
     return readBarrier
         .await(group)
         .orTimeout(BARRIER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -101,6 +107,7 @@ public final class BackupSnapshots {
         .thenApplyAsync(index -> describe(id, replica.status().term(), index), io)
         .whenComplete(
             (reply, failure) -> {
+              segments.release();
               if (failure != null) {
                 snapshots.remove(id);
                 delete(files);
@@ -136,7 +143,12 @@ public final class BackupSnapshots {
                   throw new UncheckedIOException(e);
                 }
               }
-              return new Snapshot(snapshot.reader(), snapshot.directory(), reply.getFilesList());
+              reply.addAllFiles(snapshot.segments().link(snapshot.directory().resolve(STATE)));
+              return new Snapshot(
+                  snapshot.reader(),
+                  snapshot.directory(),
+                  snapshot.segments(),
+                  reply.getFilesList());
             });
     if (described == null) {
       throw new IllegalStateException("the reader has gone");
@@ -165,6 +177,9 @@ public final class BackupSnapshots {
             throw new IllegalStateException("the node has restarted, or its link was interrupted");
           }
           SnapshotFile read = snapshot.files().get(file);
+          if (offset == 0) {
+            snapshot.segments().check(read.getName());
+          }
           ByteBuffer bytes =
               ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, read.getSize() - offset));
           try (FileChannel channel =

@@ -67,6 +67,11 @@ public record ClusterConfig(
     return dataDir.resolve("raft");
   }
 
+  /** The directory with the segment files of streams: {@code SHARD/STREAM/FIRST-OFFSET}. */
+  public Path streamDirectory() {
+    return dataDir.resolve("streams");
+  }
+
   /** Whether this node joins a cluster that exists. Otherwise it founds one with the others. */
   public boolean joins() {
     return !settings.get(ClusterSettings.JOIN).isEmpty();

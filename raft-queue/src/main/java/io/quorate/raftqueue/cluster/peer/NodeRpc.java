@@ -1,6 +1,10 @@
 package io.quorate.raftqueue.cluster.peer;
 
 import com.google.protobuf.ByteString;
+import io.quorate.link.v1.BlocksQuery;
+import io.quorate.link.v1.BlocksReply;
+import io.quorate.link.v1.CopyReply;
+import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.MessagesQuery;
 import io.quorate.link.v1.MessagesReply;
@@ -129,6 +133,18 @@ public final class NodeRpc {
     return messages;
   }
 
+  /** See {@code StreamReplicas}. */
+  public CompletableFuture<BlocksReply> readBlocks(int other, BlocksQuery.Builder query) {
+    return request(other, READ_TIMEOUT_MS, (message, id) -> message.setBlocksQuery(query.setId(id)))
+        .thenApply(FromNode::getBlocks);
+  }
+
+  /** See {@code SegmentCopier}. */
+  public CompletableFuture<CopyReply> copySegments(int other, CopyRequest.Builder request) {
+    return request(other, READ_TIMEOUT_MS, (message, id) -> message.setCopy(request.setId(id)))
+        .thenApply(FromNode::getCopy);
+  }
+
   /** See {@code QueueQuarantine}. */
   public CompletableFuture<QuarantineReply> quarantine(int other, QuarantineRequest request) {
     return request(
@@ -206,6 +222,8 @@ public final class NodeRpc {
       case RECOVERY -> end(reply.getRecovery().getId(), "", reply);
       case QUARANTINE ->
           end(reply.getQuarantine().getId(), reply.getQuarantine().getFailure(), reply);
+      case BLOCKS -> end(reply.getBlocks().getId(), reply.getBlocks().getFailure(), reply);
+      case COPY -> end(reply.getCopy().getId(), reply.getCopy().getFailure(), reply);
       case USAGE -> end(reply.getUsage().getId(), "", reply);
       case ADMIN -> end(reply.getAdmin().getId(), reply.getAdmin().getFailure(), reply);
       default -> throw new IllegalArgumentException("not a reply: " + reply.getKindCase());

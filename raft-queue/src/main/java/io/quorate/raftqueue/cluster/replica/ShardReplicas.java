@@ -12,6 +12,7 @@ import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
 import io.quorate.raftqueue.queue.QuarantineVoidException;
@@ -20,10 +21,12 @@ import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.EventLoopThread;
 import io.quorate.raftqueue.shard.PageBudget;
 import io.quorate.raftqueue.shard.ReplicaServices;
 import io.quorate.raftqueue.shard.ReplicaStats;
+import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
@@ -62,6 +65,7 @@ public final class ShardReplicas implements ReplicaServices {
   private final ClusterConfig config;
   private final Members members;
   private final QueueDefinitions definitions;
+  private final StreamReplicas streams;
   private final Supplier<CompletableFuture<Void>> readBarrier;
   private final ClusterClock clock;
   private final Supplier<CompletableFuture<Integer>> departedNodes;
@@ -94,6 +98,7 @@ public final class ShardReplicas implements ReplicaServices {
       ClusterConfig config,
       Members members,
       QueueDefinitions definitions,
+      StreamReplicas streams,
       Supplier<CompletableFuture<Void>> readBarrier,
       Supplier<CompletableFuture<Integer>> departedNodes,
       ClusterClock clock,
@@ -105,6 +110,7 @@ public final class ShardReplicas implements ReplicaServices {
     this.config = config;
     this.members = members;
     this.definitions = definitions;
+    this.streams = streams;
     this.readBarrier = readBarrier;
     this.clock = clock;
     this.departedNodes = departedNodes;
@@ -132,13 +138,14 @@ public final class ShardReplicas implements ReplicaServices {
     return replica;
   }
 
-  /** Stops a replica and deletes its pages. */
+  /** Stops a replica and deletes its pages and segments. */
   void remove(int shard) {
     ShardReplica replica = replicas.remove(shard);
     if (replica != null) {
       loops.remove(replica.loop());
       ((EventLoopThread) replica.loop()).close();
       replica.close();
+      streams.remove(shard);
       defects.onReplicaRemoved(shard);
       orders.removeAll(shard);
     }
@@ -268,6 +275,14 @@ public final class ShardReplicas implements ReplicaServices {
             .resolve(Integer.toString(shard))
             .resolve(Integer.toString(pageDirectories.incrementAndGet()));
     return new DiskPages(directory, snapshotFiles, pageIo, owner);
+  }
+
+  @Override
+  public ReplicaStreams openStreams(
+      int shard, EventLoop loop, Supplier<ReplicaStreams.@Nullable Applied> applied) {
+    return new QueueRef(0, shard).replicated()
+        ? streams.open(shard, loop, applied)
+        : ReplicaStreams.NONE;
   }
 
   @Override

@@ -23,6 +23,15 @@ public final class PagingSettings {
               + "to page files on disk. It must be less than memory.alarm-bytes. 0 means a "
               + "quarter of the heap.");
 
+  public static final Setting<Long> STREAM_BYTES =
+      GROUP.declare(
+          "memory.stream-bytes",
+          ValueTypes.bytes(0, 64 * GIB),
+          "0",
+          "Memory for records of streams: a quarter for those not yet written to their files, an "
+              + "eighth for recent ones, the rest for reads. 0 means a sixth of the heap, at most "
+              + "128MiB.");
+
   public static final Setting<Long> READ_AHEAD_BYTES =
       GROUP.declare(
           "paging.read-ahead-bytes",
@@ -52,13 +61,22 @@ public final class PagingSettings {
           "paging.scrub-rate",
           ValueTypes.bytes(0, GIB),
           "1MiB",
-          "Maximum bytes per second that a node reads from its page files to verify their "
-              + "checksums. Damaged pages are repaired from another replica. 0 disables the check.");
+          "Maximum bytes per second that a node reads from its page files, and from its "
+              + "streams, to verify their checksums. Damage is repaired from another replica. 0 "
+              + "disables the check.");
 
   /** {@link #PAGE_OUT_BYTES}, or its default for this heap. */
   public static long pageOutBytes(SettingValues settings) {
     long bytes = settings.get(PAGE_OUT_BYTES);
     return bytes == 0 ? Runtime.getRuntime().maxMemory() / 4 : bytes;
+  }
+
+  /** {@link #STREAM_BYTES}, or its default for this heap. */
+  public static long streamBytes(SettingValues settings) {
+    long bytes = settings.get(STREAM_BYTES);
+    return bytes == 0
+        ? Math.min(Runtime.getRuntime().maxMemory() / 6, GIB / 8)
+        : Math.max(bytes, KIB); // so that each part is above 0
   }
 
   private PagingSettings() {}

@@ -1,0 +1,298 @@
+package io.quorate.raftqueue.cluster.stream;
+
+import io.quorate.link.v1.CopyRequest;
+import io.quorate.link.v1.SegmentList;
+import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.raft.SnapshotPrelude;
+import io.quorate.raftqueue.shard.EventLoop;
+import io.quorate.raftqueue.shard.ReplicaStreams;
+import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.StreamState;
+import io.quorate.raftqueue.stream.disk.DiskSegments;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The streams of one replica: joins its state, on the event loop, with its files and those who work
+ * on them. Thread-safe, except where its interfaces say otherwise.
+ */
+public final class ShardStreams implements ReplicaStreams, Segments {
+  private static final Logger LOG = LoggerFactory.getLogger(ShardStreams.class);
+
+  private final int number;
+  private final StreamReplicas node;
+  private final EventLoop loop;
+  private final Supplier<@Nullable Applied> applied;
+  private final DiskSegments files;
+  private final ReplicaReads reads;
+  private final SegmentCopier copier;
+  private final SegmentAudit audit;
+
+  /** A loop that ends drops its tasks, so these are failed then. */
+  private final Set<CompletableFuture<?>> requests = ConcurrentHashMap.newKeySet();
+
+  /** Whether it has or had segments. Until then it does nothing. */
+  private volatile boolean isUsed;
+
+  private volatile long storedBytes;
+  private volatile boolean wasCurrent;
+  private volatile boolean isClosed;
+
+  /**
+   * @param applied for the loop; supplies null once the replica has failed
+   */
+  ShardStreams(
+      int number, StreamReplicas node, EventLoop loop, Supplier<@Nullable Applied> applied) {
+    this.number = number;
+    this.node = node;
+    this.loop = loop;
+    this.applied = applied;
+    this.files = node.store().open(number);
+    this.reads = new ReplicaReads(this, node.fileReaders());
+    this.copier = new SegmentCopier(this, node);
+    this.audit = new SegmentAudit(this, node.workers());
+    this.isUsed = files.exists();
+  }
+
+  int number() {
+    return number;
+  }
+
+  public DiskSegments files() {
+    return files;
+  }
+
+  ReplicaReads reads() {
+    return reads;
+  }
+
+  SegmentCopier copier() {
+    return copier;
+  }
+
+  SegmentAudit audit() {
+    return audit;
+  }
+
+  public boolean isUsed() {
+    return isUsed;
+  }
+
+  /** Of all segments, at the last tick. */
+  long storedBytes() {
+    return storedBytes;
+  }
+
+  boolean isClosed() {
+    return isClosed;
+  }
+
+  /** Whether new records come to this replica soon. A yes can be a second old. */
+  boolean isCurrent() {
+    if (!wasCurrent) {
+      wasCurrent = node.isCurrent(number);
+    }
+    return wasCurrent;
+  }
+
+  /** Has a segment repaired from another replica. */
+  public void onDamaged(long streamId, long segment, String finding) {
+    copier.repair(streamId, segment, finding);
+  }
+
+  /** A copy has brought files that the state may never list. */
+  void onCopied() {
+    isUsed = true;
+    audit.request();
+  }
+
+  /**
+   * @param scrubBytes to verify until the next tick
+   */
+  void tick(long scrubBytes) {
+    wasCurrent = false;
+    if (!requests.isEmpty()) {
+      loop.execute(
+          () -> {
+            reads.wakeAll();
+            reads.serveWoken();
+          });
+    }
+    if (isUsed) {
+      ask(now -> streams(now.state()).stream().mapToLong(StreamState::bytes).sum())
+          .thenAccept(bytes -> storedBytes = bytes);
+      copier.tick();
+      audit.tick(scrubBytes);
+    }
+  }
+
+  void close() {
+    isClosed = true;
+    requests.forEach(this::refuse);
+  }
+
+  // ---- the state
+
+  <T> CompletableFuture<T> newRequest() {
+    CompletableFuture<T> request = new CompletableFuture<>();
+    requests.add(request);
+    request.whenComplete((result, failure) -> requests.remove(request));
+    if (isClosed) {
+      refuse(request);
+    }
+    return request;
+  }
+
+  private void refuse(CompletableFuture<?> request) {
+    request.completeExceptionally(
+        new IOException("the replica of shard " + number + " has stopped"));
+  }
+
+  /** Runs a step of a request on the loop. */
+  void execute(CompletableFuture<?> request, Consumer<Applied> step) {
+    loop.execute(() -> run(request, step));
+  }
+
+  /** As {@link #execute}, on the loop. */
+  void run(CompletableFuture<?> request, Consumer<Applied> step) {
+    Applied current = applied.get();
+    if (current == null || isClosed) {
+      refuse(request);
+      return;
+    }
+    try {
+      step.accept(current);
+    } catch (RuntimeException e) {
+      LOG.error("shard {}: a request for a stream failed; this is a defect", number, e);
+      request.completeExceptionally(e);
+    }
+  }
+
+  <T> CompletableFuture<T> ask(Function<Applied, T> question) {
+    CompletableFuture<T> answer = newRequest();
+    execute(answer, current -> answer.complete(question.apply(current)));
+    return answer;
+  }
+
+  static @Nullable StreamState stream(Applied applied, long streamId) {
+    QueueState queue = applied.state().queue(streamId);
+    return queue == null ? null : queue.stream();
+  }
+
+  static @Nullable Segment segment(Applied applied, long streamId, long firstOffset) {
+    StreamState stream = stream(applied, streamId);
+    Segment found = stream == null ? null : stream.segmentFrom(firstOffset);
+    return found != null && found.firstOffset() == firstOffset ? found : null;
+  }
+
+  static List<StreamState> streams(ShardState state) {
+    return state.queues().stream().map(QueueState::stream).filter(Objects::nonNull).toList();
+  }
+
+  // ---- Segments
+
+  @Override
+  public void append(long streamId, long segment, long position, Block block) {
+    if (!isUsed) {
+      isUsed = true;
+    }
+    files.append(streamId, segment, position, block);
+    reads.onChanged(streamId);
+  }
+
+  @Override
+  public void delete(long streamId, long segment) {
+    files.delete(streamId, segment);
+  }
+
+  @Override
+  public void deleteStream(long streamId) {
+    files.deleteStream(streamId);
+    reads.onChanged(streamId);
+  }
+
+  // ---- ReplicaStreams
+
+  @Override
+  public Segments segments() {
+    return this;
+  }
+
+  @Override
+  public void awaitRoom() {
+    if (isUsed) {
+      node.store().awaitRoom();
+    }
+  }
+
+  @Override
+  public void force() throws IOException {
+    if (isUsed) {
+      files.force();
+    }
+  }
+
+  @Override
+  public void onRestored(ShardState state) {
+    try {
+      files.forgetMemory();
+    } catch (IOException e) {
+      LOG.debug("shard {}: the node stops: {}", number, e.toString());
+    }
+    if (streams(state).stream().anyMatch(stream -> stream.bytes() > 0)) {
+      isUsed = true;
+    }
+    audit.request();
+    reads.wakeAll();
+  }
+
+  @Override
+  public void endBurst() {
+    reads.serveWoken();
+  }
+
+  /** The list is taken now, so it has each segment of an existing snapshot that is not deleted. */
+  @Override
+  public @Nullable SnapshotPrelude beginPrelude(int follower) {
+    if (!isUsed) {
+      return null;
+    }
+    CompletableFuture<SegmentList> list =
+        ask(now -> StreamMessages.encode(now.index(), streams(now.state())));
+    long copy = ThreadLocalRandom.current().nextLong();
+    AtomicBoolean isListSent = new AtomicBoolean();
+    return isUrgent ->
+        list.thenCompose(
+            listed -> {
+              if (listed.getStreamsCount() == 0) {
+                return CompletableFuture.completedFuture(new SnapshotPrelude.Progress(true, 0, 0));
+              }
+              CopyRequest.Builder request =
+                  CopyRequest.newBuilder().setShard(number).setCopy(copy).setIsUrgent(isUrgent);
+              if (!isListSent.getAndSet(true)) {
+                request.setList(listed);
+              }
+              return node.rpc()
+                  .copySegments(follower, request)
+                  .thenApply(
+                      reply ->
+                          new SnapshotPrelude.Progress(
+                              reply.getIsDone(), reply.getCopiedBytes(), reply.getTotalBytes()));
+            });
+  }
+}

@@ -1,0 +1,292 @@
+package io.quorate.raftqueue.stream.disk;
+
+import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.disk.SegmentStore.Action;
+import io.quorate.raftqueue.stream.disk.SegmentStore.Placed;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The segment files of one shard, {@code STREAM/FIRST-OFFSET} in its directory.
+ *
+ * <p>Invariant: each block of the state is in its file or in memory, and memory has the latest
+ * blocks of a stream without a gap. The methods of {@link Segments}, and those that say so, are for
+ * the thread that owns the state; the others are thread-safe.
+ */
+public final class DiskSegments implements Segments {
+  /** A snapshot that had to force all at once would delay the log, and so all confirms. */
+  private static final long FORCE_BYTES = 4 << 20;
+
+  /** Keeps a read short on the thread that owns the state. */
+  private static final int MAX_SCANNED_BLOCKS = 4_096;
+
+  /** The blocks of one stream that are in memory. */
+  final class Tail {
+    private final long streamId;
+
+    /** By first offset; guarded by this. */
+    private final TreeMap<Long, Placed> blocks = new TreeMap<>();
+
+    private Tail(long streamId) {
+      this.streamId = streamId;
+    }
+
+    synchronized void add(Placed placed) {
+      blocks.put(placed.block().firstOffset(), placed);
+    }
+
+    synchronized void remove(Placed placed) {
+      blocks.remove(placed.block().firstOffset());
+    }
+
+    private synchronized long scan(BlockScan scan, Segment segment) {
+      long offset = scan.cursor().offset();
+      Long first = blocks.floorKey(offset);
+      if (first == null) {
+        Map.Entry<Long, Placed> oldest = blocks.firstEntry();
+        return oldest != null && oldest.getValue().segment() == segment.firstOffset()
+            ? oldest.getValue().position()
+            : segment.bytes();
+      }
+      int scanned = 0;
+      for (Placed placed : blocks.tailMap(first).values()) {
+        if (scan.isFull()
+            || placed.segment() != segment.firstOffset()
+            || scanned++ == MAX_SCANNED_BLOCKS) {
+          break;
+        }
+        if (scan.wants(placed.block().header(), placed.position())) {
+          scan.add(placed.block(), placed.position());
+        }
+      }
+      return 0;
+    }
+
+    /** Writes blocks that follow each other in one segment. */
+    void write(List<Placed> run, ByteBuffer buffer) throws IOException {
+      Placed first = run.get(0);
+      Path path = path(streamId, first.segment());
+      List<Block> written = run.stream().map(Placed::block).toList();
+      long end = first.position() + written.stream().mapToLong(Block::length).sum();
+      try (SegmentFile file = SegmentFile.forWriting(path)) {
+        file.write(first.position(), written, buffer);
+        if (end / FORCE_BYTES > first.position() / FORCE_BYTES) {
+          file.force();
+        }
+      }
+      onWritten(streamId, first.segment(), first.position() == 0);
+    }
+  }
+
+  private final SegmentStore store;
+  private final Path directory;
+
+  /** Of the thread that owns the state. */
+  private final Map<Long, Tail> tails = new HashMap<>();
+
+  /** Held while files are forced: a second caller must not return before they are. */
+  private final Object forcing = new Object();
+
+  // Guarded by this.
+  private final Set<Path> unforcedFiles = new HashSet<>();
+  private final Set<Path> unforcedDirectories = new HashSet<>();
+  private final List<Action> heldDeletions = new ArrayList<>();
+  private int holds;
+
+  DiskSegments(SegmentStore store, Path directory) {
+    this.store = store;
+    this.directory = directory;
+  }
+
+  /** The file of a segment, relative to the directory of its shard, with a slash. */
+  public static String name(long streamId, long segment) {
+    return streamId + "/" + segment;
+  }
+
+  public Path path(long streamId, long segment) {
+    return directory.resolve(name(streamId, segment));
+  }
+
+  private Path directoryOf(long streamId) {
+    return directory.resolve(Long.toString(streamId));
+  }
+
+  public boolean exists() {
+    return Files.exists(directory);
+  }
+
+  /** Whether a file has at least the bytes of a segment; after {@link #flush}. */
+  public boolean isLongEnough(long streamId, Segment segment) {
+    return path(streamId, segment.firstOffset()).toFile().length() >= segment.bytes();
+  }
+
+  /** Whether a file has exactly the blocks of a segment; after {@link #flush}. Reads them all. */
+  public static boolean isIntact(Path path, Segment segment) {
+    try (SegmentFile file = SegmentFile.forReading(path)) {
+      return file.verify(Segment.empty(segment.firstOffset()), segment.bytes()).equals(segment);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  // ---- blocks
+
+  @Override
+  public void append(long streamId, long segment, long position, Block block) {
+    store.append(tails.computeIfAbsent(streamId, Tail::new), segment, position, block);
+  }
+
+  /**
+   * Shows a scan the blocks in memory, if its cursor is among them. For the owner of the state.
+   *
+   * @return 0 if it has; else the position up to which the file is sure to be written
+   */
+  public long scanMemory(long streamId, Segment segment, BlockScan scan) {
+    Tail tail = tails.get(streamId);
+    return tail == null ? segment.bytes() : tail.scan(scan, segment);
+  }
+
+  /** The next blocks do not follow those in memory. For the owner of the state; blocks. */
+  public void forgetMemory() throws IOException {
+    if (!tails.isEmpty()) {
+      tails.clear();
+      store.flush();
+    }
+  }
+
+  /** Blocks until the files have all that was appended or deleted before. */
+  public void flush() throws IOException {
+    store.flush();
+  }
+
+  // ---- forcing
+
+  /** Makes the next {@link #force} include a file. */
+  public synchronized void onWritten(long streamId, long segment, boolean mayBeNew) {
+    unforcedFiles.add(path(streamId, segment));
+    if (mayBeNew) {
+      Path streams = store.directory();
+      unforcedDirectories.addAll(
+          List.of(directoryOf(streamId), directory, streams, streams.resolve("..").normalize()));
+    }
+  }
+
+  /** As {@link #flush}, and until all is on disk. A failure stops the node. */
+  public void force() throws IOException {
+    synchronized (forcing) {
+      store.flush();
+      forceAll(take(unforcedFiles), false);
+      forceAll(take(unforcedDirectories), true);
+    }
+  }
+
+  private synchronized List<Path> take(Set<Path> paths) {
+    List<Path> taken = List.copyOf(paths);
+    paths.clear();
+    return taken;
+  }
+
+  private void forceAll(List<Path> paths, boolean areDirectories) throws IOException {
+    for (Path path : paths) {
+      try {
+        if (areDirectories) {
+          DurableFiles.forceDirectory(path);
+        } else {
+          DurableFiles.forceFile(path);
+        }
+      } catch (NoSuchFileException e) {
+        // A committed entry has deleted it since.
+      } catch (IOException e) {
+        throw store.fail(e);
+      }
+    }
+  }
+
+  // ---- deletion
+
+  @Override
+  public void delete(long streamId, long segment) {
+    discard(path(streamId, segment));
+  }
+
+  @Override
+  public void deleteStream(long streamId) {
+    tails.remove(streamId);
+    discard(directoryOf(streamId));
+  }
+
+  private synchronized void discard(Path path) {
+    Action deletion = () -> store.discard(path);
+    if (holds > 0) {
+      heldDeletions.add(deletion);
+    } else {
+      store.submit(deletion);
+    }
+  }
+
+  /** Keeps all files until the result is run, once. */
+  public synchronized Runnable holdDeletions() {
+    holds++;
+    return this::releaseDeletions;
+  }
+
+  private synchronized void releaseDeletions() {
+    if (--holds == 0) {
+      heldDeletions.forEach(store::submit);
+      heldDeletions.clear();
+    }
+  }
+
+  /**
+   * Deletes all other files, before any later block is written. For the owner of the state.
+   *
+   * @param kept the segments of each stream
+   * @return false if deletions are held, and it has done nothing
+   */
+  public synchronized boolean keepOnly(Map<Long, List<Segment>> kept) {
+    if (holds == 0) {
+      store.submit(() -> discardOthers(kept));
+    }
+    return holds == 0;
+  }
+
+  private void discardOthers(Map<Long, List<Segment>> kept) throws IOException {
+    Map<Path, Long> streams = new HashMap<>();
+    kept.keySet().forEach(id -> streams.put(directoryOf(id), id));
+    for (Path stream : DurableFiles.list(directory)) {
+      Long id = streams.get(stream);
+      if (id == null) {
+        store.discard(stream);
+        continue;
+      }
+      Set<Path> files =
+          kept.getOrDefault(id, List.of()).stream()
+              .map(segment -> path(id, segment.firstOffset()))
+              .collect(Collectors.toSet());
+      for (Path file : DurableFiles.list(stream)) {
+        if (!files.contains(file)) {
+          store.discard(file);
+        }
+      }
+    }
+  }
+
+  /** The replica is removed. */
+  public void deleteAll() {
+    store.submit(() -> store.discard(directory));
+  }
+}
