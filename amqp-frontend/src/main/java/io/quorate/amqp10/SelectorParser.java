@@ -60,10 +60,6 @@ final class SelectorParser {
   private static final Set<String> KEYWORDS =
       Set.of("AND", "OR", "NOT", "BETWEEN", "LIKE", "ESCAPE", "IN", "IS", "NULL");
 
-  // in patterns of LIKE
-  private static final int ANY_TEXT = -1;
-  private static final int ANY_CHARACTER = -2;
-
   private final String text;
   private final Matcher matcher;
 
@@ -186,7 +182,7 @@ final class SelectorParser {
     while (accept("OR")) {
       Part first = require(Type.CONDITION, left);
       Part second = require(Type.CONDITION, conjunction());
-      left = condition(of -> join(true, first.value(of), second.value(of)));
+      left = condition(of -> SelectorValues.join(true, first.value(of), second.value(of)));
     }
     return left;
   }
@@ -196,20 +192,9 @@ final class SelectorParser {
     while (accept("AND")) {
       Part first = require(Type.CONDITION, left);
       Part second = require(Type.CONDITION, negation());
-      left = condition(of -> join(false, first.value(of), second.value(of)));
+      left = condition(of -> SelectorValues.join(false, first.value(of), second.value(of)));
     }
     return left;
-  }
-
-  /**
-   * @param decisive the value of one side that decides: true for OR, false for AND
-   */
-  private static @Nullable Object join(
-      boolean decisive, @Nullable Object left, @Nullable Object right) {
-    if (left instanceof Boolean a && a == decisive || right instanceof Boolean b && b == decisive) {
-      return decisive;
-    }
-    return left instanceof Boolean && right instanceof Boolean ? (Object) !decisive : null;
   }
 
   private Part negation() {
@@ -242,7 +227,7 @@ final class SelectorParser {
       Part low = comparison(left, ">=", sum());
       expect("AND");
       Part high = comparison(left, "<=", sum());
-      found = condition(of -> join(false, low.value(of), high.value(of)));
+      found = condition(of -> SelectorValues.join(false, low.value(of), high.value(of)));
     } else if (accept("IN")) {
       found = in(require(Type.TEXT, left));
     } else if (accept("LIKE")) {
@@ -260,37 +245,7 @@ final class SelectorParser {
       require(Type.NUMBER, left);
       require(Type.NUMBER, right);
     }
-    return condition(of -> compare(left.value(of), operator, right.value(of)));
-  }
-
-  /** Values of different types are neither equal nor different. */
-  private static @Nullable Object compare(
-      @Nullable Object left, String operator, @Nullable Object right) {
-    if (left == null || right == null) {
-      return null;
-    }
-    if (left instanceof Number a && right instanceof Number b) {
-      double difference =
-          isExact(a) && isExact(b)
-              ? Long.compare(a.longValue(), b.longValue())
-              : a.doubleValue() - b.doubleValue();
-      return switch (operator) {
-        case "=" -> difference == 0;
-        case "<>" -> difference != 0;
-        case "<" -> difference < 0;
-        case "<=" -> difference <= 0;
-        case ">" -> difference > 0;
-        default -> difference >= 0;
-      };
-    }
-    return left.getClass() == right.getClass()
-        && (operator.equals("=")
-            ? left.equals(right)
-            : operator.equals("<>") && !left.equals(right));
-  }
-
-  private static boolean isExact(Number number) {
-    return !(number instanceof Double || number instanceof Float);
+    return condition(of -> SelectorValues.compare(left.value(of), operator, right.value(of)));
   }
 
   private Part in(Part part) {
@@ -319,7 +274,7 @@ final class SelectorParser {
           Object value = part.value(of);
           return value == null
               ? null
-              : (Object) (value instanceof String found && isLike(found, signs));
+              : (Object) (value instanceof String found && SelectorValues.isLike(found, signs));
         });
   }
 
@@ -334,38 +289,10 @@ final class SelectorParser {
         }
         signs[count++] = pattern.charAt(i);
       } else {
-        signs[count++] = sign == '%' ? ANY_TEXT : sign == '_' ? ANY_CHARACTER : sign;
+        signs[count++] = sign == '%' ? SelectorValues.ANY_TEXT : sign == '_' ? SelectorValues.ANY_CHARACTER : sign;
       }
     }
     return Arrays.copyOf(signs, count);
-  }
-
-  /** Needs no more steps than the product of the lengths. */
-  private static boolean isLike(String text, int[] signs) {
-    int at = 0;
-    int sign = 0;
-    // the last ANY_TEXT, and where what follows it was looked for
-    int anyText = -1;
-    int lookedAt = 0;
-    while (at < text.length()) {
-      if (sign < signs.length && signs[sign] == ANY_TEXT) {
-        anyText = sign++;
-        lookedAt = at;
-      } else if (sign < signs.length
-          && (signs[sign] == ANY_CHARACTER || signs[sign] == text.charAt(at))) {
-        sign++;
-        at++;
-      } else if (anyText >= 0) {
-        sign = anyText + 1;
-        at = ++lookedAt;
-      } else {
-        return false;
-      }
-    }
-    while (sign < signs.length && signs[sign] == ANY_TEXT) {
-      sign++;
-    }
-    return sign == signs.length;
   }
 
   // ---- values
@@ -400,29 +327,7 @@ final class SelectorParser {
   private Part calculation(Part left, String operator, Part right) {
     require(Type.NUMBER, left);
     require(Type.NUMBER, right);
-    return new Part(Type.NUMBER, of -> calculate(left.value(of), operator, right.value(of)));
-  }
-
-  private static @Nullable Object calculate(
-      @Nullable Object left, String operator, @Nullable Object right) {
-    if (!(left instanceof Number a) || !(right instanceof Number b)) {
-      return null;
-    }
-    if (isExact(a) && isExact(b)) {
-      long divisor = b.longValue();
-      return switch (operator) {
-        case "+" -> a.longValue() + divisor;
-        case "-" -> a.longValue() - divisor;
-        case "*" -> a.longValue() * divisor;
-        default -> divisor == 0 ? null : (Object) (a.longValue() / divisor);
-      };
-    }
-    return switch (operator) {
-      case "+" -> a.doubleValue() + b.doubleValue();
-      case "-" -> a.doubleValue() - b.doubleValue();
-      case "*" -> a.doubleValue() * b.doubleValue();
-      default -> a.doubleValue() / b.doubleValue();
-    };
+    return new Part(Type.NUMBER, of -> SelectorValues.calculate(left.value(of), operator, right.value(of)));
   }
 
   private Part value() {
