@@ -1,9 +1,13 @@
 package io.quorate.amqp10;
 
+import com.google.protobuf.ByteString;
+import java.util.function.UnaryOperator;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.List;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
@@ -12,8 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads selectors: the conditions of SQL that JMS has (JMS 2.0, 3.8.1). Null stands for unknown:
- * the value of a missing property, and of most of what is said about it.
+ * Reads selectors: the conditions of SQL that JMS has (JMS 2.0, 3.8.1), and the SQL filters of
+ * streams (AMQP Filter Expressions 1.0, 6). Null stands for unknown: the value of a missing
+ * property, and of most of what is said about it.
  *
  * <p>Bounded: length and depth, and the time for a message is at most their product.
  */
@@ -45,6 +50,7 @@ final class SelectorParser {
   }
 
   private static final int MAX_LENGTH = 1_000;
+  private static final int MAX_FILTER_LENGTH = 4_096;
   private static final int MAX_DEPTH = 50;
 
   private static final Pattern TOKEN =
@@ -55,13 +61,23 @@ final class SelectorParser {
               + "|[\\p{L}_$][\\p{L}\\w$.]*" // a name
               + "|<>|<=|>=|[=<>+*/(),-]");
 
-  private static final Set<String> COMPARISONS = Set.of("=", "<>", "<", "<=", ">", ">=");
+  private static final Pattern FILTER_TOKEN =
+      Pattern.compile(
+          "\"(?:[^\"]|\"\")*+\"" // a text
+              + "|\\[(?:[^\\[\\]]|\\[\\[|]])*+]" // any name
+              + "|!=|%|"
+              + TOKEN.pattern());
+
+  private static final Set<String> COMPARISONS = Set.of("=", "<>", "!=", "<", "<=", ">", ">=");
 
   private static final Set<String> KEYWORDS =
       Set.of("AND", "OR", "NOT", "BETWEEN", "LIKE", "ESCAPE", "IN", "IS", "NULL");
 
   private final String text;
   private final Matcher matcher;
+
+  /** Gives a filter's names their meaning; null for a selector of JMS. */
+  private final @Nullable UnaryOperator<String> filterNames;
 
   /** Behind the next token. */
   private int position;
@@ -71,29 +87,47 @@ final class SelectorParser {
 
   private int depth;
 
-  private SelectorParser(String text) {
+  private SelectorParser(String text, @Nullable UnaryOperator<String> filterNames) {
     this.text = text;
-    this.matcher = TOKEN.matcher(text);
+    this.filterNames = filterNames;
+    this.matcher = (filterNames == null ? TOKEN : FILTER_TOKEN).matcher(text);
   }
 
   /**
    * @throws EndpointException if it is invalid
    */
   static Part parse(String text) {
-    if (text.length() > MAX_LENGTH) {
+    return new SelectorParser(text, null).whole(MAX_LENGTH);
+  }
+
+  /**
+   * Reads a filter of a stream. Its texts have an order, and its division has a fraction.
+   *
+   * @param names turns a name of the filter into that of a property, or throws
+   * @throws EndpointException if it is invalid
+   */
+  static Part parseFilter(String text, UnaryOperator<String> names) {
+    return new SelectorParser(text, names).whole(MAX_FILTER_LENGTH);
+  }
+
+  private boolean isFilter() {
+    return filterNames != null;
+  }
+
+  private Part whole(int maxLength) {
+    if (text.length() > maxLength) {
       throw EndpointException.link(
           Condition.INVALID_FIELD,
           "invalid selector: expected %d characters at most, got %d",
-          MAX_LENGTH,
+          maxLength,
           text.length());
     }
-    SelectorParser parser = new SelectorParser(text);
-    parser.next();
-    Part selector = parser.disjunction();
-    if (!parser.token.isEmpty()) {
-      throw parser.unexpected("the end");
+    next();
+    Part selector = disjunction();
+    if (!token.isEmpty()) {
+      throw unexpected("the end");
     }
-    return parser.require(Type.CONDITION, selector);
+    return require(Type.CONDITION, selector);
   }
 
   // ---- the text
@@ -137,11 +171,12 @@ final class SelectorParser {
   }
 
   private String takeText() {
-    if (!token.startsWith("'")) {
+    if (!token.startsWith("'") && !token.startsWith("\"")) {
       throw unexpected("a text in single quotes");
     }
     String quoted = take();
-    return quoted.substring(1, quoted.length() - 1).replace("''", "'");
+    String quote = quoted.substring(0, 1);
+    return quoted.substring(1, quoted.length() - 1).replace(quote + quote, quote);
   }
 
   private EndpointException unexpected(String expected) {
@@ -229,7 +264,7 @@ final class SelectorParser {
       Part high = comparison(left, "<=", sum());
       found = condition(of -> SelectorValues.join(false, low.value(of), high.value(of)));
     } else if (accept("IN")) {
-      found = in(require(Type.TEXT, left));
+      found = in(isFilter() ? left : require(Type.TEXT, left));
     } else if (accept("LIKE")) {
       found = like(require(Type.TEXT, left));
     } else if (isNegated) {
@@ -241,6 +276,9 @@ final class SelectorParser {
   }
 
   private Part comparison(Part left, String operator, Part right) {
+    if (isFilter()) {
+      return condition(of -> SelectorValues.compareAny(left.value(of), operator, right.value(of)));
+    }
     if (!operator.equals("=") && !operator.equals("<>")) {
       require(Type.NUMBER, left);
       require(Type.NUMBER, right);
@@ -249,16 +287,21 @@ final class SelectorParser {
   }
 
   private Part in(Part part) {
-    Set<String> texts = new HashSet<>();
+    List<Part> choices = new ArrayList<>();
     expect("(");
+    descend();
     do {
-      texts.add(takeText());
+      choices.add(isFilter() ? sum() : constant(Type.TEXT, takeText()));
     } while (accept(","));
+    depth--;
     expect(")");
     return condition(
         of -> {
           Object value = part.value(of);
-          return value == null ? null : (Object) (value instanceof String && texts.contains(value));
+          return value == null
+              ? null
+              : (Object)
+                  choices.stream().anyMatch(one -> SelectorValues.isEqual(value, one.value(of)));
         });
   }
 
@@ -272,7 +315,7 @@ final class SelectorParser {
     return condition(
         of -> {
           Object value = part.value(of);
-          return value == null
+          return value == null || (isFilter() && !(value instanceof String))
               ? null
               : (Object) (value instanceof String found && SelectorValues.isLike(found, signs));
         });
@@ -307,7 +350,7 @@ final class SelectorParser {
 
   private Part product() {
     Part left = signed();
-    while (isNext("*") || isNext("/")) {
+    while (isNext("*") || isNext("/") || isNext("%")) {
       left = calculation(left, take(), signed());
     }
     return left;
@@ -318,8 +361,7 @@ final class SelectorParser {
       return value();
     }
     descend();
-    Part zero = new Part(Type.NUMBER, of -> 0);
-    Part signed = calculation(zero, take(), signed());
+    Part signed = calculation(constant(Type.NUMBER, 0), take(), signed());
     depth--;
     return signed;
   }
@@ -327,6 +369,9 @@ final class SelectorParser {
   private Part calculation(Part left, String operator, Part right) {
     require(Type.NUMBER, left);
     require(Type.NUMBER, right);
+    if (isFilter() && operator.equals("/")) {
+      return new Part(Type.NUMBER, of -> SelectorValues.divide(left.value(of), right.value(of)));
+    }
     return new Part(Type.NUMBER, of -> SelectorValues.calculate(left.value(of), operator, right.value(of)));
   }
 
@@ -340,29 +385,43 @@ final class SelectorParser {
       depth--;
       return inner;
     }
-    if (first == '\'') {
-      String value = takeText();
-      return new Part(Type.TEXT, of -> value);
+    if (first == '\'' || first == '"') {
+      return constant(Type.TEXT, takeText());
+    }
+    if (isFilter() && token.matches("0x(?:\\p{XDigit}{2})++")) {
+      return constant(Type.TEXT, SelectorValues.plain(ByteString.fromHex(take().substring(2))));
     }
     if (first >= '0' && first <= '9' || first == '.') {
-      Number value = number(take());
-      return new Part(Type.NUMBER, of -> value);
+      return constant(Type.NUMBER, number(take()));
     }
     if (isNext("TRUE") || isNext("FALSE")) {
-      boolean value = Boolean.parseBoolean(take());
-      return condition(of -> value);
+      return constant(Type.CONDITION, Boolean.parseBoolean(take()));
     }
-    boolean isName = Character.isLetter(first) || first == '_' || first == '$';
+    if (isFilter() && accept("UTC")) {
+      expect("(");
+      expect(")");
+      return new Part(Type.NUMBER, of -> System.currentTimeMillis());
+    }
+    boolean isName = Character.isLetter(first) || first == '_' || first == '$' || first == '[';
     if (!isName || KEYWORDS.contains(token.toUpperCase(Locale.ROOT))) {
       throw unexpected("a property or a value");
     }
-    String name = take();
+    String name = filterNames == null ? take() : filterNames.apply(take());
     return new Part(Type.ANY, of -> of.apply(name));
   }
 
-  /** As Java writes them: {@code 0x1f} and {@code 017} are exact numbers, too. */
+  private static Part constant(Type type, Object value) {
+    return new Part(type, of -> value);
+  }
+
+  /** JMS writes them as Java does: {@code 0x1f} and {@code 017} are exact numbers, too. */
   private Number number(String digits) {
     try {
+      if (isFilter()) {
+        return digits.matches("\\d+")
+            ? SelectorValues.integer(new BigInteger(digits))
+            : (Number) Double.valueOf(digits);
+      }
       return digits.matches("0[xX].*|\\d+[lL]?")
           ? (Number) Long.decode(digits.replaceFirst("[lL]$", ""))
           : (Number) Double.valueOf(digits);

@@ -1,5 +1,13 @@
 package io.quorate.amqp10;
 
+import io.quorate.frontend.wire.OctetText;
+import io.quorate.amqp10.protocol.Unsigned;
+import io.quorate.amqp10.protocol.Symbol;
+import com.google.protobuf.ByteString;
+import java.util.UUID;
+import java.util.Date;
+import java.nio.ByteBuffer;
+import java.math.BigInteger;
 import org.jspecify.annotations.Nullable;
 
 /** What the operators of selectors make of values. Null stands for unknown. */
@@ -48,8 +56,57 @@ final class SelectorValues {
             : operator.equals("<>") && !left.equals(right));
   }
 
+  /** For filters of streams: texts have an order, and values of different types differ. */
+  static @Nullable Object compareAny(
+      @Nullable Object left, String operator, @Nullable Object right) {
+    if (left == null || right == null) {
+      return null;
+    }
+    return switch (operator) {
+      case "=" -> isEqual(left, right);
+      case "<>", "!=" -> !isEqual(left, right);
+      default ->
+          left instanceof String a && right instanceof String b
+              ? compare(a.compareTo(b), operator, 0)
+              : compare(left, operator, right);
+    };
+  }
+
+  static boolean isEqual(Object left, @Nullable Object right) {
+    return left instanceof BigInteger && right instanceof BigInteger
+        ? left.equals(right)
+        : Boolean.TRUE.equals(compare(left, "=", right));
+  }
+
+  /** A value of AMQP 1.0 as filters of streams see it: all kinds of octets are texts. */
+  static Object plain(Object value) {
+    if (value instanceof Unsigned number) {
+      return number.value() < 0 ? new BigInteger(number.toString()) : (Object) number.value();
+    } else if (value instanceof Date time) {
+      return time.getTime();
+    } else if (value instanceof UUID id) {
+      ByteBuffer octets = ByteBuffer.allocate(16);
+      octets.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+      return plain(ByteString.copyFrom(octets.flip()));
+    } else if (value instanceof ByteString octets) {
+      return OctetText.decode(octets.toByteArray(), 0, octets.size());
+    }
+    return value instanceof Symbol symbol ? symbol.name() : value;
+  }
+
+  static Number integer(BigInteger value) {
+    return value.bitLength() < Long.SIZE ? (Number) value.longValue() : value;
+  }
+
   private static boolean isExact(Number number) {
-    return !(number instanceof Double || number instanceof Float);
+    return !(number instanceof Double || number instanceof Float || number instanceof BigInteger);
+  }
+
+  /** With a fraction, whatever the numbers. */
+  static @Nullable Object divide(@Nullable Object left, @Nullable Object right) {
+    return left instanceof Number a && right instanceof Number b && b.doubleValue() != 0
+        ? (Object) (a.doubleValue() / b.doubleValue())
+        : null;
   }
 
   static @Nullable Object calculate(
@@ -63,6 +120,7 @@ final class SelectorValues {
         case "+" -> a.longValue() + divisor;
         case "-" -> a.longValue() - divisor;
         case "*" -> a.longValue() * divisor;
+        case "%" -> divisor == 0 ? null : (Object) (a.longValue() % divisor);
         default -> divisor == 0 ? null : (Object) (a.longValue() / divisor);
       };
     }
@@ -70,6 +128,7 @@ final class SelectorValues {
       case "+" -> a.doubleValue() + b.doubleValue();
       case "-" -> a.doubleValue() - b.doubleValue();
       case "*" -> a.doubleValue() * b.doubleValue();
+      case "%" -> null;
       default -> a.doubleValue() / b.doubleValue();
     };
   }
