@@ -52,23 +52,33 @@ public final class QueueTransformation {
     this.queue = queue;
   }
 
-  /**
-   * The message as consumers receive it: in the format of AMQP 0-9-1, or the same object if the
-   * queue has no transformation.
-   */
-  public Message apply(Message message) {
+  /** Whether the queue has a transformation now. */
+  public boolean isActive() {
+    return steps() != null;
+  }
+
+  private @Nullable String steps() {
     Catalog catalog = context.broker().catalog();
     Object version = catalog.settingsVersion();
     if (version != settingsVersion) {
       settingsVersion = version;
       text = catalog.settings(queue).transformation();
     }
-    if (text == null) {
+    return text;
+  }
+
+  /**
+   * The message as consumers receive it: in the format of AMQP 0-9-1, or the same object if the
+   * queue has no transformation.
+   */
+  public Message apply(Message message) {
+    String steps = steps();
+    if (steps == null) {
       return message;
     }
     Message basic = BasicFormat.convert(message);
     try {
-      return transform(context.transformations(), text, basic);
+      return transform(context.transformations(), steps, basic);
     } catch (Transformation.FailedException | RuntimeException e) {
       return failed(basic, String.valueOf(e.getMessage()));
     }

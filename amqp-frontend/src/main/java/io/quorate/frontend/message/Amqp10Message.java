@@ -185,6 +185,7 @@ public final class Amqp10Message implements Publication {
         .setBody(body)
         .setFormat(Message.Format.AMQP_1_0)
         .setHasPublishedDeaths(headers().containsKey(PublishHeaders.DEATHS))
+        .setFilterHash(PublishHeaders.filterHash(headers()))
         .build();
   }
 
@@ -249,6 +250,19 @@ public final class Amqp10Message implements Publication {
       decodedProperties = decoded;
     }
     return decoded;
+  }
+
+  /** Any field of the properties, by its number; null also if the section is malformed there. */
+  public @Nullable Object propertyAt(int index) {
+    try {
+      return properties != NONE
+              && reader(properties).value() instanceof List<?> fields
+              && index < fields.size()
+          ? fields.get(index)
+          : null;
+    } catch (EndpointException e) {
+      return null;
+    }
   }
 
   Map<?, ?> annotations() {

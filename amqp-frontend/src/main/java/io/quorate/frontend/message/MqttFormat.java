@@ -93,6 +93,8 @@ public final class MqttFormat {
         .setProperties(ByteString.copyFrom(out.toByteBuffer()))
         .setBody(published.payload())
         .setFormat(Message.Format.MQTT)
+        .setFilterHash(
+            PublishHeaders.filterHash(properties.isEmpty() ? Map.of() : headers(properties)))
         .build();
   }
 

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.StreamFilter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,9 @@ public final class PublishHeaders {
 
   /** Header with the milliseconds that the message waits before it is ready. */
   public static final String DELAY = DelayHeader.NAME;
+
+  /** Header with the value by which readers of a stream can ask for the message. */
+  public static final String FILTER_VALUE = "x-stream-filter-value";
 
   /** Header with the history of a dead letter. */
   public static final String DEATHS = "x-death";
@@ -93,6 +97,13 @@ public final class PublishHeaders {
     throw isName
         ? invalid(SEQUENCE, "an integer above 0")
         : invalid(PRODUCER, "a string of 1 to 255 characters that begins without #");
+  }
+
+  /** For {@code Message.filter_hash}. The message keeps it for any stream that it enters later. */
+  static int filterHash(Map<String, Object> headers) {
+    return headers.get(FILTER_VALUE) instanceof String value
+        ? StreamFilter.hash(value)
+        : StreamFilter.UNFILTERED;
   }
 
   /** 0 without the header. */

@@ -142,6 +142,7 @@ public final class PublishedMessage implements Publication {
         .setProperties(visibleProperties(options, directReplyTo()))
         .setBody(body)
         .setHasPublishedDeaths(headers().containsKey(PublishHeaders.DEATHS))
+        .setFilterHash(PublishHeaders.filterHash(headers()))
         .addAllBlindKeys(blindKeys())
         .build();
   }

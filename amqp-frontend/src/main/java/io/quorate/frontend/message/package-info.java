@@ -8,6 +8,7 @@
  *   <li>{@code BasicFormat}: any message for consumers of AMQP 0-9-1
  *   <li>{@code Amqp10Format}: any message for consumers of AMQP 1.0
  *   <li>{@code MqttFormat}: messages of MQTT, and any message for clients of MQTT
+ *   <li>{@code StreamRecords}, {@code StreamEntries}: the records of a stream as messages, and back
  *   <li>{@code HeaderValues}, {@code Addresses}: values and addresses both ways
  * </ul>
  *

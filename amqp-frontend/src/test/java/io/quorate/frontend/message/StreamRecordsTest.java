@@ -1,0 +1,173 @@
+package io.quorate.frontend.message;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.frontend.wire.ByteArrayWriter;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.BlockBuilder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
+
+/** Entries of the stream protocol as messages, and back. */
+class StreamRecordsTest {
+
+  private static final int GZIP = 1;
+  private static final int ZSTD = 4;
+
+  private static ByteString entry(String body) {
+    return sized(
+        ByteString.copyFrom(new byte[] {0, 0x53, 0x75, (byte) 0xa0, (byte) body.length()})
+            .concat(ByteString.copyFromUtf8(body)));
+  }
+
+  private static ByteString sized(ByteString record) {
+    return ByteString.copyFrom(ByteBuffer.allocate(4).putInt(record.size()).flip()).concat(record);
+  }
+
+  private static ByteString batch(int compression, int records, int size, ByteString stored) {
+    ByteBuffer header = ByteBuffer.allocate(7).put((byte) (0x80 | compression << 4));
+    header.putShort((short) records).putInt(size);
+    return ByteString.copyFrom(header.flip()).concat(sized(stored));
+  }
+
+  private static ByteString gzip(ByteString plain) throws IOException {
+    ByteString.Output packed = ByteString.newOutput();
+    try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+      plain.writeTo(out);
+    }
+    return packed.toByteString();
+  }
+
+  private static StreamRecords records(ByteString data) {
+    Block block = new BlockBuilder(Block.Kind.ENTRIES, 10, 0).add(data, 1, 1, List.of()).build();
+    return new StreamRecords(block, "log");
+  }
+
+  /** The offset of each message, with its body or why it is raw. */
+  private static List<String> read(ByteString data, long from) {
+    StreamRecords records = records(data);
+    records.skipTo(from);
+    List<String> read = new ArrayList<>();
+    while (records.next()) {
+      Message message = BasicFormat.convert(records.message());
+      Map<String, ?> headers = BasicFormat.properties(message).headers();
+      Object raw = headers == null ? null : headers.get(StreamEntries.RAW);
+      read.add(records.offset() + " " + (raw == null ? message.getBody().toStringUtf8() : raw));
+    }
+    return read;
+  }
+
+  @Test
+  void each_record_of_a_sub_batch_has_its_offset() throws Exception {
+    ByteString two = entry("b").concat(entry("c"));
+    ByteString data =
+        entry("a")
+            .concat(batch(0, 2, two.size(), two))
+            .concat(batch(GZIP, 2, two.size(), gzip(two)))
+            .concat(entry("d"));
+    assertThat(read(data, 0)).containsExactly("10 a", "11 b", "12 c", "13 b", "14 c", "15 d");
+    assertThat(read(data, 14)).containsExactly("14 c", "15 d");
+  }
+
+  @Test
+  void a_gzip_header_may_have_a_name() throws Exception {
+    byte[] packed = gzip(entry("a")).toByteArray();
+    packed[3] = 8;
+    ByteString named =
+        ByteString.copyFrom(packed, 0, 10)
+            .concat(ByteString.copyFromUtf8("name\0"))
+            .concat(ByteString.copyFrom(packed, 10, packed.length - 10));
+    assertThat(read(batch(GZIP, 1, entry("a").size(), named), 0)).containsExactly("10 a");
+  }
+
+  @Test
+  void what_cannot_be_decoded_arrives_raw_at_its_last_offset() throws Exception {
+    ByteString huge = sized(ByteString.copyFrom(new byte[17 << 20]));
+    ByteString data =
+        sized(ByteString.copyFromUtf8("no sections"))
+            .concat(batch(ZSTD, 3, 100, ByteString.copyFromUtf8("packed")))
+            .concat(batch(0, 2, 0, entry("only one")))
+            .concat(batch(GZIP, 1, huge.size(), gzip(huge)))
+            .concat(batch(GZIP, 1, 100, gzip(huge)))
+            .concat(entry("fine"));
+    assertThat(read(data, 0))
+        .containsExactly(
+            "10 malformed", "13 zstd", "15 malformed", "16 gzip", "17 gzip", "18 fine");
+  }
+
+  @Test
+  void damaged_content_loses_no_offset() throws Exception {
+    Random random = new Random(1);
+    ByteString two = entry("first").concat(entry("second"));
+    for (int round = 0; round < 5_000; round++) {
+      int compression = round % 2;
+      byte[] stored = (compression == GZIP ? gzip(two) : two).toByteArray();
+      stored[random.nextInt(stored.length)] = (byte) random.nextInt();
+      ByteString cut = ByteString.copyFrom(stored, 0, stored.length - random.nextInt(2) * 9);
+      List<String> read = read(batch(compression, 2, two.size(), cut).concat(entry("end")), 0);
+      assertThat(read.get(read.size() - 2)).startsWith("11 ");
+      assertThat(read).last().isEqualTo("12 end");
+    }
+  }
+
+  @Test
+  void a_message_keeps_its_route_and_properties_as_an_entry() {
+    BasicProperties properties =
+        BasicProperties.builder()
+            .contentType("text/plain")
+            .headers(Map.of("colour", "red"))
+            .build();
+    ByteArrayWriter out = new ByteArrayWriter();
+    StreamEntries.write(
+        out,
+        Message.newBuilder()
+            .setExchange("orders")
+            .setRoutingKey("new")
+            .setProperties(ByteString.copyFrom(ContentHeader.encode(properties)))
+            .setBody(ByteString.copyFromUtf8("body"))
+            .build());
+    StreamRecords records = records(ByteString.copyFrom(out.toByteArray()).concat(entry("a")));
+    assertThat(records.next()).isTrue();
+    Message read = BasicFormat.convert(records.message());
+    assertThat(List.of(read.getExchange(), read.getRoutingKey(), read.getBody().toStringUtf8()))
+        .containsExactly("orders", "new", "body");
+    assertThat(BasicFormat.properties(read).contentType()).isEqualTo("text/plain");
+    assertThat(BasicFormat.properties(read).headers()).isEqualTo(Map.of("colour", "red"));
+    assertThat(records.next()).isTrue();
+    assertThat(records.message().getRoutingKey()).isEqualTo("log");
+  }
+
+  @Test
+  void the_offset_joins_any_properties_as_if_they_were_decoded() {
+    for (int bits = 0; bits < 32; bits++) {
+      Map<String, Object> headers = new HashMap<>(Map.of("colour", "red"));
+      if ((bits & 16) != 0) {
+        headers.put(StreamEntries.OFFSET, 3);
+      }
+      BasicProperties properties =
+          BasicProperties.builder()
+              .contentType((bits & 1) == 0 ? null : "t".repeat(200))
+              .contentEncoding((bits & 2) == 0 ? null : "gzip")
+              .headers((bits & 4) == 0 ? null : headers)
+              .appId((bits & 8) == 0 ? null : "shop")
+              .build();
+      ByteString encoded = ByteString.copyFrom(ContentHeader.encode(properties));
+      ByteString fast = PropertyEncoder.withStreamOffset(encoded, 1L << 40);
+      ByteString slow = PropertyEncoder.withHeader(encoded, StreamEntries.OFFSET, 1L << 40);
+      assertThat(fast.size()).isEqualTo(slow.size());
+      assertThat(ContentHeader.of(0, fast.toByteArray()).properties())
+          .isEqualTo(ContentHeader.of(0, slow.toByteArray()).properties());
+    }
+  }
+}
