@@ -19,6 +19,7 @@ import io.quorate.amqp.protocol.MethodType;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.ReplyCode;
 import io.quorate.frontend.core.Refusals;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 
 /**
@@ -177,9 +178,31 @@ public final class Errors {
     return error(NOT_ALLOWED, "attempt to reuse consumer tag '%s'", tag);
   }
 
-  public static ProtocolException streamArgument(String argument) {
+  public static ProtocolException argumentOfOtherType(String argument, QueueDefinition queue) {
     return precondition(
-        "invalid arg '%s' of consumer: there are no streams, consume without it", argument);
+        "invalid arg '%s' for %s of queue type rabbit_%s_queue",
+        argument, describe(queue), queue.type());
+  }
+
+  public static ProtocolException streamWithoutPrefetch(QueueDefinition stream) {
+    return precondition("consumer prefetch count is not set for stream %s", describe(stream));
+  }
+
+  public static ProtocolException streamWithAutoAck(QueueDefinition stream) {
+    return error(
+        NOT_IMPLEMENTED, "automatic acknowledgement not supported by stream %s", describe(stream));
+  }
+
+  public static ProtocolException streamWithGlobalPrefetch(QueueDefinition stream) {
+    return error(NOT_IMPLEMENTED, "%s does not support global qos", describe(stream));
+  }
+
+  public static ProtocolException notForStreams(String method, QueueDefinition stream) {
+    return error(NOT_IMPLEMENTED, "%s not supported by stream queues %s", method, describe(stream));
+  }
+
+  private static String describe(QueueDefinition queue) {
+    return "queue '" + queue.name() + "' in vhost '" + queue.vhost() + "'";
   }
 
   public static ProtocolException replyConsumerWithAcks() {

@@ -42,9 +42,16 @@ final class BrowserLink extends Link {
     super(session, attach);
   }
 
-  /** Whether a client wants to read a queue without taking messages. */
-  static boolean isWanted(@Nullable Terminus source) {
-    return source != null && "copy".equals(source.distributionMode()) && queueName(source) != null;
+  /** Whether a client wants to read a queue without taking messages. A stream needs no browser. */
+  static boolean isWanted(Amqp10Connection connection, @Nullable Terminus source) {
+    String name =
+        source != null && "copy".equals(source.distributionMode()) ? queueName(source) : null;
+    if (name == null) {
+      return false;
+    }
+    QueueDefinition known =
+        connection.context().broker().catalog().queue(connection.owner().vhost(), name);
+    return known == null || !known.isStream();
   }
 
   private static @Nullable String queueName(Terminus source) {

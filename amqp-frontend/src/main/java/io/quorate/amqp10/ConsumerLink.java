@@ -14,10 +14,9 @@ import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Subscription;
-import io.quorate.frontend.message.Addresses;
-import io.quorate.frontend.message.Addresses.Destination;
+import io.quorate.frontend.message.StreamEntries;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Outcome;
@@ -59,9 +58,7 @@ final class ConsumerLink extends Link {
   /** Arrived without credit. */
   private final ArrayDeque<Delivery> unsent = new ArrayDeque<>();
 
-  private @Nullable DynamicQueue dynamicQueue;
-  private @Nullable SubscriptionQueue namedQueue;
-  private @Nullable Selector selector;
+  private final ConsumerSource origin;
   private @Nullable Subscription subscription;
 
   /** The client's last flow from before the queue had accepted the consumer. */
@@ -96,6 +93,7 @@ final class ConsumerLink extends Link {
     boolean isLimited = attach.maxMessageSize() > 0 && attach.maxMessageSize() < Integer.MAX_VALUE;
     this.maxMessageBytes = isLimited ? attach.maxMessageSize() : Long.MAX_VALUE;
     this.isAutoAck = isSettled && !isLimited;
+    this.origin = new ConsumerSource(this, this::consume);
   }
 
   // ---- attach
@@ -104,43 +102,7 @@ final class ConsumerLink extends Link {
   void open() {
     requireSupported(attach);
     session.outcomes().endSuspensions();
-    Terminus source = attach.source();
-    if (source == null) {
-      SubscriptionQueue resumed = new SubscriptionQueue(this);
-      namedQueue = resumed;
-      session.connection().owner().access().deleteQueue(resumed.name()); // clients do it to end it
-      find(
-          operations().readableQueue(resumed.name()),
-          found -> {
-            Terminus known = resumed.terminus(found);
-            selector = Selector.of(known);
-            consume(found, known);
-          });
-      return;
-    }
-    selector = Selector.of(source);
-    Destination destination =
-        source.dynamic() || source.address() == null ? null : Addresses.ofLink(source.address());
-    if (selector != null && (destination == null || destination.isQueue())) {
-      throw EndpointException.link(
-          Condition.NOT_IMPLEMENTED,
-          "consumers of a queue have no selector: expected a browser, or a subscription to an"
-              + " exchange");
-    }
-    if (source.dynamic()) {
-      DynamicQueue dynamic = new DynamicQueue(this, source);
-      dynamicQueue = dynamic;
-      dynamic.declare(name -> consume(dynamic.queue(), dynamic.terminus()));
-      return;
-    }
-    if (destination == null || (!destination.isQueue() && destination.exchange().isEmpty())) {
-      throw invalidAddress(String.valueOf(source.address()));
-    }
-    if (destination.isQueue()) {
-      new NamedQueue(this, destination.routingKey()).read(source, found -> consume(found, source));
-    } else {
-      subscribe(destination, source);
-    }
+    origin.open();
   }
 
   private Subscription subscription() {
@@ -154,30 +116,12 @@ final class ConsumerLink extends Link {
     }
   }
 
-  /** The source is an exchange: consumes from a queue of this link that is bound to it. */
-  private void subscribe(Destination exchange, Terminus source) {
-    if (SubscriptionQueue.isWanted(source)) {
-      SubscriptionQueue named = new SubscriptionQueue(this);
-      namedQueue = named;
-      named.declare(exchange, selector, found -> consume(found, source));
-      return;
-    }
-    DynamicQueue dynamic = new DynamicQueue(this, source);
-    dynamicQueue = dynamic;
-    dynamic.declare(
-        name -> {
-          String vhost = dynamic.queue().vhost();
-          BindingDefinition binding =
-              new BindingDefinition(
-                  vhost, exchange.exchange(), true, name, exchange.routingKey(), Map.of());
-          await(operations().bind(binding), done -> consume(dynamic.queue(), source));
-        });
-  }
-
   private void consume(QueueDefinition found, Terminus source) {
-    session.connection().owner().access().readQueue(found.name());
+    origin.requireRight(found);
     Subscription started = new Subscription(context, events, found);
     subscription = started;
+    Terminus filtered =
+        found.isStream() ? StreamFilters.apply(attach, source, started) : Selector.inEffect(source);
     Object priority = attach.properties().get(new Symbol(PRIORITY));
     ConsumerOptions options =
         new ConsumerOptions(
@@ -198,7 +142,7 @@ final class ConsumerLink extends Link {
           }
           started.onAccepted(handle);
           if (isOpen()) {
-            onAccepted(source);
+            onAccepted(filtered);
           } else {
             cancel();
           }
@@ -216,7 +160,7 @@ final class ConsumerLink extends Link {
             source.dynamic(),
             source.nodeProperties(),
             source.distributionMode() == null ? "move" : source.distributionMode(),
-            Selector.inEffect(source).filter(),
+            source.filter(),
             OUTCOMES,
             source.capabilities());
     attached(
@@ -311,7 +255,8 @@ final class ConsumerLink extends Link {
       drain();
       return;
     }
-    if (credit == 0 && !isAutoAck) { // what the queue has removed waits for credit
+    // what the queue has removed, or what a stream does not send again, waits for credit
+    if (credit == 0 && !isAutoAck && !subscription().isOfStream()) {
       subscription().giveBack(unsent, session.acks());
     }
     boolean isDrained = isDrainWanted;
@@ -332,7 +277,7 @@ final class ConsumerLink extends Link {
   private void onDeliveries(List<Delivery> deliveries) {
     deliveredWhileDraining += deliveries.size();
     for (Delivery delivery : deliveries) {
-      if (selector == null || selector.selects(delivery)) {
+      if (origin.selects(delivery)) {
         unsent.add(delivery);
       } else { // no consumer of the subscription wants it
         subscription().drop(delivery, DropReason.SELECTOR, session.acks());
@@ -345,8 +290,7 @@ final class ConsumerLink extends Link {
   private void sendUnsent() {
     while (isAttached() && !isFailing && credit > 0 && !unsent.isEmpty()) {
       Delivery next = unsent.element();
-      OutgoingMessages.Encoded message =
-          new OutgoingMessages.Encoded(next, subscription().transform(next));
+      OutgoingMessages.Encoded message = new OutgoingMessages.Encoded(next, shown(next));
       if (message.size() > maxMessageBytes) {
         failTooLarge(message.size());
       } else {
@@ -355,11 +299,20 @@ final class ConsumerLink extends Link {
     }
   }
 
+  private Message shown(Delivery delivery) {
+    Message message = subscription().transform(delivery);
+    return subscription().isOfStream()
+        ? StreamEntries.withOffset(message, delivery.getPosition())
+        : message;
+  }
+
   private void send(Delivery delivery, OutgoingMessages.Encoded message) {
     credit--;
     deliveryCount++;
     subscription().onSent(delivery, isSettled);
-    if (isSettled && !isAutoAck) {
+    if (isSettled && !isAutoAck && subscription().isOfStream()) {
+      session.acks().add(AckBatch.Kind.ACK, subscription().acks(), delivery.getPosition());
+    } else if (isSettled && !isAutoAck) {
       ackBeforeSending(delivery);
     }
     AckBatch acks = isSettled ? null : subscription().acks();
@@ -420,7 +373,7 @@ final class ConsumerLink extends Link {
   @Override
   void onAccessChanged() {
     if (isAttached()) {
-      session.connection().owner().access().readQueue(subscription().queue().name());
+      origin.requireRight(subscription().queue());
     }
   }
 
@@ -439,7 +392,7 @@ final class ConsumerLink extends Link {
             false,
             (int) Math.min(credit, 65_535),
             session.outgoing().unacked().count(subscription().acks()),
-            Map.of())
+            subscription().describe(Map.of()))
         : null;
   }
 
@@ -457,9 +410,7 @@ final class ConsumerLink extends Link {
     if (inProgress != null) {
       return inProgress;
     }
-    DynamicQueue dynamic = dynamicQueue;
-    CompletableFuture<?> done =
-        isAccepted() ? cancel() : dynamic != null ? dynamic.delete() : super.release();
+    CompletableFuture<?> done = isAccepted() ? cancel() : origin.release();
     released = done;
     return done;
   }
@@ -468,6 +419,7 @@ final class ConsumerLink extends Link {
   private CompletableFuture<Long> cancel() {
     Subscription ending = subscription();
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    session.acks().flush(false); // the next consumer of a name begins after these acks
     ending.cancel(
         () -> {
           session.outgoing().drop(this);
@@ -476,21 +428,6 @@ final class ConsumerLink extends Link {
           session.acks().flush(true);
         },
         () -> ended.complete(true));
-    return ended.thenCompose(done -> deleteQueue(ending));
-  }
-
-  /**
-   * A dynamic queue is deleted with its link, and a durable subscription when the client closes the
-   * link for good. Only that may fail.
-   */
-  private CompletableFuture<Long> deleteQueue(Subscription ended) {
-    DynamicQueue dynamic = dynamicQueue;
-    SubscriptionQueue named = namedQueue;
-    if (dynamic != null) {
-      return dynamic.delete().exceptionally(error -> 0L);
-    }
-    return named != null && isClosed() && !ended.queue().autoDelete() && !ended.isQueueDeleted()
-        ? named.delete(ended.queue())
-        : CompletableFuture.completedFuture(0L);
+    return ended.thenCompose(done -> origin.release(ending));
   }
 }

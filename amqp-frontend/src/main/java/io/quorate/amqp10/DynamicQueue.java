@@ -4,7 +4,9 @@ import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
+import io.quorate.frontend.core.NameGenerator;
 import io.quorate.frontend.core.Refusals;
+import io.quorate.frontend.core.ReplyQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -23,9 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class DynamicQueue {
 
+  /** The capability with which a client asks for RabbitMQ's direct reply-to. */
+  private static final String FOR_REPLIES = "rabbitmq:volatile-queue";
+
   /** What clients call such a queue; RabbitMQ has two kinds. */
-  private static final List<String> CAPABILITIES =
-      List.of("temporary-queue", "rabbitmq:volatile-queue");
+  private static final List<String> CAPABILITIES = List.of("temporary-queue", FOR_REPLIES);
 
   private final Link link;
   private final Terminus wanted;
@@ -39,12 +43,23 @@ final class DynamicQueue {
     this.wanted = wanted;
   }
 
+  /** Whether it is for direct reply-to, which needs no rights. */
+  boolean isForReplies() {
+    return wanted.dynamic()
+        && wanted.descriptor() == Terminus.SOURCE
+        && wanted.hasCapability(FOR_REPLIES);
+  }
+
   /** Declares the queue, and passes its name. */
   void declare(Consumer<String> then) {
     Amqp10Connection connection = link.session.connection();
-    String name = connection.context().names().next("amq.dyn-");
+    NameGenerator names = connection.context().names();
+    String name = isForReplies() ? ReplyQueues.newName(names) : names.next("amq.dyn-");
+    NewQueue wish = new NewQueue(name, false, true, false, Map.of());
     CompletableFuture<Declared> declaration =
-        connection.queues().declareServerNamed(new NewQueue(name, false, true, false, Map.of()));
+        isForReplies()
+            ? connection.queues().declareForProtocol(wish)
+            : connection.queues().declareServerNamed(wish);
     link.session
         .events()
         .post(

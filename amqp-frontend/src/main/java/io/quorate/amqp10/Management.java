@@ -13,6 +13,7 @@ import io.quorate.amqp10.protocol.Unsigned;
 import io.quorate.amqp10.protocol.ValueReader;
 import io.quorate.amqp10.protocol.ValueWriter;
 import io.quorate.frontend.core.ConnectionUser;
+import io.quorate.frontend.core.ReplyQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.HeaderValues;
@@ -245,13 +246,18 @@ final class Management {
   // ---- queues
 
   private CompletableFuture<Response> getQueue(String name) {
-    return operations()
-        .inspectQueue(name)
-        .thenCompose(
-            queue ->
-                broker
-                    .stats(queue.ref())
-                    .thenApply(stats -> new Response("200", describe(queue, stats))));
+    String vhost = owner.vhost();
+    CompletableFuture<QueueDefinition> found =
+        ReplyQueues.isReplyName(name) // a responder asks whether its requester is still there
+            ? broker.find(
+                () -> broker.catalog().queue(vhost, name),
+                () -> RefusedException.noQueue(name, vhost))
+            : operations().inspectQueue(name);
+    return found.thenCompose(
+        queue ->
+            broker
+                .stats(queue.ref())
+                .thenApply(stats -> new Response("200", describe(queue, stats))));
   }
 
   private CompletableFuture<Response> putQueue(String name, Map<String, Object> fields) {

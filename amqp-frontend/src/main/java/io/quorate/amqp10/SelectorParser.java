@@ -1,16 +1,16 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import java.util.function.UnaryOperator;
-import java.math.BigInteger;
-import java.util.ArrayList;
-import java.util.List;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
+import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -332,7 +332,10 @@ final class SelectorParser {
         }
         signs[count++] = pattern.charAt(i);
       } else {
-        signs[count++] = sign == '%' ? SelectorValues.ANY_TEXT : sign == '_' ? SelectorValues.ANY_CHARACTER : sign;
+        signs[count++] =
+            sign == '%'
+                ? SelectorValues.ANY_TEXT
+                : sign == '_' ? SelectorValues.ANY_CHARACTER : sign;
       }
     }
     return Arrays.copyOf(signs, count);
@@ -372,7 +375,8 @@ final class SelectorParser {
     if (isFilter() && operator.equals("/")) {
       return new Part(Type.NUMBER, of -> SelectorValues.divide(left.value(of), right.value(of)));
     }
-    return new Part(Type.NUMBER, of -> SelectorValues.calculate(left.value(of), operator, right.value(of)));
+    return new Part(
+        Type.NUMBER, of -> SelectorValues.calculate(left.value(of), operator, right.value(of)));
   }
 
   private Part value() {

@@ -1,13 +1,13 @@
 package io.quorate.amqp10;
 
-import io.quorate.frontend.wire.OctetText;
-import io.quorate.amqp10.protocol.Unsigned;
-import io.quorate.amqp10.protocol.Symbol;
 import com.google.protobuf.ByteString;
-import java.util.UUID;
-import java.util.Date;
-import java.nio.ByteBuffer;
+import io.quorate.amqp10.protocol.Symbol;
+import io.quorate.amqp10.protocol.Unsigned;
+import io.quorate.frontend.wire.OctetText;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.util.Date;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** What the operators of selectors make of values. Null stands for unknown. */
@@ -22,8 +22,7 @@ final class SelectorValues {
   /**
    * @param decisive the value of one side that decides: true for OR, false for AND
    */
-  static @Nullable Object join(
-      boolean decisive, @Nullable Object left, @Nullable Object right) {
+  static @Nullable Object join(boolean decisive, @Nullable Object left, @Nullable Object right) {
     if (left instanceof Boolean a && a == decisive || right instanceof Boolean b && b == decisive) {
       return decisive;
     }
@@ -31,8 +30,7 @@ final class SelectorValues {
   }
 
   /** Values of different types are neither equal nor different. */
-  static @Nullable Object compare(
-      @Nullable Object left, String operator, @Nullable Object right) {
+  static @Nullable Object compare(@Nullable Object left, String operator, @Nullable Object right) {
     if (left == null || right == null) {
       return null;
     }

@@ -218,7 +218,7 @@ final class Session {
     Terminus source = attach.source();
     return isManagement(source)
         ? new ResponseLink(this, attach)
-        : BrowserLink.isWanted(source)
+        : BrowserLink.isWanted(connection, source)
             ? new BrowserLink(this, attach)
             : new ConsumerLink(this, attach);
   }

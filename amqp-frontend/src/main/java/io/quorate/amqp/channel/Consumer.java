@@ -29,8 +29,7 @@ final class Consumer extends Subscription {
 
   final String tag;
 
-  /** For administration. */
-  final ClientConsumer description;
+  private final ClientConsumer description;
 
   final boolean autoAck;
   final int prefetch;
@@ -55,6 +54,19 @@ final class Consumer extends Subscription {
     this.description = description;
     this.autoAck = description.autoAck();
     this.prefetch = prefetch;
+  }
+
+  /** For administration. */
+  ClientConsumer describe() {
+    return new ClientConsumer(
+        isAccepted() ? handle().id() : 0,
+        tag,
+        description.queue(),
+        autoAck,
+        description.exclusive(),
+        description.prefetch(),
+        unacked,
+        describe(description.arguments()));
   }
 
   /** Deliveries that its own prefetch allows, those in flight included. */

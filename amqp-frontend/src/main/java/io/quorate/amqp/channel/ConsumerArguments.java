@@ -2,6 +2,7 @@ package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.frontend.core.StreamOptions;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.FieldValues;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -13,17 +14,13 @@ import org.jspecify.annotations.Nullable;
 /** Checks the arguments of {@code basic.consume}. */
 final class ConsumerArguments {
 
-  /** RabbitMQ's arguments for consumers of streams. */
-  private static final Set<String> OF_STREAMS =
-      Set.of("x-stream-offset", "x-stream-filter", "x-stream-match-unfiltered");
-
   private static final String PRIORITY = "x-priority";
 
   private ConsumerArguments() {}
 
   /** The arguments that have a meaning. */
   static Set<String> known() {
-    Set<String> all = new TreeSet<>(OF_STREAMS);
+    Set<String> all = new TreeSet<>(StreamOptions.ARGUMENTS);
     all.add(PRIORITY);
     all.add(ConsumerOptions.TIMEOUT_ARGUMENT);
     return all;
@@ -36,8 +33,8 @@ final class ConsumerArguments {
    */
   static long priority(Map<String, @Nullable Object> arguments, QueueDefinition queue) {
     for (String name : arguments.keySet()) {
-      if (OF_STREAMS.contains(name)) {
-        throw Errors.streamArgument(name);
+      if (queue.isStream() ? name.equals(PRIORITY) : StreamOptions.ARGUMENTS.contains(name)) {
+        throw Errors.argumentOfOtherType(name, queue);
       }
     }
     if (!arguments.containsKey(PRIORITY)) {

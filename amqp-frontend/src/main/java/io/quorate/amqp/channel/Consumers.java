@@ -10,6 +10,8 @@ import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.ReplyQueues;
+import io.quorate.frontend.core.StreamOptions;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.ConsumerHandle;
@@ -83,9 +85,7 @@ final class Consumers {
   }
 
   List<ClientConsumer> describe() {
-    return consumers.values().stream()
-        .map(one -> one.description.with(one.isAccepted() ? one.handle().id() : 0, one.unacked))
-        .toList();
+    return consumers.values().stream().map(Consumer::describe).toList();
   }
 
   /** Whether a consumer of this channel consumes from this queue. */
@@ -124,6 +124,10 @@ final class Consumers {
                 method.arguments()),
             queue,
             prefetch == 0 ? context.settings().get(AmqpSettings.UNLIMITED_PREFETCH) : prefetch);
+    if (queue.isStream()) {
+      consumer.readStream(StreamOptions.of(method.arguments(), queue));
+      requireOwnPrefetch(method, queue);
+    }
     consumers.put(tag, consumer);
     ConsumerOptions options =
         new ConsumerOptions(
@@ -148,6 +152,19 @@ final class Consumers {
           consumer.onAccepted(late);
           end(consumer, () -> {});
         });
+  }
+
+  /** As in RabbitMQ: only acks keep a stream from sending all that it has. */
+  private void requireOwnPrefetch(BasicConsume method, QueueDefinition stream) {
+    if (prefetch == 0) {
+      throw Errors.streamWithoutPrefetch(stream);
+    }
+    if (method.noAck()) {
+      throw Errors.streamWithAutoAck(stream);
+    }
+    if (credit.hasChannelPrefetch()) {
+      throw Errors.streamWithGlobalPrefetch(stream);
+    }
   }
 
   private void onRefused(
@@ -218,7 +235,7 @@ final class Consumers {
   private void endIfRefused(Consumer consumer) {
     String queue = consumer.queue().name();
     if (consumer.state == Consumer.State.ACTIVE
-        && !DirectReplyTo.isReplyName(queue)
+        && !ReplyQueues.isReplyName(queue)
         && !connection.access().mayReadQueue(queue)) {
       consumer.isRevoked = true;
       deliveries.requeueParked(consumer);
@@ -268,6 +285,7 @@ final class Consumers {
    */
   void release(Runnable whenDone) {
     onReleased = whenDone;
+    acks.flush(false); // the next consumer of a name begins after these acks
     ending++; // not released before the loop is done
     for (Consumer consumer : List.copyOf(consumers.values())) {
       // one that the broker has not accepted yet ends when it does

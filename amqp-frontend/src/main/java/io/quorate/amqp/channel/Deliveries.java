@@ -101,7 +101,9 @@ final class Deliveries {
             delivery.getRedelivered(),
             message.getExchange(),
             message.getRoutingKey()),
-        properties(consumer.queue().ref(), message, delivery.getDeliveryCount()),
+        consumer.isOfStream()
+            ? PropertyEncoder.withStreamOffset(message.getProperties(), delivery.getPosition())
+            : properties(consumer.queue().ref(), message, delivery.getDeliveryCount()),
         message.getBody());
   }
 

@@ -3,7 +3,7 @@ package io.quorate.amqp.channel;
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.BasicConsume;
-import io.quorate.frontend.core.NameGenerator;
+import io.quorate.frontend.core.ReplyQueues;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class DirectReplyTo {
 
   static final String PSEUDO_QUEUE = PublishedMessage.DIRECT_REPLY_TO;
-  private static final String PREFIX = PSEUDO_QUEUE + ".";
 
   private final Connection connection;
   private final MethodQueue methods;
@@ -34,11 +33,6 @@ final class DirectReplyTo {
     this.consumers = consumers;
   }
 
-  /** Whether a name is the pseudo queue's or that of a queue behind it. */
-  static boolean isReplyName(String name) {
-    return name.equals(PSEUDO_QUEUE) || name.startsWith(PREFIX);
-  }
-
   /** {@code basic.consume} from the pseudo queue; once per channel. */
   void consume(BasicConsume method) {
     if (!method.noAck()) {
@@ -47,7 +41,7 @@ final class DirectReplyTo {
     if (queueName() != null) {
       throw Errors.replyConsumerTwice();
     }
-    String name = newName(connection.context().names());
+    String name = ReplyQueues.newName(connection.context().names());
     methods.await(
         connection.queues().declareForProtocol(new NewQueue(name, false, true, true, Map.of())),
         declared -> {
@@ -59,11 +53,6 @@ final class DirectReplyTo {
                 throw Errors.fromBroker(error);
               });
         });
-  }
-
-  /** In RabbitMQ's form, which some clients parse: two parts, the second with padding. */
-  private static String newName(NameGenerator names) {
-    return names.next(PREFIX) + "." + names.next("") + "==";
   }
 
   /** The queue that requests of this channel name in {@code reply-to}; null without a consumer. */

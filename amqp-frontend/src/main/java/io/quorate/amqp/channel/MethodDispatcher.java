@@ -207,6 +207,9 @@ final class MethodDispatcher {
    * Asks the successor of a deleted queue only while the channel is open: a get takes a message.
    */
   private void get(BasicGet method, QueueDefinition queue) {
+    if (queue.isStream()) {
+      throw Errors.notForStreams("basic.get", queue);
+    }
     methods.awaitOutcome(
         Subscription.getOne(broker, queue, method.noAck()),
         (result, error) -> {

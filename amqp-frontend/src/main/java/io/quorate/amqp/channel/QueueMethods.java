@@ -1,5 +1,6 @@
 package io.quorate.amqp.channel;
 
+import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.QueueBind;
 import io.quorate.amqp.protocol.method.QueueBindOk;
@@ -11,9 +12,11 @@ import io.quorate.amqp.protocol.method.QueuePurge;
 import io.quorate.amqp.protocol.method.QueuePurgeOk;
 import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.QueueUnbindOk;
+import io.quorate.frontend.core.ReplyQueues;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
@@ -43,7 +46,7 @@ final class QueueMethods {
 
   void declare(QueueDeclare method) {
     String name = NameResolver.stripNewlines(method.queue());
-    if (DirectReplyTo.isReplyName(name)) {
+    if (ReplyQueues.isReplyName(name)) {
       declareReplyQueue(method, name);
     } else if (method.passive()) {
       declarePassive(method, name);
@@ -132,8 +135,16 @@ final class QueueMethods {
   // ---- purge and delete
 
   void purge(QueuePurge method) {
+    String name = names.queueName(method.queue());
+    methods.find(operations().readableQueue(name), queue -> purge(method, queue));
+  }
+
+  private void purge(QueuePurge method, QueueDefinition queue) {
+    if (queue.isStream()) {
+      throw Errors.notForStreams("queue.purge", queue);
+    }
     methods.await(
-        operations().purgeQueue(names.queueName(method.queue())),
+        operations().purgeQueue(queue.name()),
         count ->
             methods.replyUnless(method.noWait(), new QueuePurgeOk(Math.min(count, MAX_COUNT))));
   }

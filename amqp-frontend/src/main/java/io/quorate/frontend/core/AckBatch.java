@@ -75,6 +75,17 @@ public final class AckBatch {
     return consumer;
   }
 
+  /** Acks of a stream remove nothing: they return credit, and may store an offset. */
+  boolean isOfStream() {
+    return consumer != null && consumer.isOfStream();
+  }
+
+  /** Null unless its acks store an offset in a stream. */
+  @Nullable NamedConsumer named() {
+    StreamConsumer stream = consumer == null ? null : consumer.stream();
+    return stream == null ? null : stream.named();
+  }
+
   boolean isEmpty() {
     return kinds[0].count + kinds[1].count + kinds[2].count == 0 && remarks.isEmpty();
   }

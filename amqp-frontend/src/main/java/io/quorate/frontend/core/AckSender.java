@@ -100,6 +100,12 @@ public final class AckSender {
       if (acked.length > 0) {
         metrics.acked(acked.length);
         countAcks(batch.queue(), acked.length);
+      }
+      if (batch.isOfStream()) {
+        releaseInStream(batch, acked, isAwaited);
+        continue;
+      }
+      if (acked.length > 0) {
         inFlight++;
         broker.ack(batch.queue(), batch.consumerId(), acked, isAwaited, new Answer());
         if (!isAwaited) {
@@ -111,6 +117,31 @@ public final class AckSender {
       }
     }
     batches.clear();
+  }
+
+  private void releaseInStream(AckBatch batch, long[] acked, boolean isAwaited) {
+    List<AckBatch.Returned> returned = batch.takeReturned();
+    NamedConsumer named = batch.named();
+    if (named == null) {
+      return;
+    }
+    boolean hasProgressed = acked.length > 0;
+    for (long offset : acked) {
+      named.release(AckBatch.Kind.ACK, offset);
+    }
+    for (AckBatch.Returned some : returned) {
+      hasProgressed |= some.kind() == AckBatch.Kind.REJECT;
+      for (long offset : some.positions()) {
+        named.release(some.kind(), offset);
+      }
+    }
+    if (hasProgressed) {
+      inFlight++;
+      named.store(isAwaited, new Answer());
+      if (!isAwaited) {
+        delayingShards.add(batch.queue().shard());
+      }
+    }
   }
 
   private void send(AckBatch batch, AckBatch.Returned some) {

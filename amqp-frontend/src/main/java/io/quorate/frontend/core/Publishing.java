@@ -7,7 +7,6 @@ import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
-import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
@@ -211,6 +210,12 @@ public final class Publishing {
     for (Transaction.HeldMessage held : messages) {
       access.publish(held.message().getExchange(), () -> List.of(held.message().getRoutingKey()));
     }
+    StreamCommit ofStreams;
+    try {
+      ofStreams = transaction.streamCommit();
+    } catch (RefusedException e) {
+      return CompletableFuture.failedFuture(e);
+    }
     List<Commit.Publish> routed = new ArrayList<>();
     long bytes = 0;
     for (Transaction.HeldMessage held : messages) {
@@ -231,22 +236,21 @@ public final class Publishing {
     long inFlight = bytes;
     long startNanos = context.nanoClock().getAsLong();
     flowControl.onPublish(inFlight);
-    Commit commit = new Commit(routed, transaction.releases());
+    Commit commit = new Commit(routed, transaction.releases(), ofStreams.offsets());
+    int acked = transaction.acceptedCount();
     CompletableFuture<Void> committed = broker.commit(commit);
     flowControl.charge(commit);
     events.post(
         committed,
         (done, error) -> {
           flowControl.onPublishAnswered(inFlight);
-          for (Commit.Release release : commit.releases()) {
-            if (error == null && release.kind() == Messages.Release.ACK) {
-              counts.add(MessageEvent.ACK, release.positions().size());
-            }
+          if (error == null && acked > 0) {
+            counts.add(MessageEvent.ACK, acked);
           }
           if (!routed.isEmpty()) {
             countAnswer(startNanos);
           }
         });
-    return committed;
+    return ofStreams.await(committed, events);
   }
 }

@@ -14,7 +14,9 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -35,6 +37,7 @@ public class Subscription {
   private final QueueTransformation transformation;
   private @Nullable ConsumerHandle handle;
   private @Nullable AckBatch acks;
+  private StreamOptions streamOptions = StreamOptions.DEFAULT;
   private boolean isAutoAck;
   private boolean isQueueDeleted;
 
@@ -90,24 +93,30 @@ public class Subscription {
 
   // ---- the start
 
+  /** Before {@link #start}, if the queue is a stream. */
+  public final void readStream(StreamOptions options) {
+    streamOptions = options;
+  }
+
   /** Asks the queue. The caller passes the answer to {@link #onAccepted}, even if it is late. */
   public final CompletableFuture<ConsumerHandle> start(
       ConsumerOptions options, Consumer<List<Delivery>> onDeliveries, Runnable onQueueDeleted) {
     isAutoAck = options.autoAck();
-    return context
-        .broker()
-        .consume(
-            queue.ref(),
-            options,
-            events.listener(
-                deliveries -> {
-                  window.delivered(deliveries.size());
-                  onDeliveries.accept(deliveries);
-                },
-                () -> {
-                  isQueueDeleted = true;
-                  onQueueDeleted.run();
-                }));
+    Consumer<List<Delivery>> counted =
+        deliveries -> {
+          window.delivered(deliveries.size());
+          onDeliveries.accept(deliveries);
+        };
+    Runnable onDeleted =
+        () -> {
+          isQueueDeleted = true;
+          onQueueDeleted.run();
+        };
+    Broker broker = context.broker();
+    return queue.isStream()
+        ? new StreamConsumer(broker, events, queue, options, streamOptions, counted, onDeleted)
+            .start()
+        : broker.consume(queue.ref(), options, events.listener(counted, onDeleted));
   }
 
   /** Why the queue has not accepted the consumer. */
@@ -134,6 +143,30 @@ public class Subscription {
 
   public final ConsumerHandle handle() {
     return Objects.requireNonNull(handle, "not accepted yet");
+  }
+
+  /** Whether it is accepted by a stream: the position of a delivery is its offset there. */
+  public final boolean isOfStream() {
+    return handle instanceof StreamConsumer;
+  }
+
+  /** Null unless it reads a stream. */
+  final @Nullable StreamConsumer stream() {
+    return handle instanceof StreamConsumer stream ? stream : null;
+  }
+
+  /** For administration: the arguments of the client, and where it is in its stream. */
+  public final Map<String, @Nullable Object> describe(Map<String, @Nullable Object> arguments) {
+    StreamConsumer stream = stream();
+    if (stream == null) {
+      return arguments;
+    }
+    Map<String, @Nullable Object> described = new LinkedHashMap<>(arguments);
+    described.put("x-stream-offset-now", stream.position());
+    if (streamOptions.name() != null) {
+      described.put(StreamOptions.CONSUMER, streamOptions.name());
+    }
+    return described;
   }
 
   /** Takes the acks of its deliveries. */

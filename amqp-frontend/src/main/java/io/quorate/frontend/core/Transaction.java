@@ -108,11 +108,24 @@ public final class Transaction {
     return taken;
   }
 
-  /** The held acks and requeues, for each consumer and kind, for the broker. */
+  /** Throws if the held acks of a named consumer cannot become an offset. */
+  StreamCommit streamCommit() {
+    return new StreamCommit(acks);
+  }
+
+  /** How many messages of queues and streams it acks. */
+  int acceptedCount() {
+    return (int) acks.stream().filter(ack -> ack.kind() == AckBatch.Kind.ACK).count();
+  }
+
+  /** The held acks and requeues of queues, for each consumer and kind, for the broker. */
   public List<Commit.Release> releases() {
     record Key(AckBatch batch, AckBatch.Kind kind, @Nullable Feedback feedback) {}
     Map<Key, List<Long>> positions = new LinkedHashMap<>();
     for (HeldAck ack : acks) {
+      if (ack.batch().isOfStream()) {
+        continue;
+      }
       positions
           .computeIfAbsent(
               new Key(ack.batch(), ack.kind(), ack.feedback()), key -> new ArrayList<>())

@@ -6,6 +6,8 @@
  *   <li>{@code ClientEndpoint}: login, flow control, waiting for the broker, and the end
  *   <li>{@code Publishing}: checks and routes messages, and sends them or their {@code Transaction}
  *   <li>{@code Subscription}: a consumer with its credit and transformation; {@code AckSender}
+ *   <li>{@code StreamConsumer}: reads a stream for a subscription; {@code NamedConsumer} stores its
+ *       offset
  *   <li>{@code ConnectionQueues}: declarations, and the way to {@code VhostOperations}
  *   <li>{@code ProtocolQueues}: the queues in which a protocol keeps its own state
  *   <li>{@code AdminMessages}: publishes and gets for the admin APIs

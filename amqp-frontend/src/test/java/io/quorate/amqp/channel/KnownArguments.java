@@ -3,6 +3,7 @@ package io.quorate.amqp.channel;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
+import io.quorate.frontend.message.StreamEntries;
 import io.quorate.raftqueue.api.PublishOptions;
 import java.util.Set;
 
@@ -25,6 +26,8 @@ public final class KnownArguments {
         PublishedMessage.BCC,
         Deliveries.DELIVERY_COUNT,
         PublishHeaders.DEATHS,
+        PublishHeaders.FILTER_VALUE,
+        StreamEntries.OFFSET,
         PublishHeaders.DELAY,
         PublishHeaders.PRODUCER,
         PublishHeaders.SEQUENCE,

@@ -7,6 +7,8 @@ import io.quorate.amqp.protocol.MethodType;
 import io.quorate.amqp.protocol.ReplyCode;
 import io.quorate.amqp.protocol.method.BasicConsume;
 import io.quorate.amqp.protocol.method.BasicConsumeOk;
+import io.quorate.amqp.protocol.method.BasicQos;
+import io.quorate.amqp.protocol.method.BasicQosOk;
 import io.quorate.amqp.protocol.method.ChannelClose;
 import io.quorate.amqp.protocol.method.ChannelCloseOk;
 import io.quorate.amqp.protocol.method.ConnectionStart;
@@ -174,6 +176,14 @@ class CompatibilityTest {
       Map.of(
           "x-consumer-timeout",
           new Values(List.of(60_000, 60_000L, -1, "1", true), List.of()),
+          "x-stream-offset",
+          new Values(List.of("first", "7D", 1, 1L), Arrays.asList("1", true, 1.0, null)),
+          "x-stream-filter",
+          new Values(List.of("red", List.of("red"), 1), List.of()),
+          "x-stream-match-unfiltered",
+          new Values(List.of(true, 1), List.of()),
+          "x-stream-consumer",
+          new Values(List.of("billing"), Arrays.asList("", 1, null)),
           "x-priority",
           new Values(INTEGERS, Arrays.asList("1", true, 1.0, null, List.of())));
 
@@ -213,9 +223,14 @@ class CompatibilityTest {
         "Consumer arguments",
         CONSUMER_ARGUMENTS,
         (client, name, value) -> {
-          client.send(1, new QueueDeclare("", false, false, true, false, false, Map.of()));
+          String type = name.startsWith("x-stream-") ? "stream" : "classic";
+          Map<String, @Nullable Object> arguments = table("x-queue-type", type);
+          client.send(
+              1, new QueueDeclare("values-" + type, false, true, false, false, false, arguments));
           client.expect(1, QueueDeclareOk.class);
-          client.send(1, new BasicConsume("", "", false, true, false, false, table(name, value)));
+          client.send(1, new BasicQos(0, 1, false));
+          client.expect(1, BasicQosOk.class);
+          client.send(1, new BasicConsume("", "", false, false, false, false, table(name, value)));
           return BasicConsumeOk.class;
         },
         client -> {});
@@ -289,17 +304,6 @@ class CompatibilityTest {
   // ---- refusals
 
   @Test
-  void refused_consumer_arguments_are_refused_as_the_table_says() throws Exception {
-    refusals(
-        "Consumer arguments",
-        (client, name) -> {
-          client.send(1, new QueueDeclare("", false, false, true, false, false, Map.of()));
-          client.expect(1, QueueDeclareOk.class);
-          client.send(1, new BasicConsume("", "", false, true, false, false, Map.of(name, "1")));
-        });
-  }
-
-  @Test
   void refused_exchange_types_are_refused_as_the_table_says() throws Exception {
     List<Line> refused = CompatibilityTable.refused("Exchange types");
     assertThat(refused).isNotEmpty();
@@ -312,25 +316,6 @@ class CompatibilityTest {
         ChannelClose close = client.expect(1, ChannelClose.class);
         assertThat(close.replyCode()).isEqualTo(error(line).code());
         assertThat(close.replyText()).contains(line.name());
-      }
-    }
-  }
-
-  interface Attempt {
-    void make(RawClient client, String argument) throws IOException;
-  }
-
-  private void refusals(String section, Attempt attempt) throws Exception {
-    List<Line> refused = CompatibilityTable.refused(section);
-    assertThat(refused).isNotEmpty();
-    try (RawClient client = RawClient.open(broker.port())) {
-      for (Line line : refused) {
-        client.openChannel(1);
-        attempt.make(client, line.name());
-        ChannelClose close = client.expect(1, ChannelClose.class);
-        assertThat(close.replyCode()).as(line.name()).isEqualTo(error(line).code());
-        assertThat(close.replyText()).contains("'" + line.name() + "'");
-        client.send(1, new ChannelCloseOk());
       }
     }
   }

@@ -120,7 +120,7 @@ class HandshakeTest {
               "cluster_name")
           .containsEntry("cluster_name", "test")
           .containsEntry("product", "RabbitMQ")
-          .containsEntry("version", "4.1.0");
+          .containsEntry("version", "4.2.0");
       assertThat(start.serverProperties().get("information")).asString().startsWith("Quorate");
       assertThat(start.serverProperties().get("capabilities"))
           .asInstanceOf(org.assertj.core.api.InstanceOfAssertFactories.MAP)

@@ -205,6 +205,30 @@ class RabbitMqAmqp10ClientTest {
     management.queueDelete(name);
   }
 
+  @Test
+  void direct_reply_to_needs_no_right_for_its_queue() throws Exception {
+    declare(name);
+    NamePattern own = NamePattern.of("^(" + name + "|amq\\.default)$");
+    broker.putUser(name, Set.of(), Map.of("/", new Permissions(own, own, own, Map.of())));
+    try (Connection limited = connect(name);
+        Responder responder =
+            limited
+                .responderBuilder()
+                .requestQueue(name)
+                .handler(
+                    (context, request) -> {
+                      String alive = "alive: " + context.isRequesterAlive(request);
+                      return context.message(alive.getBytes(StandardCharsets.UTF_8));
+                    })
+                .build();
+        Requester requester =
+            limited.requesterBuilder().requestAddress().queue(name).requester().build()) {
+      Message response = requester.publish(requester.message()).get(20, TimeUnit.SECONDS);
+      assertThat(text(response)).isEqualTo("alive: true");
+    }
+    management.queueDelete(name);
+  }
+
   // ---- management
 
   @Test

@@ -26,7 +26,7 @@ public record Release(String version, int minLevel, int maxLevel) {
   public static final int LEVEL_2 = 2;
 
   /** The release of RabbitMQ that clients and tools choose their behaviour by. */
-  public static final String RABBITMQ_VERSION = "4.1.0";
+  public static final String RABBITMQ_VERSION = "4.2.0";
 
   private static Release read() {
     Properties properties = new Properties();

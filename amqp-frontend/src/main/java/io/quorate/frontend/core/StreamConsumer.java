@@ -1,0 +1,270 @@
+package io.quorate.frontend.core;
+
+import io.quorate.frontend.message.StreamRecords;
+import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.StreamCursor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A consumer of a stream, for every protocol that has single messages. It does for a {@link
+ * Subscription} what the leader of a queue does: it delivers within the credit. The position of a
+ * delivery is its offset. Unlike other handles it is for the connection's thread only.
+ */
+final class StreamConsumer implements ConsumerHandle {
+
+  /** A selector may pass over many records: then the thread's other connections have their turn. */
+  private static final int RECORDS_IN_A_TURN = 1_024;
+
+  // A slow consumer holds what it has read, so the size of a read follows its credit.
+  private static final int MIN_READ_BYTES = 64 << 10;
+  private static final int MAX_READ_BYTES = 1 << 20;
+  private static final int READ_BYTES_OF_A_CREDIT = 4 << 10;
+
+  private final Broker broker;
+  private final EventQueue events;
+  private final QueueDefinition stream;
+  private final ConsumerOptions options;
+  private final StreamOptions wanted;
+  private final Consumer<List<Delivery>> onDeliveries;
+  private final StreamReader reader;
+  private final StreamProgress progress = new StreamProgress();
+  private final @Nullable NamedConsumer named;
+  private final Runnable onDeleted;
+  private Supplier<CompletableFuture<Void>> leave = () -> CompletableFuture.completedFuture(null);
+  private @Nullable StreamCursor start;
+  private @Nullable CompletableFuture<Void> drained;
+  private long id;
+  private long credit;
+  private long unwrittenBytes;
+  private int readBytes = MIN_READ_BYTES;
+  private boolean isTurnRequested;
+  private boolean isAccepted;
+  private boolean isEnded;
+
+  StreamConsumer(
+      Broker broker,
+      EventQueue events,
+      QueueDefinition stream,
+      ConsumerOptions options,
+      StreamOptions wanted,
+      Consumer<List<Delivery>> onDeliveries,
+      Runnable onDeleted) {
+    this.broker = broker;
+    this.events = events;
+    this.stream = stream;
+    this.options = options;
+    this.wanted = wanted;
+    this.onDeliveries = onDeliveries;
+    this.onDeleted = onDeleted;
+    this.reader =
+        new StreamReader(broker.streams(), events, stream, wanted.filter(), this::deliver);
+    String name = wanted.name();
+    this.named = name == null ? null : new NamedConsumer(broker, events, this, progress, name);
+  }
+
+  /** Finds where it begins, and tells the stream's leader of it. */
+  CompletableFuture<ConsumerHandle> start() {
+    CompletableFuture<ConsumerHandle> accepted = new CompletableFuture<>();
+    events.post(
+        broker.streams().resolve(stream.ref(), wanted.start()),
+        (cursor, error) -> {
+          if (cursor == null) {
+            accepted.completeExceptionally(error);
+            return;
+          }
+          start = cursor;
+          restart();
+          events.post(register(), (done, refused) -> onRegistered(accepted, refused));
+        });
+    return accepted;
+  }
+
+  private CompletableFuture<Void> register() {
+    if (named != null) {
+      return named.join().thenAccept(member -> remember(member.id(), named::leave));
+    }
+    return broker
+        .consume(
+            stream.ref(),
+            new ConsumerOptions(false, false, 0, 0),
+            events.listener(none -> {}, this::onStreamDeleted))
+        .thenAccept(handle -> remember(handle.id(), handle::cancel));
+  }
+
+  private void remember(long givenId, Supplier<CompletableFuture<Void>> end) {
+    id = givenId;
+    leave = end;
+  }
+
+  private void onRegistered(CompletableFuture<ConsumerHandle> accepted, @Nullable Throwable error) {
+    if (error != null) {
+      isEnded = true;
+      accepted.completeExceptionally(error);
+    } else {
+      isAccepted = true;
+      accepted.complete(this);
+      grant(options.initialCredit(), 0);
+    }
+  }
+
+  @Override
+  public long id() {
+    return id;
+  }
+
+  @Override
+  public QueueRef queue() {
+    return stream.ref();
+  }
+
+  /** Null if its acks only return credit. */
+  @Nullable NamedConsumer named() {
+    return named;
+  }
+
+  /** The next offset that it is going to deliver, or to pass over. */
+  long position() {
+    return reader.isAtEnd() ? Math.max(progress.next(), reader.readOffset()) : progress.next();
+  }
+
+  // ---- where it reads
+
+  /** Begins where its client has asked. */
+  void restart() {
+    restartAt(Objects.requireNonNull(start));
+  }
+
+  void restartAt(StreamCursor cursor) {
+    progress.restartAt(cursor.offset());
+    reader.seek(cursor);
+  }
+
+  /** Goes back to the first requeued record. */
+  void rewind() {
+    reader.seek(StreamCursor.atOffset(progress.wanted()));
+    requestTurn();
+  }
+
+  // ---- deliveries
+
+  @Override
+  public void grant(int credits, long bytes) {
+    credit += credits;
+    unwrittenBytes -= bytes;
+    long fitting = Math.min(MAX_READ_BYTES, credit * READ_BYTES_OF_A_CREDIT);
+    readBytes = (int) Math.max(readBytes, fitting);
+    requestTurn();
+  }
+
+  @Override
+  public CompletableFuture<Void> drain() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    drained = done;
+    reader.cancelRead(); // it may be waiting at the end
+    requestTurn();
+    return done;
+  }
+
+  /** Delivers later: the caller may be in the middle of its own work. */
+  void requestTurn() {
+    if (!isTurnRequested) {
+      isTurnRequested = true;
+      events.post(
+          () -> {
+            isTurnRequested = false;
+            deliver();
+          });
+    }
+  }
+
+  private boolean hasRoom() {
+    return credit > 0 && unwrittenBytes < options.windowBytes();
+  }
+
+  private void deliver() {
+    boolean mayRead = isAccepted && !isEnded && (named == null || named.mayRead());
+    if (mayRead) {
+      List<Delivery> deliveries = take();
+      if (!deliveries.isEmpty()) {
+        onDeliveries.accept(deliveries);
+        if (named != null && options.autoAck()) {
+          named.store(false, outcome -> {});
+        }
+      }
+    }
+    CompletableFuture<Void> draining = drained;
+    if (draining != null && (!mayRead || !hasRoom() || reader.isAtEnd())) {
+      drained = null;
+      credit = 0;
+      draining.complete(null);
+    }
+    if (mayRead && !isEnded && hasRoom()) {
+      reader.read(progress.wanted(), readBytes, drained == null);
+    }
+  }
+
+  private List<Delivery> take() {
+    List<Delivery> deliveries = new ArrayList<>();
+    StreamRecords record;
+    int left = RECORDS_IN_A_TURN;
+    while (hasRoom() && (record = reader.next(progress.wanted())) != null) {
+      boolean isRedelivered = record.offset() < progress.next();
+      if (progress.reach(record.offset())) {
+        offer(record, isRedelivered, deliveries);
+      }
+      if (--left == 0) {
+        requestTurn();
+        break;
+      }
+    }
+    return deliveries;
+  }
+
+  private void offer(StreamRecords record, boolean isRedelivered, List<Delivery> deliveries) {
+    Delivery delivery =
+        Delivery.newBuilder()
+            .setPosition(record.offset())
+            .setRedelivered(isRedelivered)
+            .setMessage(record.message())
+            .build();
+    if (isRedelivered || wanted.selector().test(delivery)) {
+      credit--;
+      unwrittenBytes += MessageSize.payload(delivery.getMessage());
+      deliveries.add(delivery);
+      if (named != null && !options.autoAck()) {
+        progress.onDelivered(delivery.getPosition());
+      }
+    }
+  }
+
+  // ---- the end
+
+  @Override
+  public CompletableFuture<Void> cancel() {
+    end();
+    return leave.get();
+  }
+
+  void onStreamDeleted() {
+    end();
+    onDeleted.run();
+  }
+
+  private void end() {
+    isEnded = true;
+    reader.seek(StreamCursor.atOffset(progress.next()));
+    requestTurn(); // answers a drain
+  }
+}
