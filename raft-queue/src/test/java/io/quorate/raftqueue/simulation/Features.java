@@ -9,6 +9,7 @@ import java.util.SplittableRandom;
  * combinations that nobody has thought of.
  *
  * @param firstRule selects the settings of each queue; -1 if no queue has any
+ * @param history whether acked messages are forwarded too, to the queue for dead letters
  * @param orphans whether some dead letters have no destination until the faults have ended
  * @param noAckOneIn how rare consumers and gets without acks are
  * @param maxBodyBytes of the rare large messages
@@ -22,6 +23,7 @@ record Features(
     int level,
     int firstRule,
     boolean deadLetters,
+    boolean history,
     boolean orphans,
     boolean transactions,
     boolean requests,
@@ -57,6 +59,7 @@ record Features(
         isLevel2 ? Release.LEVEL_2 : 1,
         random.nextBoolean() ? random.nextInt(100) : -1,
         deadLetters,
+        isLevel2 && deadLetters && seed % 3 == 0, // not drawn, as below
         isLevel2 && deadLetters && random.nextBoolean(),
         random.nextInt(4) == 0,
         random.nextInt(3) > 0,

@@ -178,7 +178,7 @@ final class Oracle implements ApplyListener, QueueListener {
       return; // of the outbox
     }
     message.deadLettered = !fromClient; // a new leader did not know that it was being acked
-    message.exit = fromClient ? Exit.RELEASED : Exit.FORWARDED;
+    message.exit = fromClient || message.isHistory ? Exit.RELEASED : Exit.FORWARDED;
     if (!fromClient) {
       sim.otherShard().checkReceived(deadLetter(queue.id(), message.payload), message.tag());
     }
@@ -223,6 +223,13 @@ final class Oracle implements ApplyListener, QueueListener {
   @Override
   public void onDropped(QueueState queue, long position, Removal reason) {
     TrackedMessage message = messages.find(queue.id(), position);
+    if (reason == Removal.ACKED && sim.queueSettings(queue.id()).historyStream() != null) {
+      onAcked(queue, position);
+      message.exit = null;
+      message.isHistory = true;
+      message.deadLettered = true;
+      return;
+    }
     message.removed = true;
     message.deadLettered = queue.messages().has(position);
     sim.log(message.tag(), "dropped: %s", reason);
@@ -357,7 +364,8 @@ final class Oracle implements ApplyListener, QueueListener {
     messages
         .all()
         .filter(message -> message.deadLettered)
-        .filter(message -> !sim.isDeleted(message.queue) && !purged.contains(message.queue))
+        .filter(message -> !sim.isDeleted(message.queue))
+        .filter(message -> message.isHistory || !purged.contains(message.queue))
         .forEach(
             message ->
                 sim.check(

@@ -422,7 +422,7 @@ final class Simulation implements AutoCloseable {
         anyRules()
             ? RULES.get((int) ((id + features.firstRule()) % RULES.size()))
             : QueueSettings.NONE;
-    return deadLetters() ? withDeadLetters(rules) : rules;
+    return deadLetters() ? withDeadLetters(rules, features.history() ? "history" : null) : rules;
   }
 
   /** Whether queue {@link #DEAD_LETTERS} gets what the others drop. */
@@ -465,7 +465,7 @@ final class Simulation implements AutoCloseable {
     return !transactions() || id != RESULTS;
   }
 
-  static QueueSettings withDeadLetters(QueueSettings rules) {
+  static QueueSettings withDeadLetters(QueueSettings rules, @Nullable String historyStream) {
     return new QueueSettings(
         rules.messageTtl(),
         rules.expires(),
@@ -489,7 +489,7 @@ final class Simulation implements AutoCloseable {
         null,
         rules.lastValue(),
         rules.maxAgeMs(),
-        rules.historyStream());
+        historyStream);
   }
 
   static QueueSettings rule(

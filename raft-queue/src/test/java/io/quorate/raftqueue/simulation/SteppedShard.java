@@ -480,7 +480,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   /** All queues have a dead-letter exchange. */
   void keepDeadLetters() {
-    settings = Simulation.withDeadLetters(QueueSettings.NONE);
+    settings = Simulation.withDeadLetters(QueueSettings.NONE, null);
   }
 
   /** All queues have these arguments. */

@@ -22,6 +22,9 @@ final class TrackedMessage {
   /** Whether it was dropped and has to arrive in the queue for dead letters. */
   boolean deadLettered;
 
+  /** Whether it is on that way because it was acked. */
+  boolean isHistory;
+
   /** Whether a transaction has acked it. */
   boolean committed;
 
