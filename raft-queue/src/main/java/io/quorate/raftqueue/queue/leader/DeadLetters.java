@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** The dead letters of a queue, on their way to its dead-letter exchange. */
+/** The dead letters of a queue, on their way to its dead-letter exchange or its history. */
 final class DeadLetters extends Forwarder {
 
   /** Bounds the dead letters in flight of all queues of a leader together. */
@@ -20,14 +20,24 @@ final class DeadLetters extends Forwarder {
 
   private static final long MAX_DELETION_DELAY_MS = 1_000;
 
+  /** A history gets all messages, and has to keep up with the consumers. */
+  private static final int HISTORY_WINDOWS = 6;
+
+  private final FifoLeader source;
   private final Budget budget;
 
   /** When the deletion of the queue was asked for; 0: not yet. */
   private long deletionDelayedNanos;
 
-  DeadLetters(ScheduledQueue queue) {
+  DeadLetters(FifoLeader queue) {
     super(queue);
+    this.source = queue;
     this.budget = queue.leaders.letterBudget;
+  }
+
+  @Override
+  int windows() {
+    return source.keepsHistory() ? HISTORY_WINDOWS : 1;
   }
 
   @Override

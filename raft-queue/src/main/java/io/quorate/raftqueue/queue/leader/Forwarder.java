@@ -112,6 +112,11 @@ abstract class Forwarder {
    */
   abstract void send(DeadLetter letter, Consumer<Fate> done);
 
+  /** How many times the usual letters and bytes may be in flight. */
+  int windows() {
+    return 1;
+  }
+
   /** The bytes in flight have changed by so many. */
   void onInFlight(long change) {}
 
@@ -260,10 +265,11 @@ abstract class Forwarder {
       list(messages);
     }
     rotateParked(messages);
+    int windows = waiting.isEmpty() ? 1 : windows();
     Map.Entry<Long, Letter> next;
     while (!loading
-        && inFlight.size() < MAX_IN_FLIGHT
-        && bytesInFlight < MAX_BYTES_IN_FLIGHT
+        && inFlight.size() < windows * MAX_IN_FLIGHT
+        && bytesInFlight < windows * MAX_BYTES_IN_FLIGHT
         && (next = waiting.firstEntry()) != null
         && maySend(!failed.isEmpty())) {
       if (DeadLetter.distance(listed.firstKey(), next.getKey()) >= context.bounds().letterSpan()) {
