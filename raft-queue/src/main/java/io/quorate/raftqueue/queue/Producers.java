@@ -49,6 +49,33 @@ public final class Producers {
     /** The last number of each range by its first. */
     final TreeMap<Long, Long> ranges = new TreeMap<>();
 
+    /** The sum of the hashes of the ranges, so that a message costs the same with a thousand. */
+    long rangesHash;
+
+    private final long queueId;
+    private final int nameHash;
+
+    Taken(long queueId, String name) {
+      this.queueId = queueId;
+      this.nameHash = name.hashCode();
+    }
+
+    void put(long first, long last) {
+      remove(first);
+      ranges.put(first, last);
+      rangesHash += Digest.producer(queueId, nameHash, ~first, ~last);
+    }
+
+    /** Returns the last number of the range; 0 if none begins here. */
+    long remove(long first) {
+      Long last = ranges.remove(first);
+      if (last == null) {
+        return 0;
+      }
+      rangesHash -= Digest.producer(queueId, nameHash, ~first, ~last);
+      return last;
+    }
+
     boolean has(long sequence) {
       Map.Entry<Long, Long> range = ranges.floorEntry(sequence);
       return sequence < floor || (range != null && sequence <= range.getValue());
@@ -60,27 +87,22 @@ public final class Producers {
 
     void add(long sequence) {
       long first = sequence;
-      long last = sequence;
       Map.Entry<Long, Long> before = ranges.lowerEntry(sequence);
       if (before != null && before.getValue() == sequence - 1) {
         first = before.getKey();
       }
-      Long after = ranges.remove(sequence + 1);
-      if (after != null) {
-        last = after;
-      }
-      ranges.put(first, last);
+      put(first, Math.max(sequence, remove(sequence + 1)));
       if (ranges.size() > MAX_RANGES) {
-        known = Math.max(known, ranges.pollFirstEntry().getValue() + 1);
+        known = Math.max(known, remove(ranges.firstKey()) + 1);
       }
     }
 
     void raiseFloor(long to) {
       floor = Math.max(floor, to);
       while (!ranges.isEmpty() && ranges.firstKey() < floor) {
-        Map.Entry<Long, Long> lowest = ranges.pollFirstEntry();
-        if (lowest.getValue() >= floor) {
-          ranges.put(floor, lowest.getValue());
+        long last = remove(ranges.firstKey());
+        if (last >= floor) {
+          put(floor, last);
         }
       }
     }
@@ -96,12 +118,12 @@ public final class Producers {
     this.queueId = queueId;
     this.digest = digest;
     for (ProducerRecord record : records) {
-      Taken taken = new Taken();
+      Taken taken = new Taken(queueId, record.getName());
       taken.epoch = record.getEpoch();
       taken.floor = record.getFloor();
       taken.known = record.getKnown();
       for (int i = 0; i < record.getFirstCount(); i++) {
-        taken.ranges.put(record.getFirst(i), record.getLast(i));
+        taken.put(record.getFirst(i), record.getLast(i));
       }
       producers.put(record.getName(), taken);
       digest.add(hash(record.getName(), taken));
@@ -132,7 +154,7 @@ public final class Producers {
   void take(Producer producer) {
     String name = producer.getName();
     @Nullable Taken known = producers.remove(name);
-    Taken taken = known == null ? new Taken() : known;
+    Taken taken = known == null ? new Taken(queueId, name) : known;
     if (known != null) {
       digest.add(-hash(name, known));
     }
@@ -160,10 +182,7 @@ public final class Producers {
     if (taken.known > 0) {
       hash += Digest.producer(queueId, name.hashCode(), -1, taken.known);
     }
-    for (Map.Entry<Long, Long> range : taken.ranges.entrySet()) {
-      hash += Digest.producer(queueId, name.hashCode(), ~range.getKey(), ~range.getValue());
-    }
-    return hash;
+    return hash + taken.rangesHash;
   }
 
   /**
