@@ -1,6 +1,7 @@
 package io.quorate.frontend.core;
 
 import io.quorate.frontend.message.Publication;
+import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.DelayHeader;
@@ -90,7 +91,7 @@ final class Router {
     return exchange != null;
   }
 
-  private static void requireSender(Access access, String user, Publication message) {
+  static void requireSender(Access access, String user, Publication message) {
     String sender = message.userId();
     if (sender != null && !sender.equals(user) && !access.mayImpersonate()) {
       throw Refusals.refusal(
@@ -115,7 +116,7 @@ final class Router {
     if (options.delayMs() == 0 || !delaysEverywhere) {
       options = options.withDelay(delayAtExchange(message));
     }
-    return readsNumbers ? options : options.withoutNumber();
+    return readsNumbers || PublishHeaders.isOfTransit(options) ? options : options.withoutNumber();
   }
 
   /** What a delaying exchange on the route of a message makes it wait. */

@@ -14,6 +14,9 @@ public final class ServerProperties {
    */
   private static final String COMPATIBLE_PRODUCT = "RabbitMQ";
 
+  /** The feature level of the cluster, by which a bridge knows what it can use. */
+  public static final String LEVEL = "quorate_level";
+
   private ServerProperties() {}
 
   public static Map<String, String> of(String protocol, Broker broker) {
@@ -30,6 +33,8 @@ public final class ServerProperties {
         "Quorate, which speaks %s as %s %s"
             .formatted(protocol, COMPATIBLE_PRODUCT, Release.RABBITMQ_VERSION),
         "quorate_version",
-        Release.THIS.version());
+        Release.THIS.version(),
+        LEVEL,
+        Integer.toString(broker.catalog().membership().level()));
   }
 }

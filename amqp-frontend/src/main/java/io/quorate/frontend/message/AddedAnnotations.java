@@ -66,7 +66,7 @@ public final class AddedAnnotations {
   }
 
   /** The message with them among its own annotations, or else as headers of AMQP 0-9-1. */
-  static Message merge(Message message) {
+  public static Message merge(Message message) {
     if (message.getAnnotationsCount() == 0) {
       return message;
     }

@@ -75,6 +75,16 @@ public final class PropertyEncoder {
     return encode(properties, headers, properties.replyTo());
   }
 
+  /** The same properties with other headers; without a table if there are none. */
+  public static BasicProperties withHeaders(
+      BasicProperties properties, Map<String, @Nullable Object> headers) {
+    return copy(
+        properties,
+        headers.isEmpty() ? null : headers,
+        properties.replyTo(),
+        properties.expiration());
+  }
+
   /** Encodes properties with other headers and another {@code reply-to}. */
   static ByteString encode(
       BasicProperties properties,
@@ -95,21 +105,28 @@ public final class PropertyEncoder {
       @Nullable String replyTo,
       @Nullable String expiration) {
     return UnsafeByteOperations.unsafeWrap(
-        ContentHeader.encode(
-            new BasicProperties(
-                properties.contentType(),
-                properties.contentEncoding(),
-                headers,
-                properties.deliveryMode(),
-                properties.priority(),
-                properties.correlationId(),
-                replyTo,
-                expiration,
-                properties.messageId(),
-                properties.timestamp(),
-                properties.type(),
-                properties.userId(),
-                properties.appId(),
-                properties.clusterId())));
+        ContentHeader.encode(copy(properties, headers, replyTo, expiration)));
+  }
+
+  private static BasicProperties copy(
+      BasicProperties properties,
+      @Nullable Map<String, @Nullable Object> headers,
+      @Nullable String replyTo,
+      @Nullable String expiration) {
+    return new BasicProperties(
+        properties.contentType(),
+        properties.contentEncoding(),
+        headers,
+        properties.deliveryMode(),
+        properties.priority(),
+        properties.correlationId(),
+        replyTo,
+        expiration,
+        properties.messageId(),
+        properties.timestamp(),
+        properties.type(),
+        properties.userId(),
+        properties.appId(),
+        properties.clusterId());
   }
 }

@@ -32,6 +32,15 @@ public final class PublishHeaders {
   /** Header with the lowest number that may be published again. */
   public static final String SEQUENCE_FLOOR = "x-sequence-floor";
 
+  /**
+   * Header with the number that a transit queue has given: producer, number and floor. It is one of
+   * its own, since a message can have the application's own {@code x-producer}.
+   */
+  public static final String TRANSIT = "x-transit";
+
+  /** Begins the name of such a producer. */
+  private static final String OF_TRANSIT = "x-transit:";
+
   /** Header with the milliseconds that the message waits before it is ready. */
   public static final String DELAY = DelayHeader.NAME;
 
@@ -77,6 +86,11 @@ public final class PublishHeaders {
    * number nothing are the application's own, unless an epoch or a floor shows that it means ours.
    */
   private static PublishOptions.@Nullable Number number(Map<String, Object> headers) {
+    PublishOptions.Number transit = readTransit(headers.get(TRANSIT));
+    if (transit != null) {
+      return new PublishOptions.Number(
+          OF_TRANSIT + transit.producer(), 0, transit.sequence(), transit.floor());
+    }
     if (!headers.containsKey(PRODUCER) || !headers.containsKey(SEQUENCE)) {
       return null;
     }
@@ -104,6 +118,31 @@ public final class PublishHeaders {
     return headers.get(FILTER_VALUE) instanceof String value
         ? StreamFilter.hash(value)
         : StreamFilter.UNFILTERED;
+  }
+
+  /** The value of {@link #TRANSIT}. */
+  public static List<Object> transitHeader(PublishOptions.Number number) {
+    return List.of(number.producer(), number.sequence(), number.floor());
+  }
+
+  /** Null for any other value than {@link #transitHeader} makes: that is the application's own. */
+  public static PublishOptions.@Nullable Number readTransit(@Nullable Object header) {
+    return header instanceof List<?> parts
+            && parts.size() == 3
+            && parts.get(0) instanceof String producer
+            && producer.length() <= MAX_PRODUCER_LENGTH - OF_TRANSIT.length()
+            && parts.get(1) instanceof Long sequence
+            && parts.get(2) instanceof Long floor
+            && floor > 0
+            && sequence >= floor
+        ? new PublishOptions.Number(producer, 0, sequence, floor)
+        : null;
+  }
+
+  /** Whether the number of a message is from {@link #TRANSIT}. */
+  public static boolean isOfTransit(PublishOptions options) {
+    PublishOptions.Number number = options.number();
+    return number != null && number.producer().startsWith(OF_TRANSIT);
   }
 
   /** 0 without the header. */

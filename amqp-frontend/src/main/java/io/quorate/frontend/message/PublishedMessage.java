@@ -161,12 +161,15 @@ public final class PublishedMessage implements Publication {
     if (headers != null && (delayMs > 0 || headers.containsKey(BCC) || isNumbered)) {
       headers = new LinkedHashMap<>(headers);
       headers.remove(BCC);
-      if (isNumbered) {
+      boolean isOfTransit =
+          PublishHeaders.isOfTransit(options) && headers.remove(PublishHeaders.TRANSIT) != null;
+      if (isNumbered && !isOfTransit) {
         headers.keySet().removeAll(PublishHeaders.HIDDEN);
       }
       if (delayMs > 0) {
         headers.put(PublishHeaders.DELAY, -delayMs); // as consumers see it
       }
+      headers = isOfTransit && headers.isEmpty() ? null : headers;
     } else if (directReplyTo == null) {
       return UnsafeByteOperations.unsafeWrap(header.encodedProperties());
     }

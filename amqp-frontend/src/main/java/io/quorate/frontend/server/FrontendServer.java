@@ -141,6 +141,11 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
         PausingIoHandler.factory(NioIoHandler.newFactory(), longestPauseNanos));
   }
 
+  /** For the bridges of this node, whose local ends follow the rules of clients. */
+  public FrontendContext context() {
+    return context;
+  }
+
   private static SslContext context(ServerTls tls) throws IOException {
     ClientAuth asked = tls.isClientCertificateRequired() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
     return SslContextBuilder.forServer(tls.keyManager())

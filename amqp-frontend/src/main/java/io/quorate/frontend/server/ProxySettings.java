@@ -17,10 +17,10 @@ public final class ProxySettings {
   private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
 
   /** The addresses that begin with the same bits as {@code address}. */
-  record Network(InetAddress address, int bits) {
+  public record Network(InetAddress address, int bits) {
 
     /** No host names: who may speak for clients must not depend on a look-up. */
-    static Network parse(String text) {
+    public static Network parse(String text) {
       String[] parts = text.split("/", 2);
       InetAddress address = parseAddress(parts[0]);
       if (address != null && (parts.length == 1 || parts[1].matches("[0-9]{1,3}"))) {
@@ -46,7 +46,7 @@ public final class ProxySettings {
       }
     }
 
-    boolean contains(InetAddress other) {
+    public boolean contains(InetAddress other) {
       byte[] own = address.getAddress();
       byte[] others = other.getAddress();
       return own.length == others.length

@@ -116,6 +116,7 @@ class HandshakeTest {
               "platform",
               "information",
               "quorate_version",
+              "quorate_level",
               "capabilities",
               "cluster_name")
           .containsEntry("cluster_name", "test")

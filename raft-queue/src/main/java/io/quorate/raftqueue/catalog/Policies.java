@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueType;
+import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.pattern.BoundedPattern;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
@@ -73,7 +74,9 @@ final class Policies {
 
   /** The policy that a queue has, or null. The broker's own queues have none. */
   @Nullable PolicyDefinition find(QueueDefinition queue, boolean operator) {
-    if (policies.isEmpty() || queue.isInternal()) {
+    if (policies.isEmpty()
+        || queue.isInternal()
+        || TransitQueue.source(queue.arguments()) != null) {
       return null;
     }
     QueueType type = QueueType.of(queue.arguments());

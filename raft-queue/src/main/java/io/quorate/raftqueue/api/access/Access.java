@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.Permissions.TopicPermissions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.util.Collection;
@@ -122,6 +123,10 @@ public final class Access {
       // It would be exempt from policies and limits.
       throw refused("declaration of the broker's own queue '" + queue + "'");
     }
+    String source = TransitQueue.source(arguments);
+    if (source != null) {
+      requireQueue(Right.READ, source);
+    }
     if (arguments.get("x-dead-letter-exchange") instanceof String deadLetters
         && (existing == null
             || !deadLetters.equals(existing.arguments().get("x-dead-letter-exchange")))) {
@@ -155,11 +160,19 @@ public final class Access {
   /** Consumes, gets or purges. */
   public void readQueue(String queue) {
     requireQueue(Right.READ, queue);
+    requireQueue(Right.READ, sourceOf(queue));
   }
 
   /** Whether a consumer of a queue may go on. */
   public boolean mayReadQueue(String queue) {
-    return isGranted(Right.READ, queue);
+    return isGranted(Right.READ, queue) && isGranted(Right.READ, sourceOf(queue));
+  }
+
+  /** The reader of a transit queue takes the messages of another queue. */
+  private String sourceOf(String queue) {
+    QueueDefinition found = catalog.queue(vhost, queue);
+    String source = found == null ? null : TransitQueue.source(found.arguments());
+    return source == null ? queue : source;
   }
 
   /** Publishes to a stream without an exchange, as the stream protocol does. */

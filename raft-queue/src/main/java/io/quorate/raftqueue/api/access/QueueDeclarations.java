@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.TransitQueue;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -58,8 +59,21 @@ public final class QueueDeclarations {
         owner != null,
         queue.autoDelete(),
         owner,
-        queue.durable() && owner == null ? broker.placeQueue(isBalanced) : broker.localShard(),
+        queue.durable() && owner == null ? shard(vhost, queue, isBalanced) : broker.localShard(),
         withoutUndefinedType(queue.arguments()));
+  }
+
+  /** A transit queue is beside its source, so that one log entry moves a message. */
+  private int shard(String vhost, NewQueue queue, boolean isBalanced) {
+    String name = TransitQueue.source(queue.arguments());
+    QueueDefinition source = name == null ? null : broker.catalog().queue(vhost, name);
+    if (source != null && !TransitQueue.fits(source)) {
+      throw new RefusedException(
+          RefusedException.Reason.PRECONDITION_FAILED,
+          "invalid arg '%s': expected a durable queue that is neither auto-delete nor a stream, got '%s'"
+              .formatted(TransitQueue.OF, name));
+    }
+    return source == null ? broker.placeQueue(isBalanced) : source.ref().shard();
   }
 
   /** RabbitMQ takes the type "undefined", which some of its exports have, for the default type. */

@@ -18,7 +18,17 @@ public final class ClientTls {
 
   /** Shows the certificate in a file that also has its private key. */
   public static KeyManager keyManager(Path file) throws IOException {
-    KeyEntryManager.Entry entry = Identity.read(file, file, KeyFile.Password.NONE, null);
+    return keyManager(Identity.read(file, file, KeyFile.Password.NONE, null));
+  }
+
+  /** For a bridge, whose URI can have the password of the key; empty without one. */
+  public static KeyManager keyManager(Path certificate, Path key, String password)
+      throws IOException {
+    var given = new KeyFile.Password(password, "the URI's option password");
+    return keyManager(Identity.read(certificate, key, given, null));
+  }
+
+  private static KeyManager keyManager(KeyEntryManager.Entry entry) throws IOException {
     try {
       char[] password = "in memory".toCharArray();
       KeyStore store = KeyStore.getInstance("JKS"); // PKCS #12 would derive keys, which is slow
