@@ -114,6 +114,10 @@
                   <shadedPattern>io.quorate.shaded.com.google</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>com.rabbitmq</pattern>
+                  <shadedPattern>io.quorate.shaded.com.rabbitmq</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>dev.cel</pattern>
                   <shadedPattern>io.quorate.shaded.dev.cel</shadedPattern>
                 </relocation>

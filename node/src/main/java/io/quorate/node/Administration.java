@@ -8,6 +8,7 @@ import io.quorate.admin.service.Services;
 import io.quorate.frontend.core.AdminMessages;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
+import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.cluster.ClusterMember;
 import java.io.IOException;
@@ -27,6 +28,7 @@ final class Administration implements AutoCloseable {
   private final @Nullable ServerTls tls;
   private final ClusterMember member;
   private final RunningNode node;
+  private final Bridges bridges;
   private @Nullable Services services;
   private @Nullable AdminServer admin;
   private @Nullable HttpApi api;
@@ -41,12 +43,14 @@ final class Administration implements AutoCloseable {
       Path operatorKey,
       @Nullable ServerTls tls,
       ClusterMember member,
-      RunningNode node) {
+      RunningNode node,
+      Bridges bridges) {
     this.settings = settings;
     this.operatorKey = operatorKey;
     this.tls = tls;
     this.member = member;
     this.node = node;
+    this.bridges = bridges;
   }
 
   /**

@@ -4,6 +4,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.bridge.BridgeService;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.message.DeathHeaders;
 import io.quorate.frontend.server.FrontendServer;
@@ -53,7 +54,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The parts of a running node. They start in this order and stop in reverse order: lock of the data
- * directory, metrics and health, cluster member, administration, AMQP.
+ * directory, metrics and health, cluster member, administration, AMQP, bridges.
  *
  * <p>HTTP is therefore available during the whole start and stop. The AMQP port opens when the node
  * is ready. On a stop, AMQP connections close while the cluster member still works.
@@ -175,8 +176,11 @@ final class NodeAssembly implements AutoCloseable {
     started("leadership transfer", () -> LeadershipTransfer.run(member.status(), TRANSFER_TIMEOUT));
 
     RunningNode running = runningNode(metrics, host);
+    BridgeService bridges = new BridgeService(member.broker(), member.status(), metrics.registry());
+    metrics.beforeScrape(bridges::refreshMetrics);
     administration =
-        new Administration(settings, data.path().resolve(OPERATOR_KEY), tls, member, running);
+        new Administration(
+            settings, data.path().resolve(OPERATOR_KEY), tls, member, running, bridges);
     started("administration", administration);
     if (!isAdministeredOnDemand) {
       administration.start();
@@ -187,6 +191,8 @@ final class NodeAssembly implements AutoCloseable {
           FrontendServer.start(
               settings.amqpHost(), settings.settings(), tls, member.broker(), metrics.registry());
       started("AMQP", amqp);
+      bridges.start(amqp.context());
+      started("bridges", bridges);
       amqpPort = amqp.port();
       running.setConnections(amqp);
       member.onTurningClientsAway(amqp::turnAway);

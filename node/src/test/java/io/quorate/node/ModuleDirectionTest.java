@@ -23,6 +23,7 @@ import java.util.List;
 class ModuleDirectionTest {
 
   private static final String RAFT_QUEUE = "io.quorate.raftqueue..";
+  private static final String BRIDGES = "io.quorate.bridge..";
   private static final String[] RAFT_QUEUE_API = {
     "io.quorate.raftqueue.api..", "io.quorate.raftqueue.settings..", "io.quorate.raftqueue.thread.."
   };
@@ -60,6 +61,27 @@ class ModuleDirectionTest {
               resideInAnyPackage(RAFT_QUEUE_AND_FORMATS)
                   .and(resideOutsideOfPackages(RAFT_QUEUE_API)))
           .because("administration must not depend on how queues are replicated");
+
+  @ArchTest
+  static final ArchRule bridgesDependOnTheFrontendAndTheApiAlone =
+      noClasses()
+          .that()
+          .resideInAPackage(BRIDGES)
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(RAFT_QUEUE_AND_FORMATS)
+                  .and(resideOutsideOfPackages(RAFT_QUEUE_API))
+                  .or(resideInAnyPackage("io.quorate.admin..", "io.quorate.node..")))
+          .because("a bridge is a client inside the node");
+
+  @ArchTest
+  static final ArchRule onlyTheNodeDependsOnBridges =
+      noClasses()
+          .that(resideOutsideOfPackages(BRIDGES, "io.quorate.node.."))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(BRIDGES, "com.rabbitmq..")
+          .because("a node without bridges loads no client");
 
   @ArchTest
   static final ArchRule frontendDoesNotDependOnAdminOrNode =

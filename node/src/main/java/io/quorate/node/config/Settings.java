@@ -2,6 +2,7 @@ package io.quorate.node.config;
 
 import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.bridge.BridgeSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.LoginSettings;
 import io.quorate.frontend.server.ProxySettings;
@@ -36,6 +37,7 @@ public final class Settings {
           new Area("Shards", ShardSettings.all()),
           new Area("Paging", PagingSettings.all()),
           new Area("Links between nodes", LinkSettings.all()),
+          new Area("Bridges", BridgeSettings.all()),
           new Area("Administration", AdminSettings.all()),
           new Area("HTTP API", HttpSettings.all()));
 

@@ -1,0 +1,93 @@
+package io.quorate.bridge;
+
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * What a bridge is to do. A running bridge is replaced when its spec is no longer equal to the
+ * planned one, so all parts are values.
+ *
+ * @param details for {@link io.quorate.raftqueue.api.admin.Bridges.Status#details}
+ */
+public record BridgeSpec(
+    Key key,
+    From source,
+    Destination.Spec destination,
+    Options options,
+    Hooks.Factory hooks,
+    Map<String, String> details) {
+
+  /**
+   * @param kind such as {@code shovel}
+   */
+  public record Key(String kind, String vhost, String name) {
+    @Override
+    public String toString() {
+      return "%s '%s' in vhost '%s'".formatted(kind, name, vhost);
+    }
+  }
+
+  /**
+   * @param prefetch messages that the bridge may have from its source
+   * @param reconnectDelay zero: a failure ends the bridge
+   * @param maxReconnectDelay the delay doubles up to it
+   * @param isNumbered whether a transit queue may number the messages, so that a Quorate at the
+   *     other end takes each once. It takes up to 2,000 messages from the source in advance
+   * @param rejectsInvalid whether a message that the destination can never take is rejected;
+   *     otherwise it ends the bridge
+   * @param limit the bridge finishes after so many messages, {@link #UNLIMITED} or {@link
+   *     #QUEUE_LENGTH}
+   * @param lifetime the bridge finishes after this time; zero: never
+   */
+  public record Options(
+      int prefetch,
+      Duration reconnectDelay,
+      Duration maxReconnectDelay,
+      boolean isNumbered,
+      boolean rejectsInvalid,
+      long limit,
+      Duration lifetime,
+      boolean isPaused) {
+
+    public static final long UNLIMITED = -1;
+
+    /** As many messages as the source has at the start. */
+    public static final long QUEUE_LENGTH = -2;
+
+    /** For a bridge that runs for ever, and without a transit queue. */
+    public static Options of(int prefetch, Duration reconnectDelay, boolean isPaused) {
+      return new Options(
+          prefetch,
+          reconnectDelay,
+          usualMaximum(reconnectDelay),
+          false,
+          false,
+          UNLIMITED,
+          Duration.ZERO,
+          isPaused);
+    }
+
+    /** Eight times the first delay, but no more than a minute unless the first one is. */
+    public static Duration usualMaximum(Duration first) {
+      long ms = first.toMillis();
+      return Duration.ofMillis(Math.max(ms, Math.min(8 * ms, 60_000)));
+    }
+
+    public Options withMaxReconnectDelay(Duration other) {
+      return new Options(
+          prefetch, reconnectDelay, other, isNumbered, rejectsInvalid, limit, lifetime, isPaused);
+    }
+
+    public Options withLimit(long other) {
+      return new Options(
+          prefetch,
+          reconnectDelay,
+          maxReconnectDelay,
+          isNumbered,
+          rejectsInvalid,
+          other,
+          lifetime,
+          isPaused);
+    }
+  }
+}

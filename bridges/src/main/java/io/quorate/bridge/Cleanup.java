@@ -1,0 +1,84 @@
+package io.quorate.bridge;
+
+import io.quorate.bridge.local.LocalSource;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.remote.RemoteSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Removes what a bridge has declared for itself, unless its successor needs it. For the loop. */
+final class Cleanup {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Cleanup.class);
+
+  private static final int ATTEMPTS = 12;
+  private static final long RETRY_SECONDS = 5;
+
+  private final Context context;
+  private final BridgeSpec spec;
+  private final Hooks hooks;
+  private final Supplier<@Nullable BridgeSpec> successor;
+  private int attempts;
+
+  Cleanup(Context context, BridgeSpec spec, Hooks hooks, Supplier<@Nullable BridgeSpec> successor) {
+    this.context = context;
+    this.spec = spec;
+    this.hooks = hooks;
+    this.successor = successor;
+  }
+
+  /** This node's catalog may be behind, and the bridge may have been defined again. */
+  void start() {
+    if (leftovers() != null) {
+      context.then(context.broker().refreshCatalog(), refreshed -> remove(), this::onFailed);
+    }
+  }
+
+  private Source.@Nullable Leftovers leftovers() {
+    BridgeSpec next = successor.get();
+    From source = spec.source();
+    if (next != null && next.source().isSameQueue(source)) {
+      return source.binding() == null || Objects.equals(source.binding(), next.source().binding())
+          ? null
+          : Source.Leftovers.BINDING;
+    }
+    return source.binding() != null || spec.options().isNumbered() || hooks.cleansUp()
+        ? Source.Leftovers.ALL
+        : null;
+  }
+
+  private void remove() {
+    Source.Leftovers what = leftovers();
+    if (what == null) {
+      return;
+    }
+    CompletableFuture<?> ofSource =
+        spec.source().isLocal()
+            ? LocalSource.remove(context, spec, what)
+            : RemoteSource.remove(context, spec, what);
+    CompletableFuture<?> ofHooks = CompletableFuture.completedFuture(null);
+    List<BridgeUri> uris =
+        spec.source().isLocal() && spec.destination() instanceof To to
+            ? to.uris()
+            : spec.source().uris();
+    if (what == Source.Leftovers.ALL && hooks.cleansUp() && !uris.get(0).isLocal()) {
+      ofHooks = context.connections().run(BridgeUri.anyOf(uris), hooks::onRemoved);
+    }
+    context.then(CompletableFuture.allOf(ofSource, ofHooks), done -> {}, this::onFailed);
+  }
+
+  private void onFailed(String reason) {
+    if (++attempts < ATTEMPTS) {
+      context.loop().schedule(this::start, RETRY_SECONDS, TimeUnit.SECONDS);
+    } else {
+      String text = "%s was removed, but its queues at the source may remain: %s";
+      LOG.warn("{}", text.formatted(spec.key(), reason).replaceAll("\\p{Cntrl}", " "));
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.quorate.bridge;
+
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.QueueDefinition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The end to which a bridge gives messages. It is opened once. All calls, also those of its
+ * listener, are on {@link Context#loop} and do not block.
+ */
+public interface Destination {
+
+  /** A part of a {@link BridgeSpec}, so it is a record. */
+  interface Spec {
+    /** For each attempt. */
+    Destination create(Context context, BridgeSpec spec, Hooks hooks);
+
+    /** The queue of this cluster that gets the messages; null if there is none. */
+    default @Nullable QueueDefinition localQueue(Catalog catalog) {
+      return null;
+    }
+  }
+
+  /** What a destination can do against duplicates. */
+  enum Protection {
+    NONE,
+    /** It takes each number of a transit queue once. */
+    NUMBERS,
+    /** It does that, and acks a local source in the commit that stores the message. */
+    COMMITS
+  }
+
+  /**
+   * Gets one answer for each accepted offer, unless the destination is lost. Calls after {@link
+   * #close} are ignored. Reasons have no secret.
+   */
+  interface Listener {
+    void onOpen();
+
+    /** The destination has the message for good. Only this answer acks the source. */
+    void onTaken(Parcel parcel);
+
+    /** Refused for now: it is offered again after a pause of at most a second. */
+    void onLater(Parcel parcel, String reason);
+
+    /** It was not tried, and is offered again at once. */
+    void onUnsent(Parcel parcel);
+
+    /** The destination will never take it. */
+    void onInvalid(Parcel parcel, String reason);
+
+    /** The destination has closed because of a message, and does not say which one. */
+    void onOneInvalid(String reason);
+
+    /** The destination has failed or cannot be opened. It may have the unanswered messages. */
+    void onLost(String reason);
+
+    /** The source no longer counts a message as delivered to this bridge. */
+    void onStale();
+
+    /** It may accept offers again. Without this call they are repeated five times a second. */
+    void onRoom();
+  }
+
+  void open(Listener listener);
+
+  /** Where it is, without credentials. */
+  String uri();
+
+  /** Known when it is open. */
+  default Protection protection() {
+    return Protection.NONE;
+  }
+
+  /** How many more messages the bridge may fetch for it. */
+  default long room() {
+    return Long.MAX_VALUE;
+  }
+
+  /** Why it accepts no offer for a longer time; null if it does. */
+  default @Nullable String blockedReason() {
+    return null;
+  }
+
+  /** Returns false if it cannot accept a message now. The answer may come before it returns. */
+  boolean offer(Parcel parcel);
+
+  /** Follows a series of offers. */
+  default void flush() {}
+
+  void close();
+}

@@ -1,0 +1,44 @@
+package io.quorate.bridge;
+
+import io.quorate.bridge.net.BridgeUri;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queue that a bridge consumes, in this cluster or in another broker.
+ *
+ * @param uris one is chosen at random for each attempt; all local or all remote
+ * @param user whose rights a local end has, unless its URI names a user; empty for all rights
+ * @param queueArguments of the durable queue that is declared if there is none; null to wait for it
+ * @param binding null unless the queue exists only for this bridge, and is deleted with it
+ * @param consumerTag empty lets the broker choose one
+ */
+public record From(
+    List<BridgeUri> uris,
+    String user,
+    String queue,
+    @Nullable Map<String, Object> queueArguments,
+    @Nullable Binding binding,
+    Map<String, Object> consumerArguments,
+    String consumerTag) {
+
+  /** Leads messages into the queue. */
+  public record Binding(String exchange, String routingKey) {}
+
+  /** A queue that others declare. A local one is read with all rights. */
+  public static From queue(
+      List<BridgeUri> uris, String queue, Map<String, Object> consumerArguments, String tag) {
+    return new From(uris, "", queue, null, null, consumerArguments, tag);
+  }
+
+  public boolean isLocal() {
+    return uris.get(0).isLocal();
+  }
+
+  /** Whether both name the same queue, perhaps with other credentials. */
+  public boolean isSameQueue(From other) {
+    return queue.equals(other.queue)
+        && uris.stream().anyMatch(uri -> other.uris.stream().anyMatch(uri::isSamePlace));
+  }
+}

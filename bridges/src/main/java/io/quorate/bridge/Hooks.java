@@ -1,0 +1,86 @@
+package io.quorate.bridge;
+
+import com.rabbitmq.client.Connection;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * What one kind of bridge adds to the mechanism. One object serves one bridge on one node, through
+ * all its connections.
+ *
+ * <p>The methods with a {@link Connection} get that of the remote end, of the source if both are
+ * remote. They run on that connection's own thread, may block, and open their own channels; other
+ * bridges share the connection. An exception makes the bridge connect again. All other methods run
+ * on {@link Context#loop} and must not block.
+ */
+public interface Hooks {
+
+  Hooks NONE = new Hooks() {};
+
+  /** A part of a {@link BridgeSpec}, so it is a record or a constant. */
+  interface Factory {
+    Factory NONE = (context, spec) -> Hooks.NONE;
+
+    Hooks create(Context context, BridgeSpec spec);
+  }
+
+  /**
+   * Asked five times a second, and after each event. While it is false the bridge has no consumer;
+   * it forwards what it has, and stays connected.
+   */
+  default boolean isWanted() {
+    return true;
+  }
+
+  /**
+   * Called once for each delivery, to change its message. An exception makes it invalid.
+   *
+   * @return false to ack it without forwarding it
+   */
+  default boolean rewrite(Parcel parcel) {
+    return true;
+  }
+
+  /** Both ends are open. The URIs are those in use, without credentials. */
+  default void onOpen(String sourceUri, String destinationUri) {}
+
+  /** Adds to the details of the status. */
+  default Map<String, String> details() {
+    return Map.of();
+  }
+
+  /** Before the end declares its queue, each time that it opens. */
+  default void prepare(Connection connection) throws IOException {}
+
+  /** Whether {@link #onCatalogChanged} is to be called. */
+  default boolean followsCatalog() {
+    return false;
+  }
+
+  /** After changes of the catalog since {@link #prepare} began; one call at a time. */
+  default void onCatalogChanged(Connection connection) throws IOException {}
+
+  /** Whether {@link #onRemoved} is to be called. */
+  default boolean cleansUp() {
+    return false;
+  }
+
+  /**
+   * After {@link #close}, if the plan no longer has the key of the bridge, or has it with another
+   * source queue; not when it moves to another node. Tried for a minute.
+   */
+  default void onRemoved(Connection connection) throws IOException {}
+
+  /**
+   * The bridge has reached its limit, and has closed its ends. Called again if the future fails.
+   *
+   * @return whether the bridge is done; otherwise it starts again
+   */
+  default CompletableFuture<Boolean> onFinished() {
+    return CompletableFuture.completedFuture(true);
+  }
+
+  /** The bridge has stopped on this node. */
+  default void close() {}
+}

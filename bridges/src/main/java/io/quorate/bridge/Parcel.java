@@ -1,0 +1,112 @@
+package io.quorate.bridge;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.PropertyEncoder;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.MessageSize;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One delivery on its way over a bridge. For the bridges' thread. */
+public final class Parcel {
+
+  private final long tag;
+  private final boolean isRedelivered;
+  private final @Nullable ConsumerHandle consumer;
+  private final long bytes;
+  private Message message;
+  private boolean isAcked;
+
+  /** Its place among the deliveries of its {@link Transfer}. */
+  long order;
+
+  /**
+   * @param tag the position in a local queue, or the delivery tag
+   * @param consumer null unless it is from a local queue
+   */
+  public Parcel(
+      long tag, Message message, boolean isRedelivered, @Nullable ConsumerHandle consumer) {
+    this.tag = tag;
+    this.message = message;
+    this.isRedelivered = isRedelivered;
+    this.consumer = consumer;
+    this.bytes = MessageSize.payload(message);
+  }
+
+  public long tag() {
+    return tag;
+  }
+
+  public boolean isRedelivered() {
+    return isRedelivered;
+  }
+
+  public @Nullable ConsumerHandle consumer() {
+    return consumer;
+  }
+
+  /** Of the message as it was delivered. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /** In the format of any protocol, until its properties are changed. */
+  public Message message() {
+    return message;
+  }
+
+  public void setMessage(Message changed) {
+    message = changed;
+  }
+
+  public void setRoute(String exchange, String routingKey) {
+    message = message.toBuilder().setExchange(exchange).setRoutingKey(routingKey).build();
+  }
+
+  /** As consumers of AMQP 0-9-1 see them. */
+  public BasicProperties properties() {
+    return BasicFormat.properties(message);
+  }
+
+  /** Converts the message to AMQP 0-9-1. */
+  public void setProperties(BasicProperties properties) {
+    message = withProperties(message, properties);
+  }
+
+  /** Changes a copy of the headers. A message that is left without any has no table. */
+  public void editHeaders(Consumer<Map<String, @Nullable Object>> edit) {
+    message = withHeaders(message, edit);
+  }
+
+  /** As {@link #editHeaders}. */
+  public static Message withHeaders(Message message, Consumer<Map<String, @Nullable Object>> edit) {
+    Message basic = BasicFormat.convert(message);
+    BasicProperties properties = BasicFormat.properties(basic);
+    Map<String, @Nullable Object> before = properties.headers();
+    Map<String, @Nullable Object> headers =
+        before == null ? new LinkedHashMap<>() : new LinkedHashMap<>(before);
+    edit.accept(headers);
+    return withProperties(basic, PropertyEncoder.withHeaders(properties, headers));
+  }
+
+  private static Message withProperties(Message message, BasicProperties properties) {
+    return BasicFormat.convert(message).toBuilder()
+        .setProperties(UnsafeByteOperations.unsafeWrap(ContentHeader.encode(properties)))
+        .build();
+  }
+
+  /** Whether the destination has acked it, in the commit that stored it. */
+  public boolean isAcked() {
+    return isAcked;
+  }
+
+  public void setAcked() {
+    isAcked = true;
+  }
+}

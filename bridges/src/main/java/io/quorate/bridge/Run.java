@@ -1,0 +1,216 @@
+package io.quorate.bridge;
+
+import io.quorate.bridge.local.LocalSource;
+import io.quorate.bridge.remote.RemoteSource;
+import io.quorate.raftqueue.api.admin.Bridges.State;
+import io.quorate.raftqueue.api.admin.Bridges.Status;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One bridge on this node: drives its {@link Transfer}, and reports it. For the loop. */
+final class Run {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Run.class);
+
+  final BridgeSpec spec;
+  final Hooks hooks;
+  private final Context context;
+  private final Runnable restart;
+  private final AtomicBoolean isWoken = new AtomicBoolean();
+  private final RemoteSource.Prefetch prefetch = new RemoteSource.Prefetch();
+  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+  /** Null while the bridge is paused. */
+  private final @Nullable Transfer transfer;
+
+  private boolean isStopping;
+  private boolean hasTimer;
+  private State state;
+  private String reason = "";
+  private String logged = "";
+  private long sinceMs = System.currentTimeMillis();
+
+  Run(Context context, BridgeSpec spec, Runnable restart) {
+    this.context = context;
+    this.spec = spec;
+    this.restart = restart;
+    this.hooks = spec.hooks().create(context, spec);
+    this.state = spec.options().isPaused() ? State.PAUSED : State.STARTING;
+    this.transfer =
+        spec.options().isPaused()
+            ? null
+            : new Transfer(
+                spec.options(),
+                hooks,
+                this::source,
+                () -> spec.destination().create(context, spec, hooks),
+                () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()),
+                this::wake);
+  }
+
+  private Source source() {
+    return spec.source().isLocal()
+        ? new LocalSource(context, spec)
+        : new RemoteSource(context, spec, hooks, prefetch);
+  }
+
+  void start() {
+    if (transfer != null) {
+      transfer.ended().thenAccept(end -> context.post(() -> onEnded(end)));
+      wake();
+    }
+  }
+
+  private void onEnded(Transfer.End end) {
+    if (end == Transfer.End.FINISHED) {
+      finish();
+    }
+  }
+
+  private void finish() {
+    context.then(
+        hooks.onFinished(),
+        isDone -> {
+          if (!isDone) {
+            later(restart);
+          }
+        },
+        failure -> later(this::finish));
+  }
+
+  private void later(Runnable task) {
+    context
+        .loop()
+        .schedule(
+            () -> {
+              if (!isStopping) {
+                task.run();
+              }
+            },
+            1,
+            TimeUnit.SECONDS);
+  }
+
+  private void wake() {
+    if (!isWoken.get() && !isWoken.getAndSet(true)) {
+      context.post(
+          () -> {
+            isWoken.set(false);
+            step();
+          });
+    }
+  }
+
+  void step() {
+    if (transfer == null) {
+      return;
+    }
+    transfer.step();
+    long pauseMs = transfer.pauseLeftMs();
+    if (pauseMs > 0 && !hasTimer) {
+      hasTimer = true;
+      context.loop().schedule(this::onTimer, pauseMs, TimeUnit.MILLISECONDS);
+    }
+    note(transfer.state(), transfer.reason());
+  }
+
+  private void onTimer() {
+    hasTimer = false;
+    step();
+  }
+
+  private void note(State now, String why) {
+    if (now != state) {
+      state = now;
+      sinceMs = System.currentTimeMillis();
+    }
+    reason = why;
+    if (now == State.TERMINATED && !why.equals(logged)) {
+      logged = why; // once, however often it fails alike
+      LOG.warn("{}", (spec.key() + ": " + why).replaceAll("\\p{Cntrl}", " "));
+    } else if (now == State.RUNNING && !logged.isEmpty() && hasJustForwarded()) {
+      logged = "";
+    }
+  }
+
+  private boolean hasJustForwarded() {
+    return transfer != null && transfer.forwarded() > 0 && transfer.idleMs() < 1_000;
+  }
+
+  boolean isStopping() {
+    return isStopping;
+  }
+
+  /** Completes on the loop. Does not wait for ever for a source that does not answer. */
+  CompletableFuture<Void> stop() {
+    if (!isStopping) {
+      isStopping = true;
+      CompletableFuture<Boolean> ended = CompletableFuture.completedFuture(true);
+      if (transfer != null) {
+        transfer.stop();
+        ended = transfer.ended().thenApply(end -> true);
+      }
+      context.then(
+          ended.completeOnTimeout(false, Transfer.STOP_MS + 2_000, TimeUnit.MILLISECONDS),
+          hasEnded -> onStopped(),
+          failure -> onStopped());
+    }
+    return stopped;
+  }
+
+  private void onStopped() {
+    try {
+      hooks.close();
+    } finally {
+      stopped.complete(null);
+    }
+  }
+
+  Status status(int node) {
+    Map<String, String> details = new TreeMap<>(spec.details());
+    details.putAll(hooks.details());
+    BridgeSpec.Key key = spec.key();
+    return transfer == null
+        ? idle(spec, node, sinceMs)
+        : new Status(
+            key.kind(),
+            key.vhost(),
+            key.name(),
+            node,
+            state,
+            sinceMs,
+            reason,
+            transfer.forwarded(),
+            transfer.pending(),
+            transfer.remaining(),
+            transfer.idleMs(),
+            transfer.isExactlyOnce(),
+            details);
+  }
+
+  /** Of a bridge that is paused, or that no node has started. */
+  static Status idle(BridgeSpec spec, int node, long sinceMs) {
+    BridgeSpec.Key key = spec.key();
+    State state = spec.options().isPaused() ? State.PAUSED : State.STARTING;
+    return new Status(
+        key.kind(),
+        key.vhost(),
+        key.name(),
+        node,
+        state,
+        sinceMs,
+        "",
+        0,
+        0,
+        -1,
+        0,
+        false,
+        spec.details());
+  }
+}

@@ -1,0 +1,245 @@
+package io.quorate.bridge;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.quorate.bridge.BridgeSpec.Key;
+import io.quorate.bridge.net.Network;
+import io.quorate.bridge.remote.Connections;
+import io.quorate.frontend.core.FrontendContext;
+import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.admin.Bridges.Status;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.thread.DaemonThreads;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts and stops the bridges of this node, so that they follow the {@link Plan} and the leaders.
+ * It has one thread, which does all its work; other threads only post to it.
+ */
+final class Runner implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
+
+  private static final long TICK_MS = 200;
+  private static final long MAX_WINDOW_BYTES = 8 << 20;
+  private static final long MIN_WINDOW_BYTES = 16 << 10;
+
+  private final Plan plan;
+  private final ClusterStatus cluster;
+  private final EventLoopGroup thread =
+      new MultiThreadIoEventLoopGroup(
+          1, DaemonThreads.named("quorate-bridges"), NioIoHandler.newFactory());
+  private final Context context;
+  private final BridgeMetrics metrics;
+  private final long memory;
+  private final AtomicBoolean isStale = new AtomicBoolean(true);
+  private final Map<Key, Run> runs = new HashMap<>();
+
+  private Map<Key, BridgeSpec> specs = Map.of();
+  private volatile Set<Integer> ledGroups = Set.of();
+  private volatile int running;
+  private boolean isClosed;
+
+  Runner(
+      Plan plan,
+      FrontendContext frontend,
+      ClusterStatus cluster,
+      Bridges bridges,
+      MeterRegistry registry) {
+    this.plan = plan;
+    this.cluster = cluster;
+    this.memory = frontend.settings().get(BridgeSettings.MEMORY);
+    this.metrics = new BridgeMetrics(registry);
+    EventLoop loop = thread.next();
+    Network network = new Network(frontend.settings());
+    Connections connections = new Connections(loop, network, frontend);
+    this.context =
+        new Context(
+            frontend,
+            loop,
+            network,
+            connections,
+            bridges,
+            group -> ledGroups.contains(group),
+            this::windowBytes,
+            this::replanSoon);
+  }
+
+  void start() {
+    context.loop().scheduleWithFixedDelay(this::tick, 0, TICK_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private long windowBytes() {
+    return Math.max(MIN_WINDOW_BYTES, Math.min(MAX_WINDOW_BYTES, memory / Math.max(1, running)));
+  }
+
+  /** Any thread. Clients can change the catalog thousands of times a second. */
+  void onCatalogChanged() {
+    isStale.set(true);
+    context.connections().onCatalogChanged();
+  }
+
+  private void replanSoon() {
+    if (!isStale.getAndSet(true)) {
+      context.post(this::reconcile);
+    }
+  }
+
+  private void tick() {
+    guard(this::reconcile);
+    if (!isClosed) {
+      plan.planners.forEach(planner -> guard(() -> planner.tick(context)));
+    }
+    List.copyOf(runs.values()).forEach(run -> guard(run::step));
+  }
+
+  /** An exception would end the ticks of all bridges. */
+  private static void guard(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      LOG.error("a bridge has a defect", e);
+    }
+  }
+
+  private void reconcile() {
+    Set<Integer> led =
+        cluster.groups().stream()
+            .filter(group -> Integer.valueOf(cluster.nodeId()).equals(group.leader()))
+            .map(ClusterStatus.Group::id)
+            .collect(Collectors.toUnmodifiableSet());
+    boolean isChanged = isStale.getAndSet(false) || !led.equals(ledGroups);
+    ledGroups = led;
+    if (!isChanged || isClosed) {
+      return;
+    }
+    specs = plan.specs(context.broker());
+    for (Run run : List.copyOf(runs.values())) {
+      if (!run.spec.equals(specs.get(run.spec.key())) || !isOwn(run.spec)) {
+        stop(run);
+      }
+    }
+    specs.keySet().forEach(key -> guard(() -> startIfOwn(key)));
+  }
+
+  private boolean isOwn(BridgeSpec spec) {
+    return ledGroups.contains(Plan.shard(spec, context.broker().catalog()));
+  }
+
+  private void startIfOwn(Key key) {
+    BridgeSpec spec = specs.get(key);
+    if (spec != null && !isClosed && !runs.containsKey(key) && isOwn(spec)) {
+      Run run = new Run(context, spec, () -> restartHere(key));
+      runs.put(key, run);
+      running = runs.size();
+      run.start();
+    }
+  }
+
+  /** Its successor starts afterwards, so that messages stay in order. */
+  private void stop(Run run) {
+    if (run.isStopping()) {
+      return;
+    }
+    Key key = run.spec.key();
+    run.stop()
+        .thenRun(
+            () -> {
+              runs.remove(key);
+              running = runs.size();
+              new Cleanup(context, run.spec, run.hooks, () -> planned(key)).start();
+              startIfOwn(key);
+            });
+  }
+
+  private @Nullable BridgeSpec planned(Key key) {
+    if (isStale.get()) {
+      reconcile();
+    }
+    return specs.get(key);
+  }
+
+  private boolean restartHere(Key key) {
+    Run run = runs.get(key);
+    if (run != null) {
+      stop(run);
+    }
+    return specs.containsKey(key);
+  }
+
+  // ---- for any thread
+
+  private <T> CompletableFuture<T> ask(Supplier<T> question) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          reconcile();
+          return question.get();
+        },
+        context::post);
+  }
+
+  /** Completes with whether the plan has the bridge. */
+  CompletableFuture<Boolean> restart(Key key) {
+    return ask(() -> restartHere(key));
+  }
+
+  /**
+   * @param withOthers adds the planned bridges that do not run here, with the node 0
+   */
+  CompletableFuture<List<Status>> status(boolean withOthers) {
+    return ask(
+        () -> {
+          List<Status> all = new ArrayList<>();
+          for (BridgeSpec spec : specs.values()) {
+            Run run = runs.get(spec.key());
+            if (run != null && !run.isStopping()) {
+              all.add(run.status(cluster.nodeId()));
+            } else if (withOthers) {
+              all.add(Run.idle(spec, 0, System.currentTimeMillis()));
+            }
+          }
+          return all;
+        });
+  }
+
+  /** Waits for the loop, and keeps the earlier figures if it is busy. */
+  void refreshMetrics() {
+    status(false)
+        .orTimeout(1, TimeUnit.SECONDS)
+        .thenAccept(metrics::show)
+        .exceptionally(timeout -> null)
+        .join();
+  }
+
+  /** Waits until the bridges have forwarded what they have, or have given up. */
+  @Override
+  public void close() {
+    ask(() -> {
+          isClosed = true;
+          return runs.values().stream().map(Run::stop).toArray(CompletableFuture<?>[]::new);
+        })
+        .thenCompose(CompletableFuture::allOf)
+        .orTimeout(2 * Transfer.STOP_MS, TimeUnit.MILLISECONDS)
+        .exceptionally(timeout -> null)
+        .join();
+    plan.planners.forEach(planner -> guard(planner::close));
+    context.connections().close();
+    context.network().close();
+    thread.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,65 @@
+package io.quorate.bridge;
+
+import io.quorate.bridge.local.LocalDestination;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.remote.RemoteDestination;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.QueueDefinition;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queue or exchange that a bridge publishes to, in this cluster or in another broker.
+ *
+ * @param uris and {@code user} as in {@link From}
+ * @param exchange null for that of each message; {@code routingKey} likewise
+ * @param queue null to route the messages
+ * @param queueArguments of the durable queue that is declared if there is none; null to wait for it
+ * @param keepsRoute whether a local queue gets messages with the exchange and routing key that they
+ *     have; otherwise they come through the default exchange
+ * @param isMandatory whether a message that no queue takes makes the bridge fail; otherwise it is
+ *     dropped
+ */
+public record To(
+    List<BridgeUri> uris,
+    String user,
+    @Nullable String exchange,
+    @Nullable String routingKey,
+    @Nullable String queue,
+    @Nullable Map<String, Object> queueArguments,
+    boolean keepsRoute,
+    boolean isMandatory)
+    implements Destination.Spec {
+
+  /** An exchange, with the key of each message. A local one is written with all rights. */
+  public static To exchange(List<BridgeUri> uris, String exchange) {
+    return new To(uris, "", exchange, null, null, null, false, false);
+  }
+
+  /** The exchange and the key of each message, which must reach a queue. */
+  public static To routed(List<BridgeUri> uris) {
+    return new To(uris, "", null, null, null, null, false, true);
+  }
+
+  /** A queue that others declare. A local one is written with all rights, and keeps the route. */
+  public static To queue(List<BridgeUri> uris, String queue) {
+    return new To(uris, "", null, null, queue, null, true, true);
+  }
+
+  public boolean isLocal() {
+    return uris.get(0).isLocal();
+  }
+
+  @Override
+  public Destination create(Context context, BridgeSpec spec, Hooks hooks) {
+    return isLocal()
+        ? new LocalDestination(context, this)
+        : new RemoteDestination(context, this, spec.source().isLocal() ? hooks : Hooks.NONE);
+  }
+
+  @Override
+  public @Nullable QueueDefinition localQueue(Catalog catalog) {
+    return isLocal() && queue != null ? catalog.queue(uris.get(0).vhost(), queue) : null;
+  }
+}

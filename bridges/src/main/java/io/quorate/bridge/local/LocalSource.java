@@ -1,0 +1,352 @@
+package io.quorate.bridge.local;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination.Protection;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Parcel;
+import io.quorate.bridge.Source;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.transit.Transits;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.DeliveryListener;
+import io.quorate.raftqueue.api.MessageCounts;
+import io.quorate.raftqueue.api.MessageEvent;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.TransitQueue;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Consumes a queue of this cluster, or its transit queue. */
+public final class LocalSource implements Source {
+
+  /** A bridge keeps its messages for as long as its destination is full. */
+  private static final long TIMEOUT_MS = TimeUnit.DAYS.toMillis(365);
+
+  private final Context context;
+  private final Broker broker;
+  private final BridgeSpec spec;
+  private final From from;
+  private final LocalEnd end;
+  private final Set<Parcel> unreleased = new HashSet<>();
+
+  private @Nullable Listener listener;
+  private @Nullable QueueDefinition queue;
+  private @Nullable Reader reader;
+  private boolean isExactlyOnce;
+  private boolean isClosed;
+  private long checkedVersion = -1;
+  private CompletableFuture<Void> released = completedFuture(null);
+
+  public LocalSource(Context context, BridgeSpec spec) {
+    this.context = context;
+    this.broker = context.broker();
+    this.spec = spec;
+    this.from = spec.source();
+    this.end = new LocalEnd(broker, BridgeUri.anyOf(from.uris()), from.user());
+  }
+
+  @Override
+  public void open(Listener events, Protection protection) {
+    listener = events;
+    boolean isNumbered = protection == Protection.NUMBERS && spec.options().isNumbered();
+    CompletableFuture<QueueDefinition> found =
+        declare().thenCompose(source -> chooseQueue(source, isNumbered));
+    CompletableFuture<QueueStats> counted =
+        found.thenCompose(
+            chosen ->
+                spec.options().limit() == BridgeSpec.Options.QUEUE_LENGTH
+                    ? broker.stats(chosen.ref())
+                    : completedFuture(QueueStats.EMPTY));
+    context.then(
+        counted,
+        stats -> {
+          QueueDefinition chosen = found.join();
+          queue = chosen;
+          isExactlyOnce = protection == Protection.COMMITS || !chosen.name().equals(from.queue());
+          events.onOpen(stats.ready(), stats.unacked());
+        },
+        events::onLost);
+  }
+
+  private CompletableFuture<QueueDefinition> declare() {
+    From.Binding binding = from.binding();
+    if (binding == null) {
+      return end.queue(from.queue(), from.queueArguments())
+          .thenCompose(found -> end.operations().readableQueue(found.name()));
+    }
+    // Only the bridge uses this queue, so the user needs no right for it.
+    LocalEnd own = end.withAllRights();
+    return completedFuture(true)
+        .thenRun(this::requireRights)
+        .thenCompose(allowed -> own.queue(from.queue(), from.queueArguments()))
+        .thenCompose(
+            found -> own.operations().bind(binding(end, from, binding)).thenApply(done -> found));
+  }
+
+  private static BindingDefinition binding(LocalEnd end, From from, From.Binding binding) {
+    return new BindingDefinition(
+        end.vhost, binding.exchange(), true, from.queue(), binding.routingKey(), Map.of());
+  }
+
+  private void requireRights() {
+    From.Binding binding = from.binding();
+    if (binding == null) {
+      end.access().readQueue(from.queue());
+    } else {
+      end.access().subscribe(binding.exchange(), binding.routingKey());
+    }
+  }
+
+  private CompletableFuture<QueueDefinition> chooseQueue(
+      QueueDefinition source, boolean isNumbered) {
+    LocalEnd own = end.withAllRights();
+    String transit = Transits.name(broker, spec);
+    if (!isNumbered || !TransitQueue.fits(source)) {
+      return endTransit(broker, own, transit).thenApply(done -> source);
+    }
+    return own.operations()
+        .deleteQueue(Transits.endMarker(transit), DeleteCondition.NONE)
+        .thenCompose(deleted -> own.queue(transit, TransitQueue.arguments(source.name())));
+  }
+
+  private static CompletableFuture<?> endTransit(Broker broker, LocalEnd own, String transit) {
+    return broker.catalog().queue(own.vhost, transit) == null
+        ? completedFuture(null)
+        : own.queue(Transits.endMarker(transit), Map.of());
+  }
+
+  /** Removes what a bridge has declared at its source. */
+  public static CompletableFuture<?> remove(Context context, BridgeSpec spec, Leftovers what) {
+    Broker broker = context.broker();
+    From from = spec.source();
+    From.Binding binding = from.binding();
+    LocalEnd own = new LocalEnd(broker, from.uris().get(0), "").withAllRights();
+    CompletableFuture<?> removed = completedFuture(null);
+    if (binding != null && broker.catalog().queue(own.vhost, from.queue()) != null) {
+      removed =
+          what == Leftovers.ALL
+              ? own.operations().deleteQueue(from.queue(), DeleteCondition.NONE)
+              : own.operations().unbind(binding(own, from, binding));
+    }
+    return what == Leftovers.ALL
+        ? removed.thenCompose(done -> endTransit(broker, own, Transits.name(broker, spec)))
+        : removed;
+  }
+
+  @Override
+  public String uri() {
+    return end.uri.toString();
+  }
+
+  @Override
+  public boolean isExactlyOnce() {
+    return isExactlyOnce;
+  }
+
+  private Listener listener() {
+    return Objects.requireNonNull(listener);
+  }
+
+  private MessageCounts.OfVhost counts() {
+    return broker.messageCounts().of(end.vhost);
+  }
+
+  @Override
+  public void demand(boolean isWanted, long room) {
+    long version = broker.catalog().accessVersion();
+    if (version != checkedVersion) {
+      checkedVersion = version;
+      try {
+        requireRights();
+      } catch (RefusedException e) {
+        listener().onLost(Context.reason(e));
+        return;
+      }
+    }
+    if (reader == null && isWanted) {
+      reader = new Reader(Objects.requireNonNull(queue));
+      reader.start();
+    } else if (reader != null && !isWanted) {
+      reader.cancel();
+    } else if (reader != null) {
+      reader.grant(room);
+    }
+  }
+
+  @Override
+  public boolean isConsuming() {
+    return reader != null;
+  }
+
+  /** One consumer. It begins without credit, so that no delivery comes before its handle. */
+  private final class Reader implements DeliveryListener {
+    private final QueueDefinition of;
+    private final QueueTransformation transformation;
+    private final CompletableFuture<ConsumerHandle> accepted = new CompletableFuture<>();
+    private @Nullable CompletableFuture<Void> cancelled;
+    private @Nullable ConsumerHandle handle;
+    private long credit;
+
+    Reader(QueueDefinition of) {
+      this.of = of;
+      this.transformation = new QueueTransformation(context.frontend(), of);
+    }
+
+    void start() {
+      long priority =
+          from.consumerArguments().get("x-priority") instanceof Number n ? n.longValue() : 0;
+      long bytes = context.windowBytes().getAsLong();
+      context.then(
+          broker.consume(
+              of.ref(),
+              new ConsumerOptions(false, false, priority, 0, bytes, false, TIMEOUT_MS),
+              this),
+          result -> {
+            handle = result;
+            accepted.complete(result);
+            listener().onConsumerChanged();
+          },
+          reason -> {
+            accepted.cancel(false);
+            listener().onLost(reason);
+          });
+    }
+
+    /** Grants in portions, unless the queue has no credit left. */
+    void grant(long room) {
+      long more = room - credit;
+      if (handle != null && cancelled == null && more > 0 && more >= credit / 4) {
+        credit += more;
+        handle.grant((int) more, 0);
+      }
+    }
+
+    /** Completes on the loop, after the last delivery. */
+    CompletableFuture<Void> cancel() {
+      if (cancelled == null) {
+        cancelled =
+            accepted
+                .thenCompose(ConsumerHandle::cancel)
+                .handleAsync(
+                    (done, error) -> {
+                      reader = null;
+                      listener().onConsumerChanged();
+                      return null;
+                    },
+                    context::post);
+      }
+      return cancelled;
+    }
+
+    @Override
+    public void onDeliveries(List<Delivery> deliveries) {
+      context.post(() -> deliver(deliveries));
+    }
+
+    private void deliver(List<Delivery> deliveries) {
+      credit -= deliveries.size();
+      MessageCounts.OfVhost counts = counts();
+      for (Delivery one : deliveries) {
+        Parcel parcel =
+            new Parcel(one.getPosition(), one.getMessage(), one.getRedelivered(), handle);
+        unreleased.add(parcel);
+        if (!isClosed) {
+          parcel.setMessage(transformation.apply(one.getMessage()));
+          counts.onDelivered(false, false, one.getRedelivered());
+          listener().onDelivery(parcel);
+        }
+      }
+    }
+
+    @Override
+    public void onQueueDeleted() {
+      context.post(
+          () ->
+              listener().onLost("queue '" + of.name() + "' is deleted, or has ended the consumer"));
+    }
+  }
+
+  @Override
+  public void ack(List<Parcel> parcels) {
+    counts().add(MessageEvent.ACK, parcels.size());
+    release(parcels, Kind.ACK);
+  }
+
+  @Override
+  public void reject(Parcel parcel) {
+    release(List.of(parcel), Kind.REJECT);
+  }
+
+  private enum Kind {
+    ACK,
+    REJECT,
+    REQUEUE
+  }
+
+  private void release(Collection<Parcel> parcels, Kind kind) {
+    Map<ConsumerHandle, List<Parcel>> byConsumer = new HashMap<>();
+    for (Parcel parcel : parcels) {
+      unreleased.remove(parcel);
+      byConsumer.computeIfAbsent(parcel.consumer(), key -> new ArrayList<>()).add(parcel);
+    }
+    byConsumer.forEach(
+        (consumer, own) -> {
+          if (reader != null && reader.handle == consumer && reader.cancelled == null) {
+            consumer.grant(0, own.stream().mapToLong(Parcel::bytes).sum());
+          }
+          own.removeIf(Parcel::isAcked);
+          for (int i = 0; i < own.size(); i += MessageSize.MAX_POSITIONS) {
+            send(
+                consumer,
+                own.subList(i, Math.min(own.size(), i + MessageSize.MAX_POSITIONS)),
+                kind);
+          }
+        });
+  }
+
+  private void send(ConsumerHandle consumer, List<Parcel> parcels, Kind kind) {
+    long[] positions = parcels.stream().mapToLong(Parcel::tag).sorted().toArray();
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    released = done; // those before it take effect first
+    switch (kind) {
+      case ACK ->
+          broker.ack(consumer.queue(), consumer.id(), positions, true, o -> done.complete(null));
+      case REJECT ->
+          broker.reject(consumer.queue(), consumer.id(), positions, o -> done.complete(null));
+      case REQUEUE ->
+          broker.requeue(consumer.queue(), consumer.id(), positions, o -> done.complete(null));
+    }
+  }
+
+  @Override
+  public CompletableFuture<Void> close() {
+    isClosed = true;
+    CompletableFuture<Void> cancelled = reader == null ? completedFuture(null) : reader.cancel();
+    return cancelled.thenCompose(
+        done -> {
+          release(List.copyOf(unreleased), Kind.REQUEUE);
+          return released;
+        });
+  }
+}

@@ -1,0 +1,153 @@
+package io.quorate.bridge.remote;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.netty.channel.EventLoop;
+import io.quorate.bridge.BridgeSettings;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.net.Network;
+import io.quorate.frontend.core.FrontendContext;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The connections of a node to other brokers. Bridges share one for each URI and direction: a
+ * broker that blocks publishers must still read acks. Thread-safe.
+ */
+public final class Connections implements AutoCloseable {
+
+  /** RabbitMQ allows 2,047 channels, and an end needs a second one while it declares. */
+  private static final int MAX_USERS = 1_000;
+
+  /** May block. It opens its own channels, and closes them. */
+  public interface Task<T> {
+    T run(Connection connection) throws IOException;
+  }
+
+  /** A {@link Task} without a result. */
+  public interface Action {
+    void run(Connection connection) throws IOException;
+  }
+
+  private final Dialer dialer;
+  private final int maxConnections;
+  private final List<SharedConnection> all = new ArrayList<>();
+  private final AtomicLong catalogChanges = new AtomicLong();
+
+  public Connections(EventLoop loop, Network network, FrontendContext frontend) {
+    this.dialer = new Dialer(loop, network, frontend.broker().clusterName());
+    this.maxConnections = frontend.settings().get(BridgeSettings.MAX_CONNECTIONS);
+  }
+
+  /** Runs a task on the thread of a shared connection. A failure has a text for users. */
+  public <T> CompletableFuture<T> call(BridgeUri uri, Task<T> task) {
+    SharedConnection shared;
+    try {
+      shared = acquire(uri, false);
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return shared.call(task).whenComplete((result, error) -> release(shared));
+  }
+
+  public CompletableFuture<?> run(BridgeUri uri, Action action) {
+    return call(
+        uri,
+        connection -> {
+          action.run(connection);
+          return true;
+        });
+  }
+
+  /** A connection that is not shared, and that the caller closes. Blocks. */
+  public Connection open(BridgeUri uri) throws IOException {
+    try {
+      return dialer.dial(uri, "probe", new Socket());
+    } catch (IOException | RuntimeException e) {
+      throw new IOException(reason(e), e);
+    }
+  }
+
+  synchronized SharedConnection acquire(BridgeUri uri, boolean isPublishing) throws IOException {
+    SharedConnection found =
+        all.stream()
+            .filter(one -> one.isFor(uri, isPublishing) && one.users < MAX_USERS)
+            .findFirst()
+            .orElse(null);
+    if (found == null) {
+      if (all.size() >= maxConnections) {
+        throw new IOException(
+            "this node has " + maxConnections + " connections, as bridge.max-connections allows");
+      }
+      found = new SharedConnection(dialer, uri, isPublishing);
+      all.add(found);
+    }
+    found.users++;
+    return found;
+  }
+
+  synchronized void release(SharedConnection shared) {
+    if (--shared.users == 0 && all.remove(shared)) {
+      shared.close();
+    }
+  }
+
+  public void onCatalogChanged() {
+    catalogChanges.incrementAndGet();
+  }
+
+  long catalogChanges() {
+    return catalogChanges.get();
+  }
+
+  /** The broker's own words, if it gave any. */
+  public static String reason(Throwable error) {
+    Throwable last = error;
+    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+      if (cause instanceof ShutdownSignalException signal) {
+        if (signal.getReason() instanceof AMQP.Channel.Close close) {
+          return close.getReplyText();
+        } else if (signal.getReason() instanceof AMQP.Connection.Close close) {
+          return close.getReplyText();
+        } else if (signal.getCause() == null) {
+          return "the connection has ended";
+        }
+      } else if (cause instanceof TimeoutException) {
+        return "no answer in time";
+      } else if (cause.getMessage() != null && !isWrapper(cause)) {
+        return cause.getMessage();
+      }
+      last = cause;
+    }
+    return Context.reason(last);
+  }
+
+  private static boolean isWrapper(Throwable error) {
+    Throwable cause = error.getCause();
+    String text = String.valueOf(error.getMessage());
+    return cause != null
+        && (text.equals(cause.toString()) || text.startsWith("Error when opening"));
+  }
+
+  /** The code with which the broker has closed a channel; 0 for any other failure. */
+  public static int replyCode(Throwable error) {
+    Throwable signal = error instanceof ShutdownSignalException ? error : error.getCause();
+    return signal instanceof ShutdownSignalException shutdown
+            && shutdown.getReason() instanceof AMQP.Channel.Close close
+        ? close.getReplyCode()
+        : 0;
+  }
+
+  /** The sockets close with the loop. */
+  @Override
+  public synchronized void close() {
+    all.forEach(SharedConnection::close);
+    all.clear();
+  }
+}

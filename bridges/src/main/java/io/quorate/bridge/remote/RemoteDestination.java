@@ -1,0 +1,189 @@
+package io.quorate.bridge.remote;
+
+import com.google.protobuf.ByteString;
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ShutdownSignalException;
+import com.rabbitmq.client.impl.Frame;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Parcel;
+import io.quorate.bridge.To;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.message.BasicFormat;
+import io.quorate.message.v1.Message;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes to another broker, with confirms. The client's listeners run on the loop. */
+public final class RemoteDestination extends RemoteEnd implements Destination {
+
+  /** Properties as they are stored. The client would decode and encode them. */
+  private static final class Encoded extends AMQP.BasicProperties {
+    private static final int BEFORE_PROPERTIES = 12;
+
+    private final ByteString properties;
+
+    Encoded(ByteString properties) {
+      this.properties = properties;
+    }
+
+    @Override
+    public Frame toFrame(int channel, long bodySize) {
+      ByteBuffer payload = ByteBuffer.allocate(BEFORE_PROPERTIES + properties.size());
+      payload.putShort((short) getClassId()).putShort((short) 0).putLong(bodySize);
+      properties.copyTo(payload);
+      return new Frame(AMQP.FRAME_HEADER, channel, payload.array());
+    }
+  }
+
+  private final To to;
+
+  /** By their numbers, in order. */
+  private final Map<Long, Parcel> unconfirmed = new LinkedHashMap<>();
+
+  private @Nullable Listener listener;
+  private Protection protection = Protection.NONE;
+
+  /** The client also counts a message that it refuses to send. */
+  private long published;
+
+  public RemoteDestination(Context context, To to, Hooks hooks) {
+    super(context, BridgeUri.anyOf(to.uris()), hooks);
+    this.to = to;
+  }
+
+  private Listener listener() {
+    return Objects.requireNonNull(listener);
+  }
+
+  @Override
+  public void open(Listener events) {
+    listener = events;
+    open(
+        true,
+        this::setUp,
+        isQuorate -> {
+          protection = isQuorate ? Protection.NUMBERS : Protection.NONE;
+          events.onOpen();
+        });
+  }
+
+  private boolean setUp(Channel channel) throws IOException {
+    String queue = to.queue();
+    String exchange = to.exchange();
+    if (queue != null) {
+      findQueue(channel.getConnection(), queue, to.queueArguments());
+    } else if (exchange != null && !exchange.isEmpty()) {
+      attempt(
+          channel.getConnection(),
+          own -> own.exchangeDeclarePassive(exchange),
+          AMQP.ACCESS_REFUSED);
+    }
+    channel.addConfirmListener(
+        (number, isMultiple) -> onAnswer(number, isMultiple, true),
+        (number, isMultiple) -> onAnswer(number, isMultiple, false));
+    // It comes before the confirm of its message, which is then ignored.
+    channel.addReturnListener(
+        back ->
+            onLost("no queue takes messages with the routing key '" + back.getRoutingKey() + "'"));
+    channel.confirmSelect();
+    return knowsTransit(channel.getConnection());
+  }
+
+  @Override
+  public Protection protection() {
+    return protection;
+  }
+
+  @Override
+  public long room() {
+    followCatalog();
+    return blockedReason() == null ? Long.MAX_VALUE : 0;
+  }
+
+  @Override
+  public @Nullable String blockedReason() {
+    String reason = shared().blockedReason();
+    return reason == null ? null : "the destination blocks publishers: " + reason;
+  }
+
+  @Override
+  public boolean offer(Parcel parcel) {
+    if (shared().blockedReason() != null) {
+      return false;
+    }
+    try {
+      Message message = BasicFormat.convert(parcel.message());
+      String queue = to.queue();
+      channel()
+          .basicPublish(
+              queue != null ? "" : Objects.requireNonNullElse(to.exchange(), message.getExchange()),
+              queue != null
+                  ? queue
+                  : Objects.requireNonNullElse(to.routingKey(), message.getRoutingKey()),
+              to.isMandatory(),
+              false,
+              new Encoded(message.getProperties()),
+              message.getBody().asReadOnlyByteBuffer(),
+              null);
+      unconfirmed.put(++published, parcel);
+    } catch (ShutdownSignalException e) {
+      return false; // the listener of the channel tells why
+    } catch (IOException e) {
+      onLost(Connections.reason(e));
+    } catch (RuntimeException e) {
+      listener().onInvalid(parcel, Context.reason(e));
+    }
+    return true;
+  }
+
+  private void onAnswer(long number, boolean isMultiple, boolean isTaken) {
+    if (!isMultiple) {
+      answer(unconfirmed.remove(number), isTaken);
+      return;
+    }
+    Iterator<Map.Entry<Long, Parcel>> oldest = unconfirmed.entrySet().iterator();
+    while (oldest.hasNext()) {
+      Map.Entry<Long, Parcel> next = oldest.next();
+      if (next.getKey() > number) {
+        return;
+      }
+      oldest.remove();
+      answer(next.getValue(), isTaken);
+    }
+  }
+
+  private void answer(@Nullable Parcel parcel, boolean isTaken) {
+    if (parcel != null && isTaken) {
+      listener().onTaken(parcel);
+    } else if (parcel != null) {
+      listener().onLater(parcel, "the destination refuses messages; a queue may be full");
+    }
+  }
+
+  @Override
+  void onChannelClosed(ShutdownSignalException signal) {
+    if (Connections.replyCode(signal) == AMQP.PRECONDITION_FAILED) {
+      listener().onOneInvalid(Connections.reason(signal));
+    } else {
+      super.onChannelClosed(signal);
+    }
+  }
+
+  @Override
+  void onLost(String reason) {
+    listener().onLost(reason);
+  }
+
+  @Override
+  public void close() {
+    closeChannel();
+  }
+}

@@ -1,0 +1,203 @@
+package io.quorate.bridge.remote;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.core.ServerProperties;
+import io.quorate.raftqueue.api.Release;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** What remote sources and destinations share: one channel of a shared connection. For the loop. */
+abstract class RemoteEnd {
+
+  /** A request on a channel. */
+  interface Request<T> {
+    T run(Channel channel) throws IOException;
+  }
+
+  final Context context;
+  private final BridgeUri uri;
+  private final Hooks hooks;
+  private @Nullable SharedConnection shared;
+  private volatile @Nullable Channel channel;
+  private volatile long catalogChanges;
+  private boolean isFollowing;
+  volatile boolean isClosed;
+
+  RemoteEnd(Context context, BridgeUri uri, Hooks hooks) {
+    this.context = context;
+    this.uri = uri;
+    this.hooks = hooks;
+  }
+
+  abstract void onLost(String reason);
+
+  void onChannelClosed(ShutdownSignalException signal) {
+    onLost(Connections.reason(signal));
+  }
+
+  public final String uri() {
+    return uri.toString();
+  }
+
+  /**
+   * @param setUp runs on the connection's thread, and {@code then} on the loop
+   */
+  final <T> void open(boolean isPublishing, Request<T> setUp, Consumer<T> then) {
+    try {
+      shared = context.connections().acquire(uri, isPublishing);
+    } catch (IOException e) {
+      onLost(Context.reason(e));
+      return;
+    }
+    call(
+        connection -> {
+          if (isClosed) {
+            throw new IOException("the bridge has stopped");
+          }
+          catalogChanges = context.connections().catalogChanges();
+          hooks.prepare(connection);
+          Channel opened = createChannel(connection);
+          channel = opened;
+          opened.addShutdownListener(signal -> context.post(() -> onChannelClosed(signal)));
+          return setUp.run(opened);
+        },
+        then);
+  }
+
+  private <T> void call(Connections.Task<T> task, Consumer<T> then) {
+    context.then(
+        shared().call(task),
+        result -> {
+          if (!isClosed) {
+            then.accept(result);
+          }
+        },
+        this::onLost);
+  }
+
+  /** Runs a blocking request on the end's channel. */
+  final <T> void request(Request<T> request, Consumer<T> then) {
+    call(connection -> request.run(channel()), then);
+  }
+
+  final SharedConnection shared() {
+    if (shared == null) {
+      throw new IllegalStateException("the end is not open");
+    }
+    return shared;
+  }
+
+  final Channel channel() {
+    Channel opened = channel;
+    if (opened == null) {
+      throw new IllegalStateException("the end is not open");
+    }
+    return opened;
+  }
+
+  /** Tells the hooks of changes of the catalog; called at each step of the bridge. */
+  final void followCatalog() {
+    long changes = context.connections().catalogChanges();
+    if (changes != catalogChanges && !isFollowing && !isClosed && hooks.followsCatalog()) {
+      isFollowing = true;
+      catalogChanges = changes;
+      request(
+          opened -> {
+            hooks.onCatalogChanged(opened.getConnection());
+            return true;
+          },
+          done -> isFollowing = false);
+    }
+  }
+
+  final CompletableFuture<Void> closeChannel() {
+    CompletableFuture<Void> closed = new CompletableFuture<>();
+    SharedConnection used = shared;
+    if (isClosed || used == null) {
+      closed.complete(null);
+    } else {
+      used.execute(
+          () -> {
+            abort(channel);
+            context.connections().release(used);
+            closed.complete(null);
+          });
+    }
+    isClosed = true;
+    return closed;
+  }
+
+  // ---- on the connection's thread
+
+  private static Channel createChannel(Connection connection) throws IOException {
+    return connection.openChannel().orElseThrow(() -> new IOException("no channel is free"));
+  }
+
+  private static void abort(@Nullable Channel channel) {
+    try {
+      if (channel != null && channel.isOpen()) {
+        channel.abort();
+      }
+    } catch (IOException | RuntimeException e) {
+      // The broker takes the deliveries back when the connection ends.
+    }
+  }
+
+  /**
+   * Runs a request that may fail on a channel of its own. Null if it fails with one of the codes.
+   */
+  static <T> @Nullable T attempt(Connection connection, Request<T> request, int... codes)
+      throws IOException {
+    Channel own = createChannel(connection);
+    try {
+      return request.run(own);
+    } catch (IOException e) {
+      for (int code : codes) {
+        if (Connections.replyCode(e) == code) {
+          return null;
+        }
+      }
+      throw e;
+    } finally {
+      abort(own);
+    }
+  }
+
+  /**
+   * Finds or declares a queue, and returns its ready messages; -1 if the user may not ask.
+   *
+   * @param arguments null if it must exist
+   */
+  static long findQueue(Connection connection, String name, @Nullable Map<String, Object> arguments)
+      throws IOException {
+    try {
+      Long ready =
+          attempt(
+              connection,
+              own -> (long) own.queueDeclarePassive(name).getMessageCount(),
+              AMQP.ACCESS_REFUSED);
+      return ready == null ? -1 : ready;
+    } catch (IOException e) {
+      if (arguments == null || Connections.replyCode(e) != AMQP.NOT_FOUND) {
+        throw e;
+      }
+    }
+    attempt(connection, own -> own.queueDeclare(name, true, false, false, arguments));
+    return 0;
+  }
+
+  /** Whether the broker is a Quorate that has transit queues and reads their numbers. */
+  static boolean knowsTransit(Connection connection) {
+    String level = String.valueOf(connection.getServerProperties().get(ServerProperties.LEVEL));
+    return level.matches("[0-9]{1,9}") && Integer.parseInt(level) >= Release.LEVEL_2;
+  }
+}

@@ -1,0 +1,246 @@
+package io.quorate.bridge.shovel;
+
+import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.BridgeSpec.Options;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Keys;
+import io.quorate.bridge.To;
+import io.quorate.bridge.local.LocalEnd;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.message.PropertyNames;
+import io.quorate.frontend.message.PublishedMessage;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.admin.Bridges;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the parameter of one shovel, with RabbitMQ's keys and defaults. */
+final class ShovelReader {
+
+  private static final int DEFAULT_PREFETCH = 1_000;
+  private static final int MAX_PREFETCH = 65_535;
+  private static final int DEFAULT_DELAY_SECONDS = 5;
+  private static final int MIN_LIFETIME_SECONDS = 60;
+  private static final int MAX_NAME_BYTES = 255;
+
+  private final Broker broker;
+  private final ParameterDefinition parameter;
+  private final Keys keys;
+
+  /** For the status. */
+  private final Map<String, String> details = new LinkedHashMap<>();
+
+  /** For the header {@code x-shovelled}. */
+  private final Map<String, String> route = new LinkedHashMap<>();
+
+  ShovelReader(Broker broker, ParameterDefinition parameter) {
+    this.broker = broker;
+    this.parameter = parameter;
+    this.keys = new Keys(parameter);
+  }
+
+  /** Throws {@link RefusedException} for an invalid value. */
+  BridgeSpec spec() {
+    From source = source();
+    To destination = destination();
+    ShovelHooks.Definition hooks =
+        new ShovelHooks.Definition(
+            parameter.revision(),
+            properties(),
+            keys.flag(keys.or("dest-add-forward-headers", "add-forward-headers")) ? route : null,
+            keys.flag(keys.or("dest-add-timestamp-header", "add-timestamp-header")));
+    Options options = options(source);
+    // The management plugin's own marks, which an export can have.
+    keys.get("internal");
+    keys.get("internal_owner");
+    keys.requireNoOthers();
+    BridgeSpec.Key key = new BridgeSpec.Key(Bridges.SHOVEL, parameter.vhost(), parameter.name());
+    return new BridgeSpec(key, source, destination, options, hooks, details);
+  }
+
+  void check(@Nullable UserDefinition user) {
+    BridgeSpec spec = spec();
+    List<BridgeUri> targets = spec.destination() instanceof To to ? to.uris() : List.of();
+    Stream.concat(spec.source().uris().stream(), targets.stream())
+        .filter(BridgeUri::isLocal)
+        .forEach(uri -> LocalEnd.check(broker, uri, user));
+    Object sender = properties().get("user_id");
+    if (user != null
+        && sender != null
+        && !sender.equals(user.name())
+        && targets.stream().anyMatch(BridgeUri::isLocal)
+        && !user.tags().contains(UserDefinition.ADMINISTRATOR)
+        && !user.tags().contains(UserDefinition.IMPERSONATOR)) {
+      throw new RefusedException(
+          RefusedException.Reason.ACCESS_REFUSED,
+          "the user_id of another user needs the tag impersonator");
+    }
+  }
+
+  private List<BridgeUri> uris(String side) {
+    if ("amqp10".equals(keys.get(side + "-protocol"))) {
+      throw keys.invalid(
+          side + "-protocol: Quorate's shovels do not speak AMQP 1.0; use amqp091 or local");
+    }
+    String protocol = keys.oneOf(side + "-protocol", "amqp091", "local");
+    List<BridgeUri> uris = keys.uris(side + "-uri");
+    if (uris.get(0).isHttp()) {
+      throw keys.invalid(side + "-uri", "the scheme amqp or amqps");
+    }
+    uris = protocol.equals("local") ? uris.stream().map(BridgeUri::asLocal).toList() : uris;
+    details.put(side + "_protocol", protocol);
+    details.put(side + "_uri", uris.get(0).toString());
+    return uris;
+  }
+
+  /** Also notes it for the status and the header. */
+  private @Nullable String place(String key) {
+    String name = keys.text(key);
+    if (name != null) {
+      note(key, name);
+    }
+    return name;
+  }
+
+  private void note(String key, String name) {
+    details.put(key.replace('-', '_'), name);
+    route.put(key, name);
+  }
+
+  private From source() {
+    List<BridgeUri> uris = uris("src");
+    String queue = place("src-queue");
+    String exchange = place("src-exchange");
+    String key = keys.text("src-exchange-key", "");
+    if ((queue == null) == (exchange == null) || "".equals(queue) || "".equals(exchange)) {
+      throw keys.invalid("expected a name in either src-queue or src-exchange");
+    }
+    Map<String, Object> arguments = keys.table("src-queue-args");
+    boolean isPredeclared = keys.flag("src-predeclared") && queue != null;
+    if (exchange != null) {
+      note("src-exchange-key", key);
+    }
+    return new From(
+        uris,
+        parameter.user(),
+        queue == null ? ownQueue(uris.get(0)) : queue,
+        isPredeclared ? null : arguments,
+        exchange == null ? null : new From.Binding(exchange, key),
+        keys.table("src-consumer-args"),
+        keys.text("src-consumer-name", ""));
+  }
+
+  /** Two shovels that shared this queue would each get half of the messages. */
+  private String ownQueue(BridgeUri source) {
+    String owner = broker.clusterName();
+    if (!source.isLocal() && owner.equals("quorate")) { // the default name
+      owner += "-" + digest(broker.catalog().membership().clusterId());
+    }
+    if (!parameter.vhost().equals("/")) {
+      owner += ":" + parameter.vhost();
+    }
+    String name = "shovel: " + parameter.name() + " -> " + owner;
+    return name.getBytes(StandardCharsets.UTF_8).length <= MAX_NAME_BYTES
+        ? name
+        : "shovel: " + digest(name);
+  }
+
+  private static String digest(String text) {
+    return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString().substring(24);
+  }
+
+  private To destination() {
+    List<BridgeUri> uris = uris("dest");
+    String exchange = place("dest-exchange");
+    String key = place("dest-exchange-key");
+    String queue = place("dest-queue");
+    if ((queue != null && exchange != null) || "".equals(queue)) {
+      throw keys.invalid("expected at most one of dest-queue and dest-exchange, with a name");
+    }
+    Map<String, Object> arguments = keys.table("dest-queue-args");
+    return new To(
+        uris,
+        parameter.user(),
+        exchange,
+        key,
+        queue,
+        keys.flag("dest-predeclared") ? null : arguments,
+        false,
+        queue != null);
+  }
+
+  private Map<String, Object> properties() {
+    String key = keys.or("dest-publish-properties", "publish-properties");
+    Map<String, Object> properties = keys.table(key);
+    try {
+      if (properties.containsKey("headers")) {
+        throw new IllegalArgumentException("headers cannot be set");
+      }
+      ContentHeader.encode(PropertyNames.encode(properties));
+      if (properties.get("expiration") != null) {
+        PublishedMessage.timeToLive(properties.get("expiration").toString());
+      }
+    } catch (IllegalArgumentException | ProtocolException | RefusedException e) {
+      throw keys.invalid(key + ": " + e.getMessage());
+    }
+    return properties;
+  }
+
+  private Options options(From source) {
+    int prefetch =
+        (int)
+            keys.number(
+                keys.or("src-prefetch-count", "prefetch-count"), 0, MAX_PREFETCH, DEFAULT_PREFETCH);
+    double seconds = keys.number("reconnect-delay", 0, Integer.MAX_VALUE, DEFAULT_DELAY_SECONDS);
+    Duration delay = Duration.ofMillis((long) Math.ceil(seconds * 1_000));
+    String ackMode = keys.oneOf("ack-mode", "on-confirm", "on-publish", "no-ack");
+    boolean rejects = keys.oneOf("on-invalid", "stop", "reject").equals("reject");
+    long limit = limit(ackMode);
+    double lifetime =
+        keys.number("src-delete-after-duration", MIN_LIFETIME_SECONDS, Integer.MAX_VALUE, 0);
+    // A transit queue takes messages in advance, by no consumer's rules, and has no dead letters.
+    boolean isNumbered =
+        ackMode.equals("on-confirm")
+            && limit == Options.UNLIMITED
+            && source.consumerArguments().isEmpty()
+            && !rejects;
+    return new Options(
+        prefetch == 0 ? MAX_PREFETCH : prefetch,
+        delay,
+        Options.usualMaximum(delay),
+        isNumbered,
+        rejects,
+        limit,
+        Duration.ofSeconds((long) lifetime),
+        parameter.isPaused());
+  }
+
+  private long limit(String ackMode) {
+    String key = keys.or("src-delete-after", "delete-after");
+    Object value = keys.get(key);
+    if (value == null || value.equals("never")) {
+      return Options.UNLIMITED;
+    } else if (value.equals("queue-length")) {
+      return Options.QUEUE_LENGTH;
+    } else if (!(value instanceof Number count)
+        || count.doubleValue() < 0
+        || count.doubleValue() % 1 != 0) {
+      throw keys.invalid(key, "never, queue-length or a whole number from 0 on");
+    } else if (ackMode.equals("no-ack")) {
+      throw keys.invalid(key + ": a number needs another ack-mode than no-ack");
+    } else {
+      return count.longValue();
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.quorate.bridge.transit;
+
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination;
+import io.quorate.bridge.Parcel;
+import io.quorate.bridge.local.Commits;
+import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.PublishHeaders;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.PeekResult;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.TransitQueue;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Numbers messages, and commits them into a transit queue. It ignores alarms: the messages only
+ * change their queue, on the way out of a cluster that needs room.
+ */
+final class TransitDestination implements Destination {
+
+  private static final PeekOptions OLDEST = new PeekOptions(PeekOptions.FRONT, false, 1, 0);
+  private static final long MIN_POLL_MICROS = 500;
+  private static final long MAX_POLL_MICROS = 200_000;
+
+  private final Context context;
+  private final QueueRef transit;
+  private final Numbering numbering = new Numbering(UUID.randomUUID().toString());
+  private @Nullable Listener listener;
+  private @Nullable Commits commits;
+  private boolean isPolling;
+  private boolean isClosed;
+  private long pollMicros = MIN_POLL_MICROS;
+
+  TransitDestination(Context context, QueueRef transit) {
+    this.context = context;
+    this.transit = transit;
+  }
+
+  @Override
+  public void open(Listener events) {
+    listener = events;
+    commits = new Commits(context, events, this::onCommitted);
+    events.onOpen();
+  }
+
+  private Commits commits() {
+    return Objects.requireNonNull(commits);
+  }
+
+  @Override
+  public String uri() {
+    return "transit queue";
+  }
+
+  @Override
+  public Protection protection() {
+    return Protection.COMMITS;
+  }
+
+  @Override
+  public long room() {
+    poll();
+    return numbering.room();
+  }
+
+  @Override
+  public boolean offer(Parcel parcel) {
+    if (!commits().hasRoom() || numbering.room() == 0) {
+      return false;
+    }
+    if (commits().isIdle()) {
+      if (context.broker().catalog().queue(transit.id()) == null) {
+        Objects.requireNonNull(listener).onLost("it is deleted");
+        return true;
+      }
+    }
+    Object header = PublishHeaders.transitHeader(numbering.next());
+    Message numbered =
+        Parcel.withHeaders(
+            parcel.message(), headers -> headers.put(PublishHeaders.TRANSIT, header));
+    return commits()
+        .add(parcel, new Commit.Publish(numbered, PublishOptions.NONE, List.of(transit)));
+  }
+
+  @Override
+  public void flush() {
+    commits().flush();
+  }
+
+  private void onCommitted() {
+    pollMicros = MIN_POLL_MICROS;
+  }
+
+  /** Only the queue knows what its consumer has acked, which can be in another cluster. */
+  private void poll() {
+    if (isPolling || isClosed || numbering.room() > TransitQueue.WINDOW * 3 / 4) {
+      return;
+    }
+    isPolling = true;
+    if (commits().isIdle()) {
+      numbering.onSettled();
+    }
+    long settled = numbering.settled();
+    context.then(
+        context.broker().peek(transit, OLDEST),
+        page -> onOldest(settled, page),
+        reason -> pollLater());
+  }
+
+  private void onOldest(long settled, PeekResult page) {
+    long before = numbering.room();
+    Map<String, ?> headers =
+        page.messages().isEmpty()
+            ? null
+            : BasicFormat.properties(page.messages().get(0).getDelivery().getMessage()).headers();
+    numbering.onOldest(
+        settled,
+        page.messages().isEmpty(),
+        headers == null ? null : PublishHeaders.readTransit(headers.get(PublishHeaders.TRANSIT)));
+    if (numbering.room() > before) {
+      pollMicros = MIN_POLL_MICROS;
+      Objects.requireNonNull(listener).onRoom();
+    }
+    pollLater();
+  }
+
+  private void pollLater() {
+    context
+        .loop()
+        .schedule(
+            () -> {
+              isPolling = false;
+              poll();
+            },
+            pollMicros,
+            TimeUnit.MICROSECONDS);
+    pollMicros = Math.min(MAX_POLL_MICROS, pollMicros + pollMicros / 2);
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+  }
+}

@@ -1,0 +1,137 @@
+package io.quorate.bridge.transit;
+
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.BridgeSpec.Options;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Parcel;
+import io.quorate.bridge.Planner;
+import io.quorate.bridge.To;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.message.PublishHeaders;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.TransitQueue;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The bridges behind each {@link TransitQueue}. One fills it. When its bridge is removed, that
+ * declares an empty queue as a marker, since it may be a client of this cluster with no other way
+ * to say so. Then another bridge returns the messages to their queue, and deletes both.
+ */
+public final class Transits implements Planner {
+
+  public static final String KIND = "transit";
+
+  private static final Duration RETRY = Duration.ofMillis(250);
+
+  /** At most four bytes each, which leaves room for the suffixes in 255 bytes. */
+  private static final int MAX_NAME_CHARACTERS = 56;
+
+  /** It begins like the source, so that a user's permissions for that mostly cover it. */
+  public static String name(Broker broker, BridgeSpec spec) {
+    String source = spec.source().queue();
+    byte[] whose =
+        String.join(
+                "\n",
+                broker.clusterName(),
+                spec.key().kind(),
+                spec.key().vhost(),
+                spec.key().name(),
+                source)
+            .getBytes(StandardCharsets.UTF_8);
+    int characters = Math.min(MAX_NAME_CHARACTERS, source.codePointCount(0, source.length()));
+    return source.substring(0, source.offsetByCodePoints(0, characters))
+        + ".transit-"
+        + UUID.nameUUIDFromBytes(whose).toString().substring(24);
+  }
+
+  public static String endMarker(String transit) {
+    return transit + ".end";
+  }
+
+  @Override
+  public List<BridgeSpec> plan(Broker broker) {
+    Catalog catalog = broker.catalog();
+    List<BridgeSpec> specs = new ArrayList<>();
+    for (QueueDefinition transit : catalog.transitQueues()) {
+      String name = TransitQueue.source(transit.arguments());
+      if (name == null) {
+        continue;
+      }
+      List<BridgeUri> here = List.of(BridgeUri.local(transit.vhost()));
+      BridgeSpec.Key key = new BridgeSpec.Key(KIND, transit.vhost(), transit.name());
+      QueueDefinition source = catalog.queue(transit.vhost(), name);
+      Options options = Options.of(TransitQueue.WINDOW / 2, RETRY, false);
+      if (catalog.queue(transit.vhost(), endMarker(transit.name())) != null) {
+        specs.add(
+            new BridgeSpec(
+                key,
+                From.queue(here, transit.name(), Map.of(), ""),
+                source == null ? To.exchange(here, "") : To.queue(here, name),
+                options.withLimit(source == null ? 0 : Options.QUEUE_LENGTH),
+                new Return(transit, source != null),
+                Map.of()));
+      } else if (source != null && TransitQueue.fits(source)) {
+        Filling filling = new Filling(transit.ref());
+        specs.add(
+            new BridgeSpec(
+                key, From.queue(here, name, Map.of(), ""), filling, options, filling, Map.of()));
+      }
+    }
+    return specs;
+  }
+
+  /**
+   * @param hasSource without it the messages share the fate of the deleted queue's others
+   */
+  private record Return(QueueDefinition transit, boolean hasSource) implements Hooks.Factory {
+
+    /** A commit into a deleted queue would succeed, so the last one must be long over. */
+    private static final long QUIET_SECONDS = 5;
+
+    @Override
+    public Hooks create(Context context, BridgeSpec spec) {
+      return new Hooks() {
+        @Override
+        public boolean rewrite(Parcel parcel) {
+          parcel.editHeaders(headers -> headers.remove(PublishHeaders.TRANSIT));
+          return true;
+        }
+
+        @Override
+        public CompletableFuture<Boolean> onFinished() {
+          return new CompletableFuture<Boolean>()
+              .completeOnTimeout(true, QUIET_SECONDS, TimeUnit.SECONDS)
+              .thenCompose(quiet -> delete(context.broker()))
+              .exceptionally(inUse -> false);
+        }
+      };
+    }
+
+    private CompletableFuture<Boolean> delete(Broker broker) {
+      QueueDefinition marker = broker.catalog().queue(transit.vhost(), endMarker(transit.name()));
+      return broker
+          .stats(transit.ref())
+          .thenCompose(
+              stats ->
+                  marker == null || (hasSource && stats.messages() > 0)
+                      ? CompletableFuture.completedFuture(false)
+                      : broker
+                          .delete(transit.ref(), DeleteCondition.of(true, hasSource))
+                          .thenCompose(
+                              none -> broker.delete(marker.ref(), DeleteCondition.of(true, true)))
+                          .thenApply(none -> true));
+    }
+  }
+}
