@@ -22,6 +22,9 @@ public final class Checks {
           new RedeliveredFlagChecker(),
           new DeliveryCountChecker(),
           new EarlyDeliveryChecker(),
+          // streams
+          new StreamChecker(),
+          new StreamPipelineChecker(),
           // queues and the catalog
           new QueueDrainChecker(),
           new QueuePurgeChecker(),

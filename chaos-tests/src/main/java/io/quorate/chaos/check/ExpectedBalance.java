@@ -61,6 +61,7 @@ final class ExpectedBalance {
     this.noAckLosses = new NoAckLosses(history);
     this.finalQueues = new FinalQueues(history);
     history.messages().forEach(this::addMessage);
+    StreamContent.all(history).forEach(this::addStream);
     Range published = range(ENTERED);
     for (Operation mark : history.phases(Event.DEAD_LETTER_HOPS)) {
       add(DEAD_LETTERED, mark.count() * published.least(), mark.count() * published.most());
@@ -95,6 +96,17 @@ final class ExpectedBalance {
   private void add(String name, long least, long most) {
     Range before = range(name);
     ranges.put(name, new Range(before.least() + least, before.most() + most));
+  }
+
+  private void addStream(StreamContent stream) {
+    long most = stream.publishes.stream().filter(one -> one.outcome() != Outcome.FAIL).count();
+    long least = stream.records.isEmpty() ? 0 : stream.records.lastKey() + 1;
+    boolean isLimited = stream.maxBytes != StreamContent.UNLIMITED;
+    add(ENTERED, least, most);
+    add(REMAINING, isLimited ? 0 : least, most);
+    if (isLimited) {
+      add("left retention", 0, most);
+    }
   }
 
   private void addMessage(MessageHistory message) {

@@ -34,9 +34,10 @@ public final class History {
     operations = unordered.stream().sorted(Comparator.comparingLong(Operation::start)).toList();
     byKind = operations.stream().collect(Collectors.groupingBy(Operation::kind));
     Map<Message, List<Operation>> byMessage = new LinkedHashMap<>();
+    Set<String> streams = StreamContent.limits(this).keySet();
     for (Operation operation : operations) {
       Message message = operation.message();
-      if (message != null) {
+      if (message != null && !streams.contains(operation.target())) {
         byMessage.computeIfAbsent(message, key -> new ArrayList<>(3)).add(operation);
         if (operation.kind() == Kind.PUBLISH) {
           publishes.putIfAbsent(message, operation);
@@ -130,7 +131,10 @@ public final class History {
     return !all(kinds).isEmpty();
   }
 
-  /** What happened to each published message in each queue, in the order of publishing. */
+  /**
+   * What happened to each published message in each queue, in the order of publishing. For streams
+   * see {@link StreamContent}.
+   */
   public List<MessageHistory> messages() {
     return messages;
   }

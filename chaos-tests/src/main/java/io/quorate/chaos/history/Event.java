@@ -64,6 +64,24 @@ public record Event(
   /** The argument of a queue with message groups; in the detail of its declaration. */
   public static final String MESSAGE_GROUPS = "x-message-groups";
 
+  /** In the detail of a stream's declaration. */
+  public static final String STREAM = "x-queue-type=stream";
+
+  /** Detail of a stream's consumer that has a stored offset. */
+  public static final String NAMED = "named";
+
+  /** Where a consumer begins that wants only new records. */
+  public static final long NEXT_OFFSET = -1;
+
+  /** The phase in which the channel of the event has read all of a stream. */
+  public static final String READ_TO_END = "read-to-end";
+
+  /** The phase in which the named consumers of a stream have committed all of it. */
+  public static final String PROCESSED = "processed";
+
+  /** The phase in which a stream has made no progress on a healed cluster; the target says how. */
+  public static final String STREAM_STUCK = "stream-stuck";
+
   /** The process that injects faults. */
   public static final String NEMESIS = "nemesis";
 

@@ -33,6 +33,12 @@ public enum Kind {
   CANCEL,
   /** {@code basic.cancel} by the cluster, as the queue was deleted; only {@code OK}. */
   CANCELLED,
+  /** A consumer of a stream begins; count is its first offset, or {@link Event#NEXT_OFFSET}. */
+  SUBSCRIBE,
+  /** A record of a stream arrives at a consumer; only {@code OK}; count is its offset. */
+  READ,
+  /** A named consumer acks a record in a transaction: tag is the offset, count the transaction. */
+  PROCESS,
   /** A connection and a channel are opened. */
   OPEN,
   /**

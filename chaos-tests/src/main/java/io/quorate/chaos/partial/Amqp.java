@@ -36,6 +36,10 @@ final class Amqp {
     channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum"));
   }
 
+  static void declareStream(Channel channel, String stream) throws IOException {
+    channel.queueDeclare(stream, true, false, false, Map.of("x-queue-type", "stream"));
+  }
+
   /** Closes a connection without waiting long for a node that may hang. */
   static void abort(Connection connection) {
     connection.abort(500);

@@ -28,10 +28,12 @@ final class PartialRun {
   private final PartialFault fault;
   private final Provider provider;
   private final Duration time;
+  private final boolean probesStreams;
   private final List<Integer> fitNodes;
   private final Map<Integer, Duration> namedAfter = new ConcurrentHashMap<>();
 
-  PartialRun(PartialFault fault, Provider provider, Duration time) {
+  PartialRun(PartialFault fault, Provider provider, Duration time, boolean probesStreams) {
+    this.probesStreams = probesStreams;
     this.fault = fault;
     this.provider = provider;
     this.time = time;
@@ -126,7 +128,8 @@ final class PartialRun {
     for (int node : fitNodes) {
       for (int home = 1; home <= (fault.has(Trait.FIVE_NODES) ? 2 : 3); home++) {
         String queue = "probe-" + node + "-" + home;
-        Probe probe = new Probe(node, home, scene.connect(node, scene.queue(home, queue), false));
+        Traffic.Route route = probesStreams ? scene.stream(home, queue) : scene.queue(home, queue);
+        Probe probe = new Probe(node, home, scene.connect(node, route, false));
         scene.start(queue, probe::run);
         if (home != PartialFault.VICTIM || !fault.has(Trait.DEFECT)) { // else only loss counts
           probes.add(probe);

@@ -33,12 +33,15 @@ public final class PartialSuite {
    * Runs faults.
    *
    * @param names of faults with commas between them, or {@code all}
+   * @param probesStreams whether the clients that must not wait use streams instead of queues
    * @param folder gets a folder with the nodes' logs for each fault
    * @throws IllegalArgumentException for an unknown name, or if this machine lacks something
    */
-  public static Result run(String names, Provider provider, Duration time, Path folder) {
+  public static Result run(
+      String names, Provider provider, Duration time, boolean probesStreams, Path folder) {
     List<PartialFault> faults = PartialFault.named(names);
-    faults.forEach(fault -> requirePossible(new PartialRun(fault, provider, time), provider));
+    faults.forEach(
+        fault -> requirePossible(new PartialRun(fault, provider, time, probesStreams), provider));
     List<String> complaints = new ArrayList<>();
     List<String> withoutResult = new ArrayList<>();
     for (PartialFault fault : faults) {
@@ -52,7 +55,8 @@ public final class PartialSuite {
         continue;
       }
       try {
-        Outcome outcome = new PartialRun(fault, provider, time).run(folder.resolve(fault.text()));
+        Outcome outcome =
+            new PartialRun(fault, provider, time, probesStreams).run(folder.resolve(fault.text()));
         System.out.println("  " + outcome.summary());
         for (String complaint : outcome.complaints()) {
           System.out.println("  INVALID: " + complaint);

@@ -63,6 +63,12 @@ final class Scene implements AutoCloseable {
     return new Traffic.Route("", name);
   }
 
+  /** Declares a stream that a node leads. */
+  Traffic.Route stream(int home, String name) throws IOException, TimeoutException {
+    Amqp.declareStream(channel(home), name);
+    return new Traffic.Route("", name, true);
+  }
+
   /** Connects a client whose confirmed messages must all arrive. */
   Traffic connect(int node, Traffic.Route route, boolean isBulk)
       throws IOException, TimeoutException {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
@@ -27,7 +28,11 @@ final class Traffic implements AutoCloseable {
    * @param exchange empty for the default exchange
    * @param queue one of the queues that receive them
    */
-  record Route(String exchange, String queue) {}
+  record Route(String exchange, String queue, boolean isStream) {
+    Route(String exchange, String queue) {
+      this(exchange, queue, false);
+    }
+  }
 
   private final Cluster cluster;
   private final int node;
@@ -77,6 +82,8 @@ final class Traffic implements AutoCloseable {
     channel.basicQos(PREFETCH);
     channel.basicConsume(
         route.queue(),
+        false,
+        route.isStream() ? Map.of("x-stream-offset", "first") : Map.of(),
         (name, delivery) -> {
           long tag = delivery.getEnvelope().getDeliveryTag();
           receive(ByteBuffer.wrap(delivery.getBody()).getInt());

@@ -260,6 +260,7 @@ public final class Main implements Callable<Integer> {
             faults == null ? "all" : faults,
             Provider.named(provider),
             timeOr(PartialSuite.USUAL_TIME),
+            workloads.equals(Workloads.STREAM.text()),
             folder);
     System.out.println("The logs of the nodes: " + folder);
     if (!result.complaints().isEmpty()) {

@@ -91,7 +91,7 @@ final class Transactor extends AmqpClient {
    * One transaction. Nothing of it happens if its commit was not sent, all of it has happened when
    * the commit was answered, and in between its outcome is unknown. For one thread.
    */
-  private static final class Transaction {
+  static final class Transaction {
     private final RecordedChannel channel;
     private final long number;
     private final List<Event> parts = new ArrayList<>();
@@ -114,7 +114,7 @@ final class Transactor extends AmqpClient {
       channel.raw().basicAck(delivery.tag(), false);
     }
 
-    private void add(Event part) {
+    void add(Event part) {
       Event numbered = part.count(number);
       channel.history().record(numbered);
       parts.add(numbered);
@@ -132,7 +132,7 @@ final class Transactor extends AmqpClient {
       end();
     }
 
-    private void end() {
+    void end() {
       parts.forEach(part -> channel.history().record(Event.of(outcome, part.kind(), part.op())));
       parts.clear();
     }

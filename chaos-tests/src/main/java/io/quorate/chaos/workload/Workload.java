@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.HistoryWriter;
 import io.quorate.chaos.history.Kind;
+import io.quorate.chaos.history.Message;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -50,6 +52,14 @@ public final class Workload implements AutoCloseable {
 
   /** With their arguments. */
   private final Map<String, Map<String, Object>> queues = new TreeMap<>();
+
+  private final List<String> streams = new ArrayList<>();
+
+  /** The records that processors have committed, by their streams. */
+  private final Map<String, Set<Message>> processed = new TreeMap<>();
+
+  /** Clients that end when they have processed their streams. */
+  private final List<Client> processors = new ArrayList<>();
 
   /** Clients that end before the queues are drained. */
   private final List<Client> users = new ArrayList<>();
@@ -124,6 +134,31 @@ public final class Workload implements AutoCloseable {
     define(node, channel -> channel.declareQueue(queue, arguments));
     queues.put(queue, arguments);
     return queue;
+  }
+
+  /**
+   * Declares a stream at a node. Each node has to deliver all of it in the end.
+   *
+   * @param maxBytes 0 for no limit
+   */
+  String declareStream(String stream, int node, long maxBytes) throws IOException {
+    if (cluster.isMixed()) {
+      throw new IOException("streams need feature level 2, and a node runs an earlier release");
+    }
+    Map<String, Object> arguments = new TreeMap<>(Map.of("x-queue-type", "stream"));
+    if (maxBytes > 0) {
+      arguments.put("x-max-length-bytes", maxBytes);
+    }
+    define(node, channel -> channel.declareQueue(stream, arguments));
+    streams.add(stream);
+    return stream;
+  }
+
+  /** Adds a client that turns the records of a stream into results, in transactions. */
+  void process(int node, String input, List<String> results) {
+    Set<Message> done = processed.computeIfAbsent(input, key -> ConcurrentHashMap.newKeySet());
+    Client.Identity identity = identity("processor-" + (processors.size() + 1), node);
+    processors.add(new StreamProcessor(identity, input, results, done));
   }
 
   /**
@@ -202,6 +237,7 @@ public final class Workload implements AutoCloseable {
   /** Starts its clients, which go on through every fault. */
   public void start() {
     users.forEach(Client::start);
+    processors.forEach(Client::start);
     consumers.forEach(Client::start);
   }
 
@@ -213,12 +249,20 @@ public final class Workload implements AutoCloseable {
     history.record(Event.phase("drain"));
     users.forEach(Client::finish);
     stop(users);
+    StreamProof proof = new StreamProof(this);
+    for (Map.Entry<String, Set<Message>> input : processed.entrySet()) {
+      proof.awaitProcessed(input.getKey(), input.getValue());
+    }
+    stop(processors);
     int first = cluster.nodes().get(0);
     for (Map.Entry<String, Map<String, Object>> queue : queues.entrySet()) {
       define( // a client may have deleted it
           first, channel -> channel.declareQueue(queue.getKey(), queue.getValue()));
     }
     new DrainProof(cluster, history, queues.keySet()).drain(consumers, DRAIN_LIMIT);
+    for (String stream : streams) {
+      proof.readEverywhere(stream);
+    }
     stop(consumers);
     if (hasBalance()) {
       BalanceReading.record(cluster, history);
@@ -241,6 +285,7 @@ public final class Workload implements AutoCloseable {
   @Override
   public void close() {
     users.forEach(Client::abort);
+    processors.forEach(Client::abort);
     consumers.forEach(Client::abort);
   }
 }

@@ -480,6 +480,24 @@ public enum Workloads {
         workload.publish(node, PublishPlan.to(all, workload.ratePerNode() / 200).with(4, SIZES));
       }
     }
+  },
+
+  STREAM(
+      "streams, one with a limit; readers at every node, which go on, back, or to the end",
+      EnumSet.of(Kind.SUBSCRIBE, Kind.READ)) {
+    @Override
+    void addClients(Workload workload) throws IOException {
+      StreamWorkloads.addStreamClients(workload);
+    }
+  },
+
+  STREAM_PIPELINE(
+      "named consumers take turns, and commit their offsets with results in queues and streams",
+      EnumSet.of(Kind.READ, Kind.PROCESS, Kind.COMMIT, Kind.ROLLBACK)) {
+    @Override
+    void addClients(Workload workload) throws IOException {
+      StreamWorkloads.addPipelineClients(workload);
+    }
   };
 
   private final String description;

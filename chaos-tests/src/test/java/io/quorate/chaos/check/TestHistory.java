@@ -314,6 +314,32 @@ final class TestHistory {
     return add(beginAck(Kind.DISCARD, channel, publisher, counter), EventType.OK);
   }
 
+  // streams
+
+  TestHistory subscribe(int channel, long offset) {
+    return add(begin(Kind.SUBSCRIBE, channel).count(offset), EventType.OK);
+  }
+
+  /** The messages have consecutive offsets. */
+  TestHistory read(int channel, long firstOffset, int publisher, int... counters) {
+    for (int i = 0; i < counters.length; i++) {
+      read(channel, firstOffset + i, value(publisher, counters[i]));
+    }
+    return this;
+  }
+
+  TestHistory read(int channel, long offset, Value value) {
+    return add(begin(Kind.READ, channel).then(EventType.OK).value(value).count(offset));
+  }
+
+  TestHistory readToEnd(int channel) {
+    return add(Event.phase(Event.READ_TO_END).on(queue).by("drain", 1, channel));
+  }
+
+  TestHistory processInTx(long transaction, long offset, EventType outcome) {
+    return addPart(transaction, begin(Kind.PROCESS, 40).tag(offset), outcome);
+  }
+
   // queues and bindings
 
   TestHistory purge(long removed) {
