@@ -49,7 +49,9 @@ final class BalanceChecker {
         .map(message -> message.exit)
         .filter(Objects::nonNull)
         .forEach(exit -> left[exit.ordinal()]++);
-    long there = messages.all().filter(message -> message.exit == null).count();
+    long there =
+        messages.all().filter(message -> message.exit == null).count()
+            + sim.streams().checker().keptRecords();
     for (SimProcess process : sim.processes()) {
       ReplicaStats stats = process.replica().stats();
       Ledger ledger = stats.ledger();

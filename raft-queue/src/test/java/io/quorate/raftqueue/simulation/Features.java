@@ -42,7 +42,8 @@ record Features(
     boolean requestTimeouts,
     boolean damagedPages,
     boolean failingDisks,
-    boolean recoveries) {
+    boolean recoveries,
+    boolean streams) {
 
   static final int MAX_BODY_BYTES = 16 << 20;
   static final int MAX_FAN_OUT = 2_000;
@@ -82,7 +83,8 @@ record Features(
         random.nextBoolean(),
         random.nextBoolean(),
         random.nextInt(4) == 0,
-        isLevel2 && random.nextInt(4) == 0);
+        isLevel2 && random.nextInt(4) == 0,
+        isLevel2 && random.nextInt(3) == 0);
   }
 
   int largestBytes() {

@@ -101,6 +101,7 @@ final class LogMutator {
                   operation.getAckBuilder().clearCause();
                 }
               });
+      case EXPECTED_OFFSET_IGNORED -> change(entry, LogMutator::clearExpectedOffsets);
       case DEDUP_OFF -> change(entry, this::renumber);
       default -> entry;
     };
@@ -125,6 +126,8 @@ final class LogMutator {
                   operation.getDeliveryWatermarkBuilder().setPosition(0);
                 }
               });
+      case CLOCK_IN_APPLY ->
+          parse(entry).toBuilder().setTimeMs(parse(entry).getTimeMs() + node).build().toByteArray();
       case REPLICA_DIVERGES -> node == 2 ? change(entry, this::loseEnqueue) : entry;
       default -> entry;
     };
@@ -180,6 +183,14 @@ final class LogMutator {
           DeliveredMessages.newBuilder()
               .setQueueId(operation.getRequeue().getQueueId())
               .addAllPositions(operation.getRequeue().getPositionsList()));
+    }
+  }
+
+  private static void clearExpectedOffsets(@Nullable Session session, Operation.Builder operation) {
+    if (operation.hasTransaction()) {
+      operation.getTransactionBuilder().getOperationsBuilderList().stream()
+          .filter(Operation.Builder::hasStoreOffset)
+          .forEach(part -> part.getStoreOffsetBuilder().clearExpectedOffset());
     }
   }
 

@@ -104,7 +104,18 @@ enum Mutation {
   /** A leader proposes operations that fit into no entry. */
   OVERSIZED_PROPOSED("bytes in flight"),
   /** Dead letters without a destination keep their numbers, and later ones cannot pass. */
-  ORPHANS_NOT_PARKED("waits behind dead letters");
+  ORPHANS_NOT_PARKED("waits behind dead letters"),
+
+  // ---- streams: SimStreams and LogMutator
+
+  /** A snapshot counts before the segments that it lists are on disk. */
+  SEGMENTS_NOT_FORCED("lacks records"),
+  /** A follower installs a snapshot, and copies its segments afterwards. */
+  SNAPSHOT_BEFORE_SEGMENTS("lacks records"),
+  /** A transaction stores its offset whichever is stored. */
+  EXPECTED_OFFSET_IGNORED("processed twice"),
+  /** Each replica gives blocks the time of its own clock. */
+  CLOCK_IN_APPLY("other records or times");
 
   private final String finding;
 
@@ -115,6 +126,10 @@ enum Mutation {
   /** A part of the text of the violation. */
   String finding() {
     return finding;
+  }
+
+  boolean isOfStreams() {
+    return compareTo(SEGMENTS_NOT_FORCED) >= 0;
   }
 
   /**
@@ -142,6 +157,8 @@ enum Mutation {
           isSmall && run.requests();
       case PURGE_RESULT_LOST, REFUSAL_FORGOTTEN -> isSmall && run.requests() && run.faults();
       case ACK_UNCHECKED, LEASE_IGNORED -> isSmall && run.faults() && run.noAckOneIn() > 1;
+      case SEGMENTS_NOT_FORCED, SNAPSHOT_BEFORE_SEGMENTS, EXPECTED_OFFSET_IGNORED, CLOCK_IN_APPLY ->
+          isSmall && run.streams() && run.faults();
       default -> isSmall;
     };
   }

@@ -14,6 +14,7 @@ import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.simulation.BalanceChecker.Exit;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class Oracle implements ApplyListener, QueueListener {
 
   private final Simulation sim;
-  private final ShardState state = new ShardState();
+  private final ShardState state;
   private final TrackedMessages messages = new TrackedMessages();
   private final FrontendPresence presence;
   private final LeaderChecker leaders;
@@ -57,6 +58,7 @@ final class Oracle implements ApplyListener, QueueListener {
 
   Oracle(Simulation sim) {
     this.sim = sim;
+    this.state = new ShardState(Pages.NONE, sim.streams().checker());
     this.presence = new FrontendPresence(sim);
     this.leaders = new LeaderChecker(sim, messages, presence);
     this.clients = new ClientChecker(sim, messages, presence, this::isClosed);

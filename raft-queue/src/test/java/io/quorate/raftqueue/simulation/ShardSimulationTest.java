@@ -38,6 +38,7 @@ class ShardSimulationTest {
     int damagedPages = 0;
     int diskFailures = 0;
     int digests = 0;
+    long recordsRead = 0;
     for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
       try (Simulation simulation = new Simulation(seed, Mutation.NONE, false)) {
         simulation.run();
@@ -46,6 +47,7 @@ class ShardSimulationTest {
         damagedPages += simulation.damagedPages();
         diskFailures += simulation.diskFailures();
         digests += simulation.digestsChecked();
+        recordsRead += simulation.streams().checker().recordsRead();
       } catch (RuntimeException | AssertionError e) {
         String finding = "seed " + seed + ": " + e.getMessage();
         System.out.println("failed: " + finding);
@@ -62,6 +64,7 @@ class ShardSimulationTest {
     assertThat(damagedPages).isGreaterThan(SEEDS / 10);
     assertThat(diskFailures).isGreaterThan(SEEDS / 100);
     assertThat(digests).isGreaterThan(SEEDS);
+    assertThat(recordsRead).isGreaterThan(100L * SEEDS);
     System.out.printf(
         "%d seeds: %d deliveries, %d damaged pages, %d failed disks%n",
         SEEDS, deliveries, damagedPages, diskFailures);

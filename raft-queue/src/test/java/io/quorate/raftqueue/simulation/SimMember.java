@@ -499,6 +499,7 @@ final class SimMember implements RaftGroup {
       return;
     }
     raft.sim().log("", "node %d installs the snapshot of %d", node.id(), snapshot.index());
+    raft.sim().streams().copy(leader.node, node);
     log.install(snapshot);
     restore(snapshot);
     raft.send(this, leader.node.id(), back -> back.answered(this, term, snapshot.index(), sentAt));

@@ -23,8 +23,10 @@ import io.quorate.raftqueue.queue.leader.FrontendRoute;
 import io.quorate.raftqueue.queue.leader.LeaderContext.Bounds;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.PageBudget;
 import io.quorate.raftqueue.shard.ReplicaServices;
+import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,6 +40,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a node: its replica of the shard, its client, its links. */
@@ -101,6 +104,12 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   @Override
   public Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner) {
     return pages.apply(snapshotFiles, owner);
+  }
+
+  @Override
+  public ReplicaStreams openStreams(
+      int shard, EventLoop owner, Supplier<ReplicaStreams.Applied> applied) {
+    return sim.streams().open(this, applied);
   }
 
   @Override
@@ -459,7 +468,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   private void learn(long change) {
     if (change > 0) {
       defined.add(change);
-      lastQueueId = change == Simulation.FIRST_QUEUES ? change + sim.features().fanOut() : change;
+      lastQueueId = change == Simulation.FIRST_QUEUES ? change + sim.unlistedQueues() : change;
     } else {
       defined.remove(-change);
     }
@@ -475,6 +484,11 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
 
   @Override
   public @Nullable QueueDefinition find(long queueId) {
+    if (sim.streams().ids().contains(queueId) && queueId <= lastQueueId) {
+      QueueRef ref = new QueueRef(queueId, SimRaft.SHARD);
+      return new QueueDefinition(
+          ref, "/", "s" + queueId, true, false, false, null, sim.streams().arguments(queueId));
+    }
     return defined.contains(queueId) || (sim.isFanOut(queueId) && queueId <= lastQueueId)
         ? new QueueDefinition(
             new QueueRef(queueId, SimRaft.SHARD),
@@ -490,6 +504,9 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
 
   @Override
   public QueueSettings settings(long queueId) {
+    if (sim.streams().ids().contains(queueId)) {
+      return sim.streams().settings(queueId);
+    }
     return defined.contains(queueId) ? sim.leaderSettings(queueId) : QueueSettings.NONE;
   }
 

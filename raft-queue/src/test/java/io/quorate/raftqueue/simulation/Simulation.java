@@ -143,7 +143,8 @@ final class Simulation implements AutoCloseable {
   private final Mutation mutation;
   private final LogMutator logMutator;
   private final LinkMutator linkMutator;
-  private final Oracle oracle = new Oracle(this);
+  private final SimStreams streams;
+  private final Oracle oracle;
   private final SimRaft raft;
   private final OtherShard otherShard = new OtherShard(this);
 
@@ -168,6 +169,10 @@ final class Simulation implements AutoCloseable {
     this.faulty = features.faults();
     this.calm = !faulty;
     this.mutation = mutation;
+    this.streams =
+        new SimStreams(
+            this, features.streams() && (mutation == Mutation.NONE || mutation.isOfStreams()));
+    this.oracle = new Oracle(this);
     this.logMutator = new LogMutator(mutation);
     this.linkMutator = new LinkMutator(mutation);
     this.tracing = tracing;
@@ -202,6 +207,7 @@ final class Simulation implements AutoCloseable {
     time.pass(500_000);
     workload.start();
     faults.start();
+    streams.start();
     FanOut fanOut = new FanOut(this);
     boolean fansOutEarly = time.oneIn(2);
     if (fansOutEarly) {
@@ -211,6 +217,7 @@ final class Simulation implements AutoCloseable {
     faulty = false;
     faults.heal();
     workload.stop();
+    streams.stop();
     time.pass(4_000_000);
     resting = true;
     workload.checkAtRest();
@@ -226,6 +233,7 @@ final class Simulation implements AutoCloseable {
       time.pass(3_000_000); // reading pages from a slow disk takes long
     }
     workload.checkDrained();
+    streams.checkAtRest();
     checkReplicas();
   }
 
@@ -310,6 +318,10 @@ final class Simulation implements AutoCloseable {
     return features;
   }
 
+  SimStreams streams() {
+    return streams;
+  }
+
   OtherShard otherShard() {
     return otherShard;
   }
@@ -372,6 +384,7 @@ final class Simulation implements AutoCloseable {
     SimProcess process = process(id);
     nodes.get(id - 1).crash();
     disks.get(id - 1).crash();
+    streams.disk(id).cutPower();
     oracle.clients().processEnded(process);
     process.ended();
   }
@@ -396,9 +409,14 @@ final class Simulation implements AutoCloseable {
 
   long declareQueue() {
     long id = catalog.stream().mapToLong(Long::longValue).max().orElse(0) + 1;
-    id += isFanOut(id) ? features.fanOut() : 0;
+    id += id == FIRST_QUEUES + 1 ? unlistedQueues() : 0;
     catalog.add(id);
     return id;
+  }
+
+  /** The queues of {@link FanOut} and the streams, which are declared with the last first queue. */
+  int unlistedQueues() {
+    return features.fanOut() + streams.ids().size();
   }
 
   void deleteQueue(long id) {

@@ -64,23 +64,28 @@ public final class MemorySegments implements Segments {
    * @throws UncheckedIOException if a block is missing or damaged
    */
   public List<Block> blocks(StreamState stream) {
+    return stream.segments().stream()
+        .flatMap(listed -> blocks(stream.id(), listed).stream())
+        .toList();
+  }
+
+  /** As {@link #blocks(StreamState)}, of one segment. */
+  public List<Block> blocks(long streamId, Segment listed) {
     List<Block> blocks = new ArrayList<>();
-    for (Segment listed : stream.segments()) {
-      ByteString file =
-          written.getOrDefault(new Name(stream.id(), listed.firstOffset()), ByteString.EMPTY);
-      Segment found = Segment.empty(listed.firstOffset());
-      try {
-        while (found.bytes() < listed.bytes()) {
-          Block block = Block.read(file.substring((int) found.bytes()));
-          blocks.add(block);
-          found = found.with(block.header());
-        }
-      } catch (Block.DamagedException e) {
-        throw new UncheckedIOException("stream %d, %s".formatted(stream.id(), listed), e);
+    ByteString file =
+        written.getOrDefault(new Name(streamId, listed.firstOffset()), ByteString.EMPTY);
+    Segment found = Segment.empty(listed.firstOffset());
+    try {
+      while (found.bytes() < listed.bytes()) {
+        Block block = Block.read(file.substring((int) found.bytes()));
+        blocks.add(block);
+        found = found.with(block.header());
       }
-      if (!found.equals(listed)) {
-        throw new AssertionError("expected %s, got %s".formatted(listed, found));
-      }
+    } catch (Block.DamagedException e) {
+      throw new UncheckedIOException("stream %d, %s".formatted(streamId, listed), e);
+    }
+    if (!found.equals(listed)) {
+      throw new AssertionError("expected %s, got %s".formatted(listed, found));
     }
     return blocks;
   }
