@@ -37,6 +37,11 @@ tests:
       - {series: 'quorate_queue_ready{job="healthy", instance="a", vhost="/", queue="archive"}', values: 5000x120}
       - {series: 'quorate_queue_consumers{job="healthy", instance="a", vhost="/", queue="archive"}', values: 0x120}
 
+      # A stream grows without consumers.
+      - {series: 'quorate_queue_ready{job="healthy", instance="a", vhost="/", queue="history"}', values: 0+100x120}
+      - {series: 'quorate_queue_consumers{job="healthy", instance="a", vhost="/", queue="history"}', values: 0x120}
+      - {series: 'quorate_stream_next_offset{job="healthy", instance="a", vhost="/", queue="history"}', values: 0+100x120}
+
       # One node can never spare one.
       - {series: 'quorate_node_reachable{job="single", instance="a", node="1"}', values: 1x120}
       - {series: 'quorate_shard_spare_replicas{job="single", instance="a", shard="0"}', values: 0x120}

@@ -147,6 +147,7 @@ groups:
           max by (job, vhost, queue) (quorate_queue_ready) > 1000
           and max by (job, vhost, queue) (quorate_queue_ready) > max by (job, vhost, queue) (quorate_queue_ready offset 15m)
           and max by (job, vhost, queue) (quorate_queue_consumers) == 0
+          unless on (job, vhost, queue) quorate_stream_next_offset
         for: 15m
         labels: {severity: warning}
         annotations:

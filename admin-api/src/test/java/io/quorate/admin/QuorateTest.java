@@ -409,7 +409,7 @@ class QuorateTest {
                 + "\"expired\":0,\"over_length\":0,\"over_delivery_limit\":0,\"refused\":0,"
                 + "\"dead_lettered\":0,\"delayed\":0,\"dead_letters\":0,\"received\":0,\"replaced\":0},"
                 + "\"stats_error\":\"\",\"policy\":\"\",\"operator_policy\":\"\",\"problem\":"
-                + "\"No consumer reads the queue. 11 messages wait.\"}");
+                + "\"No consumer reads the queue. 11 messages wait.\",\"type\":\"classic\",\"stream\":null}");
     assertThat(answer.getAsJsonArray("replicas").get(1).toString())
         .isEqualTo(
             "{\"node\":2,\"reachable\":true,\"role\":\"leader\",\"term\":1,\"commit_index\":22,"
@@ -462,8 +462,7 @@ class QuorateTest {
 
   @Test
   void invalidUsageHasExitCode2AndTheExpectedValues() {
-    assertUsage(
-        "missing command: expected cluster, node, shard, queue, exchange, binding, connection");
+    assertUsage("missing command: expected cluster, node, shard, queue, stream, exchange, binding");
     assertUsage("missing command", "queue");
     assertUsage("'lst'", "queue", "lst");
     assertUsage("Missing required parameters: 'SHARD', 'NODE'", "shard", "transfer-leader");

@@ -311,8 +311,14 @@ class NodeTest {
               "quorate_problems{kind=\"replica_failed\"} 0.0",
               "jvm_memory_used_bytes",
               "process_cpu_usage");
-      assertThat(undocumented(get("/metrics").body())).isEmpty();
       checkRabbitMqMetrics();
+
+      channel.queueDeclare("log", true, false, false, Map.of("x-queue-type", "stream"));
+      channel.basicPublish("", "log", null, body("x"));
+      channel.waitForConfirmsOrDie(30_000);
+      new CommandCalls(node).succeed("stream set-offset log slow first");
+      String lag = "quorate_stream_consumer_lag{consumer=\"slow\",queue=\"log\",vhost=\"/\"} 1.0";
+      assertThat(undocumented(metricsWith(lag))).isEmpty();
 
       System.gc(); // its metrics begin with the first collection
       // After a long collection the node does not lead for a moment, and leaves out what only

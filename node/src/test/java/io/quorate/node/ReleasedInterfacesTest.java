@@ -85,10 +85,22 @@ class ReleasedInterfacesTest {
                 .collect(Collectors.toSet());
       }
     }
-    assertThat(without(released, now)).as("removed or changed since " + release).isEmpty();
+    assertThat(without(released, now).stream().filter(line -> !isExtended(line, now)))
+        .as("removed or changed since " + release)
+        .isEmpty();
     if (ReleaseSamples.isFinal(release)) {
       assertThat(without(now, released)).as("make the samples again: they lack this").isEmpty();
     }
+  }
+
+  /**
+   * Whether a released line has changed in a way that breaks no caller: a list that was always
+   * empty has items now, or an endpoint of administrators admits a lesser tag too.
+   */
+  private static boolean isExtended(String released, Set<String> now) {
+    String start =
+        released.replaceFirst("(?<= items schemas/)Nothing$|(?<= x-tag )administrator$", "");
+    return !start.equals(released) && now.stream().anyMatch(line -> line.startsWith(start));
   }
 
   private static Set<String> without(Set<String> all, Set<String> some) {

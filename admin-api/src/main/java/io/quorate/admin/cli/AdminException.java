@@ -21,6 +21,10 @@ final class AdminException extends RuntimeException {
     return new AdminException(ExitCodes.UNREACHABLE, message);
   }
 
+  AdminException withHint(String hint) {
+    return new AdminException(exitCode, text + "; " + hint);
+  }
+
   /** One line for the user. */
   String text() {
     return text;

@@ -10,6 +10,7 @@ import com.google.protobuf.Struct;
 import io.quorate.admin.v1.Message;
 import io.quorate.admin.v1.PeekedMessage;
 import java.io.PrintWriter;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,23 +29,32 @@ final class MessageText {
   private MessageText() {}
 
   static void print(List<Message> messages, PrintWriter out) {
-    print(messages.stream().map(one -> List.of(flags(one, "redelivered"))).toList(), messages, out);
+    print(
+        messages.stream().map(one -> List.of(title(one), flags(one, "redelivered"))).toList(),
+        messages,
+        out);
   }
 
   static void printPeeked(List<PeekedMessage> messages, PrintWriter out) {
     print(
-        messages.stream()
-            .map(
-                one ->
-                    List.of(
-                        EnumNames.of(one.getState()).replace('_', ' ')
-                            + (one.hasConsumerNode() ? " at node " + one.getConsumerNode() : ""),
-                        flags(
-                            one.getMessage(),
-                            one.hasConsumerNode() ? "" : "may have been delivered")))
-            .toList(),
+        messages.stream().map(MessageText::state).toList(),
         messages.stream().map(PeekedMessage::getMessage).toList(),
         out);
+  }
+
+  private static List<String> state(PeekedMessage one) {
+    if (one.hasOffset()) {
+      return List.of("Offset " + one.getOffset(), Instant.ofEpochMilli(one.getTimeMs()).toString());
+    }
+    return List.of(
+        title(one.getMessage()),
+        EnumNames.of(one.getState()).replace('_', ' ')
+            + (one.hasConsumerNode() ? " at node " + one.getConsumerNode() : ""),
+        flags(one.getMessage(), one.hasConsumerNode() ? "" : "may have been delivered"));
+  }
+
+  private static String title(Message message) {
+    return "Message" + (message.getPosition() == 0 ? "" : " " + message.getPosition());
   }
 
   /**
@@ -65,9 +75,7 @@ final class MessageText {
     }
     for (int i = 0; i < messages.size(); i++) {
       Message message = messages.get(i);
-      List<String> head = new ArrayList<>();
-      head.add("Message" + (message.getPosition() == 0 ? "" : " " + message.getPosition()));
-      head.addAll(states.get(i));
+      List<String> head = new ArrayList<>(states.get(i));
       head.add(message.getExchange().isEmpty() ? "" : "exchange " + message.getExchange());
       head.add(message.getRoutingKey().isEmpty() ? "" : "key " + message.getRoutingKey());
       head.add(QueueCommand.count(message.getBodyBytes(), "byte"));

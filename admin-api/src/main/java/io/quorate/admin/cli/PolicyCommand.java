@@ -62,7 +62,7 @@ final class PolicyCommand extends CommandGroup {
               paramLabel = "KIND",
               defaultValue = "queues",
               description =
-                  "queues, classic_queues, quorum_queues, exchanges or all (default:"
+                  "queues, classic_queues, quorum_queues, streams, exchanges or all (default:"
                       + " ${DEFAULT-VALUE}).")
           String appliesTo,
       @Option(

@@ -22,6 +22,7 @@ import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.QueueStats;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -140,19 +141,19 @@ final class QueueCommand extends CommandGroup {
   @Command(
       name = "declare",
       description = {
-        "Declare a durable, replicated queue.",
+        "Declare a durable, replicated queue, a stream, or a super stream.",
         "One that exists with the same arguments is no error."
       },
       footer = {
         "  quorate queue declare orders",
-        "  quorate queue declare orders --argument x-max-length=100000"
-            + " --argument x-queue-type=quorum"
+        "  quorate queue declare orders --argument x-max-length=100000 --type quorum",
+        "  quorate queue declare events --type stream --argument x-max-age=7D",
+        "  quorate queue declare invoices --partitions 3"
       })
   void declare(
       @Parameters(paramLabel = "NAME", description = "Name of the queue.") String name,
       @Mixin VhostOption vhost,
-      @Option(names = "--auto-delete", description = "It is deleted with its last consumer.")
-          boolean autoDelete,
+      @Mixin Kind kind,
       @Option(names = "--argument", paramLabel = "NAME=VALUE", description = Arguments.HELP)
           @Nullable Map<String, String> arguments,
       @Option(names = "--plan", description = NodeCommand.PLAN) boolean plan) {
@@ -160,13 +161,52 @@ final class QueueCommand extends CommandGroup {
         DeclareQueueRequest.newBuilder()
             .setVhost(vhost.name)
             .setName(name)
-            .setAutoDelete(autoDelete)
-            .setArguments(Arguments.parse(arguments))
+            .setAutoDelete(kind.autoDelete)
+            .setArguments(Arguments.parse(withType(arguments, kind.type)))
+            .setPartitions(kind.partitions == null ? 0 : kind.partitions)
+            .addAllBindingKeys(kind.bindingKeys)
             .setPlan(plan)
             .build();
+    if (kind.partitions != null && kind.partitions < 1) {
+      throw invalid("invalid --partitions: expected 1 or more, got " + kind.partitions);
+    }
     DeclareQueueResponse reply = root.call(QueueServiceGrpc.getDeclareQueueMethod(), request);
     String outcome = reply.getCreated() ? " is declared" : " exists";
-    root.printLine(reply, "queue " + name + outcome + Quorate.onlyPlanned(plan));
+    String what =
+        kind.partitions == null && kind.bindingKeys.isEmpty() ? "queue " : "super stream ";
+    root.printLine(reply, what + name + outcome + Quorate.onlyPlanned(plan));
+  }
+
+  /** What is declared. */
+  static final class Kind {
+    @Option(names = "--auto-delete", description = "It is deleted with its last consumer.")
+    private boolean autoDelete;
+
+    @Option(names = "--type", paramLabel = "TYPE", description = "classic, quorum or stream.")
+    private @Nullable String type;
+
+    @Option(
+        names = "--partitions",
+        paramLabel = "N",
+        description =
+            "A super stream: the exchange NAME, and the streams NAME-0, NAME-1 and so on.")
+    private @Nullable Integer partitions;
+
+    @Option(
+        names = "--binding-keys",
+        paramLabel = "KEY",
+        split = ",",
+        description = "A super stream with the stream NAME-KEY for each key.")
+    private List<String> bindingKeys = new ArrayList<>();
+  }
+
+  private Map<String, String> withType(
+      @Nullable Map<String, String> arguments, @Nullable String type) {
+    Map<String, String> all = new LinkedHashMap<>(arguments == null ? Map.of() : arguments);
+    if (type != null && !type.equals(all.computeIfAbsent("x-queue-type", key -> type))) {
+      throw invalid("--type and the argument x-queue-type differ: expected one of them");
+    }
+    return all;
   }
 
   @Command(
@@ -180,6 +220,7 @@ final class QueueCommand extends CommandGroup {
       footer = {
         "  quorate queue peek orders",
         "  quorate queue peek orders --from end --limit 1",
+        "  quorate queue peek events --from 10m",
         "  quorate queue peek orders --output json | jq -r '.messages[].message.body'"
       })
   void peek(
@@ -190,8 +231,9 @@ final class QueueCommand extends CommandGroup {
               paramLabel = "PLACE",
               defaultValue = "front",
               description =
-                  "front: the oldest messages; end: the newest; or a position (default:"
-                      + " ${DEFAULT-VALUE}).")
+                  "front: the oldest messages; end: the newest; or a position. In a stream: an"
+                      + " offset, an age such as 10m, or a time such as 2026-03-01T09:30:00Z"
+                      + " (default: ${DEFAULT-VALUE}).")
           String from,
       @Option(
               names = "--limit",
@@ -201,15 +243,17 @@ final class QueueCommand extends CommandGroup {
           int limit) {
     requireLimit(limit);
     boolean isEnd = from.equals("end");
-    if (!isEnd && !from.equals("front") && !from.matches("[1-9]\\d{0,17}")) {
-      throw invalid("invalid --from: expected front, end or a position, got '" + from + "'");
+    if (!isEnd && !from.matches("front|first|last|next|\\d.*")) {
+      throw invalid(
+          "invalid --from: expected front, end, a position, an age or a time, got '" + from + "'");
     }
     PeekMessagesRequest.Builder request =
         PeekMessagesRequest.newBuilder()
             .setVhost(vhost.name)
             .setQueue(name)
             .setBackwards(isEnd)
-            .setPosition(isEnd || from.equals("front") ? 0 : Long.parseLong(from));
+            .setFrom(isEnd || from.equals("front") ? "" : from)
+            .setPosition(from.matches("\\d{1,18}") ? Long.parseLong(from) : 0); // for release 0.1.0
     if (!root.isJson()) {
       request.setMaxBodyBytes(MessageText.MAX_BODY_BYTES);
     }
@@ -222,7 +266,7 @@ final class QueueCommand extends CommandGroup {
         PeekMessagesResponse reply = client.call(MessageServiceGrpc.getPeekMessagesMethod(), page);
         messages.addAll(reply.getMessagesList());
         next = reply.getNextPosition();
-        request.setPosition(next);
+        request.setPosition(next).clearFrom();
       } while (next > 0 && messages.size() < limit);
     }
     if (isEnd) {
@@ -232,7 +276,9 @@ final class QueueCommand extends CommandGroup {
         PeekMessagesResponse.newBuilder().addAllMessages(messages).setNextPosition(next).build();
     root.print(all, out -> MessageText.printPeeked(messages, out));
     if (next > 0 && !isEnd) {
-      root.printNote("there are more messages; continue with --from " + next);
+      boolean isStream = !messages.isEmpty() && messages.get(0).hasOffset();
+      root.printNote(
+          "there are more messages; continue with --from " + (isStream ? next - 1 : next));
     }
   }
 

@@ -3,7 +3,9 @@ package io.quorate.admin.cli;
 import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueStats;
+import io.quorate.admin.v1.StreamStats;
 import java.io.PrintWriter;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +48,9 @@ final class QueueText {
     if (!queue.getProblem().isEmpty()) {
       out.println("Problem:   " + Table.printable(queue.getProblem()));
     }
-    if (queue.hasStats()) {
+    if (queue.hasStream()) {
+      printStream(queue.getStats(), queue.getStream(), out);
+    } else if (queue.hasStats()) {
       out.println("Ready:     " + queue.getStats().getReady());
       out.println("Unacked:   " + queue.getStats().getUnacked());
       if (queue.getStats().getDelayed() > 0) {
@@ -64,6 +68,20 @@ final class QueueText {
       out.println();
       ShardCommand.replicas(reply.getReplicasList()).print(out);
     }
+  }
+
+  private static void printStream(QueueStats stats, StreamStats stream, PrintWriter out) {
+    out.println("Messages:  " + stats.getReady());
+    if (stats.getReady() > 0) {
+      out.printf("Offsets:   %d to %d%n", stream.getFirstOffset(), stream.getNextOffset() - 1);
+      out.printf(
+          "Times:     %s to %s%n",
+          Instant.ofEpochMilli(stream.getFirstTimeMs()),
+          Instant.ofEpochMilli(stream.getLastTimeMs()));
+    }
+    out.println("Consumers: " + stats.getConsumers());
+    out.println("Bytes:     " + stats.getBytes());
+    out.println("Segments:  " + stream.getSegments());
   }
 
   /** Only what has happened: most queues keep all messages. */
@@ -95,6 +113,7 @@ final class QueueText {
 
   private static String kind(Queue queue) {
     return Stream.of(
+            queue.getType().equals("stream") ? "stream" : "",
             queue.getReplicated() ? "replicated" : "unreplicated",
             queue.getDurable() ? "durable" : "transient",
             queue.getExclusive() ? "exclusive" : "",

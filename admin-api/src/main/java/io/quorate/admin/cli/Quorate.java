@@ -71,6 +71,7 @@ public final class Quorate implements Runnable {
           NodeCommand.class,
           ShardCommand.class,
           QueueCommand.class,
+          StreamCommand.class,
           ExchangeCommand.class,
           BindingCommand.class,
           ConnectionCommand.class,
@@ -204,7 +205,7 @@ public final class Quorate implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "missing command: expected cluster, node, shard, queue, exchange, binding, connection,"
+        "missing command: expected cluster, node, shard, queue, stream, exchange, binding, connection,"
             + " channel, consumer, message, top, policy, user, vhost or definitions");
   }
 
@@ -267,12 +268,19 @@ public final class Quorate implements Runnable {
           printLine(plan, lost == null ? done.apply(plan) : "this would " + lost);
           return;
         }
-        if (lost != null && !isConfirmed(lost)) {
-          throw AdminException.failed("nothing has changed");
+        if (lost != null) {
+          confirm(options, lost);
         }
       }
       T reply = client.call(method, request.apply(false));
       printLine(reply, done.apply(reply));
+    }
+  }
+
+  /** Asks, if there is a terminal, and ends the command unless the user agrees. */
+  void confirm(Deletion options, String effect) {
+    if (!options.yes && terminal.isPresent() && !isConfirmed(effect)) {
+      throw AdminException.failed("nothing has changed");
     }
   }
 

@@ -10,6 +10,7 @@ final class RabbitMqHints {
 
   private static final Map<String, String> COMMANDS =
       Map.ofEntries(
+          Map.entry("add_super_stream", "queue declare NAME --partitions 3"),
           Map.entry("add_user", "user add NAME"),
           Map.entry("add_vhost", "vhost add NAME"),
           Map.entry("authenticate_user", "vhost list --user NAME"),
@@ -43,6 +44,8 @@ final class RabbitMqHints {
           Map.entry("list_permissions", "user list"),
           Map.entry("list_policies", "policy list"),
           Map.entry("list_queues", "queue list"),
+          Map.entry("list_stream_consumer_groups", "stream offsets NAME"),
+          Map.entry("list_stream_tracking", "stream offsets NAME"),
           Map.entry("list_topic_permissions", "user list"),
           Map.entry("list_user_limits", "user list"),
           Map.entry("list_user_permissions", "user list"),
@@ -60,6 +63,7 @@ final class RabbitMqHints {
           Map.entry("set_user_limits", "user set NAME --limit max-connections=N"),
           Map.entry("set_user_tags", "user set NAME --tag TAG"),
           Map.entry("set_vhost_limits", "vhost add NAME --limit max-queues=N"),
+          Map.entry("stream_status", "queue show NAME"),
           Map.entry("status", "cluster status"));
 
   private RabbitMqHints() {}

@@ -22,7 +22,8 @@ final class Watch implements IExecutionStrategy {
   static final Duration DEFAULT = Duration.ofSeconds(2);
 
   /** Commands that change nothing. */
-  private static final Set<String> WATCHED = Set.of("list", "show", "status", "peek", "top");
+  private static final Set<String> WATCHED =
+      Set.of("list", "show", "status", "peek", "offsets", "top");
 
   /** Moves to the first line and clears the rest. */
   private static final String CLEAR = "\033[H\033[J";

@@ -37,7 +37,7 @@ public record QueueItem(
    */
   public Map<String, Object> newArguments(@Nullable String defaultType) {
     Map<String, Object> typed = new LinkedHashMap<>(arguments);
-    if (isClassic && "quorum".equals(defaultType)) {
+    if (isClassic && defaultType != null && !defaultType.equals("classic")) {
       typed.putIfAbsent(QUEUE_TYPE, "classic");
     }
     return typed;

@@ -96,6 +96,7 @@ public final class AdminServer implements AutoCloseable {
             new MessageServiceImpl(replies, services),
             new ShardServiceImpl(replies, services),
             new QueueServiceImpl(replies, services),
+            new StreamServiceImpl(replies, services),
             new ExchangeServiceImpl(replies, services),
             new ClientServiceImpl(replies, services))
         .map(service -> ServerInterceptors.interceptForward(service, interceptors))

@@ -68,8 +68,8 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
                   max == 0 ? PAGE_SIZE : max,
                   bodyBytes);
           String vhost = Replies.vhost(request.getVhost());
-          return messages
-              .peek(call.asClient(vhost), vhost, request.getQueue(), options)
+          return services.stream(call.asClient(vhost), vhost, request.getQueue())
+              .peek(request.getFrom(), options)
               .thenApply(
                   page ->
                       PeekMessagesResponse.newBuilder()
@@ -217,6 +217,9 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
                 });
     if (peeked.getConsumerNode() != 0) {
       message.setConsumerNode(peeked.getConsumerNode());
+    }
+    if (peeked.hasOffset()) {
+      message.setOffset(peeked.getOffset()).setTimeMs(peeked.getTimeMs());
     }
     return message.build();
   }

@@ -8,6 +8,7 @@ import io.quorate.admin.service.QueueProblem;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.SuperStreamChanges;
 import io.quorate.admin.v1.DeclareQueueRequest;
 import io.quorate.admin.v1.DeclareQueueResponse;
 import io.quorate.admin.v1.DeleteQueueRequest;
@@ -104,12 +105,27 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
         call -> {
           String vhost = Replies.vhost(request.getVhost());
           Map<String, Object> arguments = Structs.toMap(request.getArguments());
-          return services
-              .operations(call.asClient(vhost), vhost, request.getPlan())
-              .putQueue(
-                  new NewQueue(request.getName(), true, false, request.getAutoDelete(), arguments))
+          return declare(call.asClient(vhost), vhost, request, arguments)
               .thenApply(isNew -> DeclareQueueResponse.newBuilder().setCreated(isNew).build());
         });
+  }
+
+  private CompletableFuture<Boolean> declare(
+      UserDefinition user,
+      String vhost,
+      DeclareQueueRequest request,
+      Map<String, Object> arguments) {
+    String name = request.getName();
+    if (request.getPartitions() == 0 && request.getBindingKeysCount() == 0) {
+      return services
+          .operations(user, vhost, request.getPlan())
+          .putQueue(new NewQueue(name, true, false, request.getAutoDelete(), arguments));
+    } else if (request.getAutoDelete()) {
+      throw Replies.invalid("invalid auto_delete: expected false for a super stream");
+    }
+    return new SuperStreamChanges(services, user, vhost, name)
+        .declare(
+            request.getPartitions(), request.getBindingKeysList(), arguments, request.getPlan());
   }
 
   @Override
@@ -205,6 +221,11 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
 
   private static long ready(QueueStatsCollector.Figures queue) {
     QueueStats known = queue.stats();
+    if (queue.queue().isStream()) {
+      throw Status.FAILED_PRECONDITION
+          .withDescription("a stream cannot be purged; use 'quorate stream trim'")
+          .asRuntimeException();
+    }
     if (known == null) {
       throw Status.UNAVAILABLE.withDescription(queue.problem()).asRuntimeException();
     }
@@ -264,6 +285,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
             .setVhost(queue.vhost())
             .setName(queue.name())
             .setId(queue.ref().id())
+            .setType(queue.type())
             .setDurable(queue.durable())
             .setExclusive(queue.exclusive())
             .setAutoDelete(queue.autoDelete())
@@ -277,6 +299,9 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
     }
     if (figures.leader() != null) {
       result.setLeader(figures.leader());
+    }
+    if (figures.stream() != null) {
+      result.setStream(StreamServiceImpl.toMessage(figures.stream()));
     }
     QueueStats counts = figures.stats();
     if (counts != null) {

@@ -15,10 +15,7 @@ final class FeatureResource implements Routes.Resource {
 
   record NothingView() {}
 
-  /**
-   * What clients ask for before they use a feature. Quorate has no streams, but NServiceBus takes
-   * {@code stream_queue} as the sign of a release with quorum queues that dead-letter safely.
-   */
+  /** What clients ask for before they use a feature. */
   private static final List<String> ENABLED =
       List.of(
           "detailed_queues_endpoint",
@@ -33,7 +30,10 @@ final class FeatureResource implements Routes.Resource {
           "rabbitmq_4.0.0",
           "rabbitmq_4.1.0",
           "rabbitmq_4.2.0",
+          "stream_filtering",
           "stream_queue",
+          "stream_sac_coordinator_unblock_group",
+          "stream_single_active_consumer",
           "user_limits",
           "virtual_host_metadata");
 
@@ -52,9 +52,6 @@ final class FeatureResource implements Routes.Resource {
           "rabbit_exchange_type_local_random",
           "rabbit_mqtt_qos0_queue",
           "restart_streams",
-          "stream_filtering",
-          "stream_sac_coordinator_unblock_group",
-          "stream_single_active_consumer",
           "stream_update_config_command",
           "tracking_records_in_ets");
 
@@ -66,10 +63,7 @@ final class FeatureResource implements Routes.Resource {
           "/federation-links",
           "/federation-links/:vhost",
           "/shovels",
-          "/shovels/:vhost",
-          "/stream/connections",
-          "/stream/consumers",
-          "/stream/publishers");
+          "/shovels/:vhost");
 
   @Override
   public void addTo(Routes routes) {

@@ -50,10 +50,13 @@ record MessageResource(Services services) implements Routes.Resource {
   record MessagesView(List<Peeked> messages, @Nullable Long next) {}
 
   /**
+   * @param offset null unless it is in a stream; {@code appendedAt} too, which is in milliseconds
    * @param holder null unless a consumer has the message
    */
   record Peeked(
       long position,
+      @Nullable Long offset,
+      @Nullable Long appendedAt,
       String state,
       @Json.Inline @Nullable Holder holder,
       boolean redelivered,
@@ -83,6 +86,7 @@ record MessageResource(Services services) implements Routes.Resource {
             MANAGEMENT,
             "reads messages and leaves them in the queue")
         .query("position integer", "backwards boolean", "count integer", "body_bytes integer")
+        .query("from string")
         .oneLater(MessagesView.class, this::peek);
     routes
         .post(
@@ -120,9 +124,8 @@ record MessageResource(Services services) implements Routes.Resource {
             isBackwards,
             (int) Math.max(1, Math.min(MAX_PAGE, number(call, "count", 100))),
             (int) Math.min(Integer.MAX_VALUE, number(call, "body_bytes", BODY_BYTES)));
-    return services
-        .messages()
-        .peek(call.user(), call.vhost(), call.path("queue"), options)
+    return services.stream(call.user(), call.vhost(), call.path("queue"))
+        .peek(call.query().getOrDefault("from", ""), options)
         .thenApply(
             page ->
                 new MessagesView(
@@ -151,6 +154,8 @@ record MessageResource(Services services) implements Routes.Resource {
     ByteString text = body.size() < peeked.getBodyBytes() ? withoutCutCharacter(body) : body;
     return new Peeked(
         delivery.getPosition(),
+        peeked.hasOffset() ? peeked.getOffset() : null,
+        peeked.hasOffset() ? peeked.getTimeMs() : null,
         peeked.getState().name().toLowerCase(Locale.ROOT),
         node == 0
             ? null

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -38,14 +39,26 @@ record QueueResource(Services services, History history) implements Routes.Resou
       @Json.Inline QueueView queue,
       @Nullable List<ConsumerView> consumerDetails,
       @Nullable String singleActiveConsumerTag,
-      @Nullable String exclusiveConsumerTag) {
+      @Nullable String exclusiveConsumerTag,
+      @Nullable Map<String, Integer> readers) {
 
     static Queue of(QueueView queue, List<ConsumerView> consumers) {
       return new Queue(
           queue,
           consumers,
           tag(consumers, one -> one.activityStatus().equals(ConsumerView.SINGLE_ACTIVE)),
-          tag(consumers, ConsumerView::exclusive));
+          tag(consumers, ConsumerView::exclusive),
+          queue.type().equals("stream") ? readers(queue, consumers) : null);
+    }
+
+    /** The consumers of a stream, by their node. */
+    private static Map<String, Integer> readers(QueueView stream, List<ConsumerView> consumers) {
+      Map<String, Integer> readers = new TreeMap<>();
+      if (stream.replicas() != null) {
+        stream.replicas().members().forEach(node -> readers.put(node, 0));
+      }
+      consumers.forEach(one -> readers.merge(one.channelDetails().node(), 1, Integer::sum));
+      return readers;
     }
 
     private static @Nullable String tag(List<ConsumerView> all, Predicate<ConsumerView> isMeant) {
@@ -174,7 +187,8 @@ record QueueResource(Services services, History history) implements Routes.Resou
   private CompletableFuture<List<ConsumerView>> consumers(
       Call call, QueueStatsCollector.Figures one) {
     boolean isWanted =
-        Stream.of("consumer_details", "single_active", "exclusive_").anyMatch(call::wants);
+        Stream.of("consumer_details", "single_active", "exclusive_", "readers")
+            .anyMatch(call::wants);
     return !isWanted || (one.stats() != null && one.stats().consumers() == 0)
         ? completedFuture(List.of())
         : services.clients().consumersOf(call.user(), one.queue(), call.statsMs());

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueDetails;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.StreamStats;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param node of its leader; empty without one
  * @param storage null if the leader does not tell
+ * @param stream null unless it is one
  * @param dropped messages that it did not keep since it was declared
  * @param replicas null for a queue in the memory of one node
  */
@@ -54,6 +56,7 @@ record QueueView(
     long messageBytes,
     long memory,
     @Json.Inline @Nullable Storage storage,
+    @Json.Inline @Nullable Offsets stream,
     Map<String, Object> messageStats,
     Dropped dropped,
     @Nullable String policy,
@@ -86,6 +89,22 @@ record QueueView(
       long refused,
       long deadLettered,
       long replaced) {}
+
+  /** Times are in milliseconds since 1970, and 0 in an empty stream. */
+  record Offsets(
+      int segments, long firstOffset, long nextOffset, long firstAppendedAt, long lastAppendedAt) {
+
+    static @Nullable Offsets of(@Nullable StreamStats stats) {
+      return stats == null
+          ? null
+          : new Offsets(
+              stats.segments(),
+              stats.firstOffset(),
+              stats.nextOffset(),
+              stats.firstTimeMs(),
+              stats.lastTimeMs());
+    }
+  }
 
   record Replicas(String leader, List<String> members, List<String> online) {}
 
@@ -147,6 +166,7 @@ record QueueView(
           stats.payload(),
           stats.memory(),
           storage(queue, stats),
+          Offsets.of(figures.stream()),
           MessageStats.describe(MessageStats.ofQueue(stats), rates, series),
           new Dropped(
               lost.expired(),
@@ -164,7 +184,7 @@ record QueueView(
 
     private @Nullable Storage storage(QueueDefinition queue, QueueStats stats) {
       QueueDetails details = stats.details();
-      if (details == null) {
+      if (details == null || queue.isStream()) {
         return null;
       }
       boolean isStored = queue.ref().replicated();

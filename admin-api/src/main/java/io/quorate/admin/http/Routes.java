@@ -49,6 +49,7 @@ final class Routes {
             new HealthResource(services, node, tls),
             new ParameterResource(services, node),
             new QueueResource(services, history),
+            new StreamResource(services),
             new ExchangeResource(),
             new BindingResource(),
             new ClientResource(services),

@@ -2,8 +2,10 @@ package io.quorate.admin.service;
 
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,9 +45,13 @@ public record ConnectionView(
 
   static ConnectionView of(String node, ClientConnection connection) {
     List<String> queues =
-        connection.channels().stream()
-            .flatMap(channel -> channel.consumers().stream())
-            .map(ClientConsumer::queue)
+        Stream.concat(
+                connection.channels().stream()
+                    .flatMap(channel -> channel.consumers().stream())
+                    .map(ClientConsumer::queue),
+                Stream.ofNullable(connection.stream())
+                    .flatMap(client -> client.subscriptions().stream())
+                    .map(StreamSubscription::stream))
             .distinct()
             .sorted()
             .toList();

@@ -5,6 +5,8 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
+import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +77,37 @@ public record ConsumerView(
         consumer.arguments(),
         new QueueName(consumer.queue(), vhost),
         channel);
+  }
+
+  /** A subscription of the stream protocol, which has no channels and no ids of consumers. */
+  static ConsumerView of(
+      int node, String nodeName, ClientConnection connection, StreamSubscription subscription) {
+    Map<String, @Nullable Object> arguments = new HashMap<>(subscription.properties());
+    if (subscription.isActive()) {
+      arguments.put("x-stream-offset-now", subscription.offset() + 1); // as consumers of AMQP
+    }
+    return new ConsumerView(
+        node + "/" + connection.name() + "/" + subscription.id(),
+        "stream.subid-" + subscription.id(),
+        subscription.isActive(),
+        subscription.activity(),
+        false,
+        false,
+        0,
+        0,
+        null,
+        0,
+        arguments,
+        new QueueName(subscription.stream(), connection.vhost()),
+        new ChannelDetails(
+            connection.name(),
+            0,
+            connection.user(),
+            nodeName,
+            connection.name(),
+            connection.clientProperties().get("connection_name"),
+            connection.peerHost(),
+            connection.peerPort()));
   }
 
   /**

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.service.NodeReports.Reporter;
 import io.quorate.raftqueue.api.MessageCounts;
+import io.quorate.raftqueue.api.admin.ClientConnections;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import java.util.HashMap;
 import java.util.List;
@@ -43,6 +44,12 @@ public final class LocalReports {
                 new Reporter<>(
                     NodeReports.CONSUMERS,
                     only -> ofConnections((name, one) -> consumers(name, one, only))),
+                new Reporter<>(
+                    NodeReports.STREAM_PUBLISHERS,
+                    details -> ofConnections(StreamClients::publishersOf)),
+                new Reporter<>(
+                    NodeReports.STREAM_CONSUMERS,
+                    details -> ofConnections(StreamClients::consumersOf)),
                 new Reporter<>(NodeReports.CLOSE, this::close)));
   }
 
@@ -89,6 +96,12 @@ public final class LocalReports {
   private Stream<ConsumerView> consumers(
       String name, ClientConnection connection, Map<String, String> only) {
     int id = services.status().nodeId();
+    ClientConnections.StreamClient client = connection.stream();
+    if (client != null) {
+      return client.subscriptions().stream()
+          .filter(one -> only.getOrDefault("queue", one.stream()).equals(one.stream()))
+          .map(one -> ConsumerView.of(id, name, connection, one));
+    }
     return connection.channels().stream()
         .flatMap(
             channel -> {

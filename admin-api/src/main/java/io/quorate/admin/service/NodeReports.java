@@ -4,6 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.reflect.TypeToken;
 import com.google.protobuf.ByteString;
+import io.quorate.admin.service.StreamClients.StreamConsumerView;
+import io.quorate.admin.service.StreamClients.StreamPublisherView;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -57,6 +59,11 @@ public final class NodeReports {
       new Kind<>("channels", new TypeToken<List<ChannelView>>() {});
   static final Kind<List<ConsumerView>> CONSUMERS =
       new Kind<>("consumers", new TypeToken<List<ConsumerView>>() {});
+
+  static final Kind<List<StreamPublisherView>> STREAM_PUBLISHERS =
+      new Kind<>("stream-publishers", new TypeToken<List<StreamPublisherView>>() {});
+  static final Kind<List<StreamConsumerView>> STREAM_CONSUMERS =
+      new Kind<>("stream-consumers", new TypeToken<List<StreamConsumerView>>() {});
 
   /** Closes the connection {@code name} with a {@code reason}; replies whether it was open. */
   static final Kind<Boolean> CLOSE = new Kind<>("close", TypeToken.get(Boolean.class));

@@ -27,6 +27,8 @@ public final class QueueProblem {
     QueueStats stats = queue.stats();
     if (stats == null) {
       return "It cannot be used: " + queue.problem() + ".";
+    } else if (queue.queue().isStream()) {
+      return ""; // its messages are meant to stay
     }
     List<String> problems = new ArrayList<>();
     String waiting = stats.ready() > 0 ? " %s.".formatted(waiting(stats.ready())) : "";

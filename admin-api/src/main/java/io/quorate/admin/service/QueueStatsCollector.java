@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.StreamStats;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,10 +34,13 @@ public final class QueueStatsCollector {
    * @param problem why there are no statistics; empty if there are
    */
   public record Figures(
-      QueueDefinition queue,
-      @Nullable Integer leader,
-      @Nullable QueueStats stats,
-      String problem) {}
+      QueueDefinition queue, @Nullable Integer leader, @Nullable QueueStats stats, String problem) {
+
+    /** Null unless it is a stream with statistics. */
+    public @Nullable StreamStats stream() {
+      return stats == null || stats.details() == null ? null : stats.details().stream();
+    }
+  }
 
   /** Maximum concurrent queries of one call to one shard. */
   static final int QUERIES_PER_SHARD = 16;

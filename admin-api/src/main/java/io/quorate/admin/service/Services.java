@@ -88,12 +88,20 @@ public record Services(
    * @throws RefusedException ACCESS_REFUSED if the user has no permissions in it
    */
   public VhostOperations operations(UserDefinition user, String vhost, boolean isPlan) {
+    return new VhostOperations(
+        broker, access(user, vhost), vhost, null, change -> changes().make(change, isPlan));
+  }
+
+  Access access(UserDefinition user, String vhost) {
     Access access = Access.of(catalog(), user, vhost);
     if (access == null) {
       throw Right.refuseVhost(user, vhost);
     }
-    return new VhostOperations(
-        broker, access, vhost, null, change -> changes().make(change, isPlan));
+    return access;
+  }
+
+  public StreamOperations stream(UserDefinition user, String vhost, String name) {
+    return new StreamOperations(this, user, vhost, name);
   }
 
   public List<QueueDefinition> queuesVisibleTo(UserDefinition user) {

@@ -11,6 +11,7 @@ import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.ShardServiceGrpc;
+import io.quorate.admin.v1.StreamServiceGrpc;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +29,8 @@ class AuthorizationTest {
                     MessageServiceGrpc.getServiceDescriptor(),
                     PolicyServiceGrpc.getServiceDescriptor(),
                     QueueServiceGrpc.getServiceDescriptor(),
-                    ShardServiceGrpc.getServiceDescriptor())
+                    ShardServiceGrpc.getServiceDescriptor(),
+                    StreamServiceGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .map(method -> method.getFullMethodName().replace("quorate.admin.v1.", "")))
         .containsExactlyInAnyOrderElementsOf(Authorization.RIGHTS.keySet());

@@ -1,6 +1,7 @@
 package io.quorate.frontend.core;
 
 import com.google.protobuf.ByteString;
+import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicPublish;
@@ -14,6 +15,7 @@ import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
@@ -25,10 +27,12 @@ import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayList;
@@ -36,8 +40,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Publishes and gets messages without a connection, by the rules of clients. Thread-safe. */
 public final class AdminMessages implements Messages {
@@ -52,10 +58,12 @@ public final class AdminMessages implements Messages {
   private final int maxBodyBytes;
   private final int maxPropertyBytes;
   private final Transformations transformations;
+  private final StreamPages streamPages;
 
   public AdminMessages(Broker broker, SettingValues settings) {
     this.broker = broker;
     this.settings = settings;
+    this.streamPages = new StreamPages(broker, ForkJoinPool.commonPool());
     this.maxBodyBytes = settings.size(AmqpSettings.MAX_MESSAGE);
     this.maxPropertyBytes = settings.size(AmqpSettings.FRAME_MAX) - FRAME_OVERHEAD;
     this.transformations = new Transformations(settings.size(AmqpSettings.TRANSFORM_MAX_BYTES));
@@ -275,12 +283,20 @@ public final class AdminMessages implements Messages {
     return refusing(
         () ->
             find(user, vhost, queue)
-                .thenCompose(found -> broker.peek(found.ref(), options))
-                .thenApply(
-                    page ->
-                        new PeekResult(
-                            page.messages().stream().map(AdminMessages::convert).toList(),
-                            page.next())));
+                .thenCompose(
+                    found ->
+                        found.isStream()
+                            ? streamPages.peek(found, options)
+                            : peek(found, options)));
+  }
+
+  private CompletableFuture<PeekResult> peek(QueueDefinition queue, PeekOptions options) {
+    return broker
+        .peek(queue.ref(), options)
+        .thenApply(
+            page ->
+                new PeekResult(
+                    page.messages().stream().map(AdminMessages::convert).toList(), page.next()));
   }
 
   private static PeekedMessage convert(PeekedMessage message) {
@@ -300,6 +316,58 @@ public final class AdminMessages implements Messages {
   @Override
   public Map<String, Object> properties(Message message) {
     return PropertyNames.decode(BasicFormat.properties(message));
+  }
+
+  // ---- replay
+
+  @Override
+  public CompletableFuture<Replayed> replay(
+      UserDefinition user, QueueDefinition stream, long from, long before, String queue) {
+    String vhost = stream.vhost();
+    return refusing(
+        () -> {
+          Access access = access(user, vhost);
+          access.readQueue(stream.name());
+          access.publish(""); // as a client sends to a queue
+          return broker
+              .find(
+                  () -> broker.catalog().queue(vhost, queue),
+                  () -> RefusedException.noQueue(queue, vhost))
+              .thenCompose(
+                  target ->
+                      streamPages
+                          .read(stream, from, before, StreamPages.MAX_MESSAGES)
+                          .thenCompose(
+                              page -> commit(page, ExclusiveAccess.require(target, null))));
+        });
+  }
+
+  /** A transaction, so that a full queue leaves no doubt about where to continue. */
+  private CompletableFuture<Replayed> commit(StreamPages.Page page, QueueDefinition queue) {
+    List<QueueRef> queues = List.of(queue.ref());
+    Replayed done = new Replayed(page.entries().size(), page.next());
+    if (page.entries().isEmpty()) {
+      return CompletableFuture.completedFuture(done);
+    } else if (!broker.isWritable(queues)) {
+      throw blocked();
+    }
+    List<Commit.Publish> messages =
+        page.entries().stream()
+            .map(one -> new Commit.Publish(one.message(), replayOptions(one.message()), queues))
+            .toList();
+    return broker.commit(new Commit(messages, List.of())).thenApply(committed -> done);
+  }
+
+  /** As for a dead letter: its priority and its group count again, its times and its number not. */
+  private static PublishOptions replayOptions(Message stored) {
+    BasicProperties properties = BasicFormat.properties(BasicFormat.convert(stored));
+    Map<String, @Nullable Object> headers = properties.headers();
+    return new PublishOptions(
+        QueueSettings.UNLIMITED,
+        0,
+        Objects.requireNonNullElse(properties.priority(), -1),
+        null,
+        PublishOptions.group(headers == null ? null : headers.get(PublishOptions.GROUP)));
   }
 
   // ---- in general

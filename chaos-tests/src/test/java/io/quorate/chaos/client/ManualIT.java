@@ -54,6 +54,11 @@ class ManualIT {
   }
 
   @Test
+  void aStreamIsReadFromAnAge(Cluster cluster) throws IOException {
+    assertThat(runCommands("streams", cluster)).contains("Offset 0, ", "hello");
+  }
+
+  @Test
   void theChecklistLimitsAVirtualHost(Cluster cluster) throws IOException {
     runCommands("production", cluster);
     assertThat(shell("quorate policy list", cluster)).contains("accounting", "reject-publish");

@@ -59,6 +59,7 @@ public final class QueueMetrics implements AutoCloseable {
   private final int limit;
   private final List<Figure> figures = new ArrayList<>();
   private final MultiGauge dropped;
+  private final StreamMetrics streams;
 
   /** By the name of the reason. */
   private final Map<String, ToDoubleFunction<QueueStats>> reasons =
@@ -99,6 +100,7 @@ public final class QueueMetrics implements AutoCloseable {
     this.status = status;
     this.registry = registry;
     this.limit = limit;
+    this.streams = new StreamMetrics(broker, registry, limit);
     add("ready", "Messages that wait for a consumer", false, QueueStats::ready);
     add("unacked", "Messages that are delivered, not yet acknowledged", false, QueueStats::unacked);
     add("consumers", "Consumers", false, QueueStats::consumers);
@@ -152,8 +154,9 @@ public final class QueueMetrics implements AutoCloseable {
             .filter(queue -> led.contains(queue.ref().shard()))
             .toList();
     queues = local.size();
-    List<Map.Entry<QueueDefinition, QueueStats>> longest =
-        results.entrySet().stream().sorted(LONGEST_FIRST).limit(limit).toList();
+    List<Map.Entry<QueueDefinition, QueueStats>> longest = new ArrayList<>(longest(true));
+    streams.round(longest.stream().map(Map.Entry::getKey).toList());
+    longest.addAll(longest(false));
     // A concurrent scrape would have duplicate rows: see NodeMetrics.page.
     synchronized (registry) {
       figures.forEach(figure -> fill(figure, longest));
@@ -174,6 +177,15 @@ public final class QueueMetrics implements AutoCloseable {
                 }
               });
     }
+  }
+
+  /** Streams have places of their own: they keep their messages, so they would take all. */
+  private List<Map.Entry<QueueDefinition, QueueStats>> longest(boolean ofStreams) {
+    return results.entrySet().stream()
+        .filter(entry -> entry.getKey().isStream() == ofStreams)
+        .sorted(LONGEST_FIRST)
+        .limit(limit)
+        .toList();
   }
 
   /** With the shard of this node's unreplicated queues. */
@@ -240,7 +252,7 @@ public final class QueueMetrics implements AutoCloseable {
     figure.gauge().register(rows, true);
   }
 
-  private static Tags tags(QueueDefinition queue) {
+  static Tags tags(QueueDefinition queue) {
     return Tags.of("vhost", queue.vhost(), "queue", queue.name());
   }
 

@@ -78,9 +78,23 @@ public interface Messages {
       Release release,
       BooleanSupplier isAwaited);
 
-  /** As {@link Broker#peek}. */
+  /** As {@link Broker#peek}. Also reads streams: a position is then the offset plus one. */
   CompletableFuture<PeekResult> peek(
       UserDefinition user, String vhost, String queue, PeekOptions options);
+
+  /**
+   * @param next the offset at which the rest of the range begins
+   */
+  record Replayed(int messages, long next) {}
+
+  /**
+   * Sends the first messages of a range of a stream to a queue, all or none, as they are stored.
+   *
+   * @param before the first offset after the range; not beyond the end of the stream. An empty
+   *     range only checks the rights and the queue
+   */
+  CompletableFuture<Replayed> replay(
+      UserDefinition user, QueueDefinition stream, long from, long before, String queue);
 
   /**
    * @param nanos the shortest time of ten runs

@@ -34,7 +34,7 @@ public final class SuperStreams {
 
   private static final Map<String, Object> MARK = Map.of("x-super-stream", true);
   private static final String ORDER = "x-stream-partition-order";
-  private static final int MAX_PARTITIONS = 1_000;
+  public static final int MAX_PARTITIONS = 1_000;
 
   private final Broker broker;
   private final Catalog catalog;

@@ -1,0 +1,309 @@
+package io.quorate.admin.service;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.PeekResult;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.StreamFilter;
+import io.quorate.raftqueue.api.StreamRead;
+import io.quorate.raftqueue.api.StreamStart;
+import io.quorate.raftqueue.api.StreamStats;
+import io.quorate.raftqueue.api.StreamTracking;
+import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.VhostOperations;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a user does with one stream: its offsets, trimming, reading and replay. Places are written
+ * as {@link StreamPlace} reads them. Refusals are thrown at once, or fail the future.
+ */
+public record StreamOperations(Services services, UserDefinition user, String vhost, String name) {
+
+  /**
+   * The consumers of a name.
+   *
+   * @param offset of the last message that they have processed; null if none is stored
+   * @param lag the messages after that offset
+   * @param members how many are connected as a group
+   */
+  public record NamedConsumer(
+      String name, @Nullable Long offset, @Nullable Long lag, int members) {}
+
+  /**
+   * @param from the offset of the first message
+   * @param before the offset after the last one
+   */
+  public record Range(long from, long before) {}
+
+  public record Replay(long messages, Range rest) {}
+
+  private static final StreamRead.Options ONE_BLOCK =
+      new StreamRead.Options(1, StreamFilter.ALL, false);
+
+  // ---- offsets
+
+  /** For a user who sees the virtual host. */
+  public CompletableFuture<StreamTracking> tracking() {
+    Right.requireVisible(user, vhost);
+    return find().thenCompose(stream -> streams().tracking(stream.ref()));
+  }
+
+  /** Sorted by name. */
+  public static List<NamedConsumer> consumersOf(StreamTracking tracking) {
+    Map<String, Integer> members = new HashMap<>();
+    tracking.members().forEach(member -> members.merge(member.group(), 1, Integer::sum));
+    Set<String> names = new TreeSet<>(tracking.offsets().keySet());
+    names.addAll(members.keySet());
+    return names.stream()
+        .map(
+            name -> {
+              Long offset = tracking.offsets().get(name);
+              Long lag = offset == null ? null : tracking.stats().lag(offset);
+              return new NamedConsumer(name, offset, lag, members.getOrDefault(name, 0));
+            })
+        .toList();
+  }
+
+  /**
+   * Stores an offset, and completes with it.
+   *
+   * @param place a number is stored as it is; with another place the consumer continues there
+   */
+  public CompletableFuture<NamedConsumer> setOffset(String consumer, String place, boolean isPlan) {
+    int bytes = consumer.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes < 1 || bytes > Streams.MAX_NAME_BYTES) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid name of a consumer: expected 1 to %d bytes, got %d"
+              .formatted(Streams.MAX_NAME_BYTES, bytes));
+    }
+    StreamStart start = parse(place);
+    return readable()
+        .thenCompose(
+            stream ->
+                streams()
+                    .tracking(stream.ref())
+                    .thenCompose(
+                        tracking ->
+                            offsetToStore(stream, tracking, consumer, start)
+                                .thenCompose(offset -> store(stream, consumer, offset, isPlan))
+                                .thenApply(
+                                    offset ->
+                                        new NamedConsumer(
+                                            consumer, offset, tracking.stats().lag(offset), 0))));
+  }
+
+  private CompletableFuture<Long> offsetToStore(
+      QueueDefinition stream, StreamTracking tracking, String consumer, StreamStart start) {
+    if (tracking.members().stream().anyMatch(member -> member.group().equals(consumer))) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "consumer '%s' is connected and would overwrite the offset; stop it first"
+              .formatted(consumer));
+    } else if (start.kind() != StreamStart.Kind.OFFSET) {
+      return offsetOf(stream, start, tracking.stats()).thenApply(offset -> offset - 1);
+    } else if (start.value() >= tracking.stats().nextOffset()) {
+      throw beyondEnd(start, "less than", tracking.stats());
+    }
+    return completedFuture(start.value());
+  }
+
+  private CompletableFuture<Long> store(
+      QueueDefinition stream, String consumer, long offset, boolean isPlan) {
+    if (isPlan) {
+      return completedFuture(offset);
+    }
+    CompletableFuture<Outcome> stored = new CompletableFuture<>();
+    streams().storeOffset(stream.ref(), consumer, offset, true, stored::complete);
+    return stored.thenCompose(
+        outcome ->
+            outcome == Outcome.ACCEPTED
+                ? completedFuture(offset)
+                : RefusedException.future(
+                    Reason.UNAVAILABLE, "the stream did not confirm the offset; try again"));
+  }
+
+  // ---- messages
+
+  /** Removes the messages before a place. That needs the right to delete the stream. */
+  public CompletableFuture<Range> trim(String before, boolean isPlan) {
+    StreamStart end = parse(before);
+    return operations()
+        .deletableQueue(name)
+        .thenCompose(allowed -> find())
+        .thenCompose(
+            stream ->
+                range(stream, StreamStart.FIRST, end, true)
+                    .thenCompose(
+                        range ->
+                            isPlan
+                                ? completedFuture(range)
+                                : streams()
+                                    .trim(stream.ref(), range.before())
+                                    .thenApply(done -> range)));
+  }
+
+  /**
+   * As {@link Messages#peek}, which also reads queues.
+   *
+   * @param from takes the place of the position for a stream; empty without one. A number is left
+   *     to the position if the name is that of a queue
+   */
+  public CompletableFuture<PeekResult> peek(String from, PeekOptions options) {
+    if (from.isEmpty()) {
+      return services.messages().peek(user, vhost, name, options);
+    }
+    StreamStart start = parse(from);
+    return operations()
+        .readableQueue(name)
+        .thenCompose(
+            queue ->
+                !queue.isStream() && start.kind() == StreamStart.Kind.OFFSET
+                    ? completedFuture(start.value())
+                    : range(requireStream(queue), start, StreamStart.NEXT, false)
+                        .thenApply(range -> range.from() + 1))
+        .thenCompose(
+            position ->
+                peek(
+                    "",
+                    new PeekOptions(
+                        position,
+                        options.backwards(),
+                        options.maxMessages(),
+                        options.maxBodyBytes())));
+  }
+
+  /** Sends the first messages of a range to a queue; a plan counts all of them. */
+  public CompletableFuture<Replay> replay(
+      String from, String before, String queue, boolean isPlan) {
+    StreamStart start = parse(from);
+    StreamStart end = parse(before);
+    return readable()
+        .thenCompose(
+            stream ->
+                range(stream, start, end, false)
+                    .thenCompose(range -> replay(stream, range, queue, isPlan)));
+  }
+
+  private CompletableFuture<Replay> replay(
+      QueueDefinition stream, Range range, String queue, boolean isPlan) {
+    return services
+        .messages()
+        .replay(user, stream, range.from(), isPlan ? range.from() : range.before(), queue)
+        .thenApply(
+            sent ->
+                new Replay(
+                    isPlan ? range.before() - range.from() : sent.messages(),
+                    new Range(sent.next(), range.before())));
+  }
+
+  /**
+   * @param isStrict whether an end beyond the stream is refused: it may be a typing error
+   */
+  private CompletableFuture<Range> range(
+      QueueDefinition stream, StreamStart start, StreamStart end, boolean isStrict) {
+    return streams()
+        .stats(stream.ref())
+        .thenCompose(
+            stats -> {
+              if (isStrict
+                  && end.kind() == StreamStart.Kind.OFFSET
+                  && end.value() > stats.nextOffset()) {
+                throw beyondEnd(end, "at most", stats);
+              }
+              return offsetOf(stream, start, stats)
+                  .thenCombine(
+                      offsetOf(stream, end, stats),
+                      (from, before) -> new Range(from, Math.max(from, before)));
+            });
+  }
+
+  /** From the first offset of the stream to its next one. */
+  private CompletableFuture<Long> offsetOf(
+      QueueDefinition stream, StreamStart start, StreamStats stats) {
+    CompletableFuture<Long> found =
+        switch (start.kind()) {
+          case FIRST -> completedFuture(stats.firstOffset());
+          case LAST -> completedFuture(stats.lastBlockOffset());
+          case NEXT -> completedFuture(stats.nextOffset());
+          case OFFSET -> completedFuture(start.value());
+          case TIME ->
+              start.value() > stats.lastTimeMs() || stats.records() == 0
+                  ? completedFuture(stats.nextOffset())
+                  : firstOffsetAt(stream, start);
+        };
+    return found.thenApply(
+        offset -> Math.max(stats.firstOffset(), Math.min(stats.nextOffset(), offset)));
+  }
+
+  /** The leader has a block of that time, so a replica without it is behind. */
+  private CompletableFuture<Long> firstOffsetAt(QueueDefinition stream, StreamStart time) {
+    return streams()
+        .resolve(stream.ref(), time)
+        .thenCompose(cursor -> streams().read(stream.ref(), cursor, ONE_BLOCK))
+        .thenCompose(
+            read ->
+                read.blocks().isEmpty()
+                    ? RefusedException.future(
+                        Reason.UNAVAILABLE,
+                        "this node does not have the messages of that time yet; try again")
+                    : completedFuture(read.blocks().get(0).firstOffset()));
+  }
+
+  // ---- in general
+
+  private static RefusedException beyondEnd(StreamStart offset, String limit, StreamStats stats) {
+    return new RefusedException(
+        Reason.PRECONDITION_FAILED,
+        "the offset is beyond the end of the stream: expected %s %d, got %d"
+            .formatted(limit, stats.nextOffset(), offset.value()));
+  }
+
+  private static StreamStart parse(String place) {
+    return StreamPlace.parse(place, System.currentTimeMillis());
+  }
+
+  private CompletableFuture<QueueDefinition> find() {
+    return services
+        .broker()
+        .find(
+            () -> services.catalog().queue(vhost, name),
+            () -> RefusedException.noQueue(name, vhost))
+        .thenApply(StreamOperations::requireStream);
+  }
+
+  private CompletableFuture<QueueDefinition> readable() {
+    return operations().readableQueue(name).thenApply(StreamOperations::requireStream);
+  }
+
+  private static QueueDefinition requireStream(QueueDefinition queue) {
+    if (!queue.isStream()) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "queue '%s' in vhost '%s' has another type: expected stream, got %s"
+              .formatted(queue.name(), queue.vhost(), queue.type()));
+    }
+    return queue;
+  }
+
+  private VhostOperations operations() {
+    return services.operations(user, vhost, false);
+  }
+
+  private Streams streams() {
+    return services.broker().streams();
+  }
+}
