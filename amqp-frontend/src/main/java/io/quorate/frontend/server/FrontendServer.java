@@ -208,7 +208,7 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
         isForPages ? MqttSettings.WEBSOCKET_ORIGINS : AmqpSettings.WEBSOCKET_ORIGINS;
     channel.pipeline().addLast(new WebSockets(settings, origins));
     if (isForPages || (tls == null && !AmqpSettings.allowsPlain(settings))) {
-      channel.pipeline().addLast(new MqttOnly());
+      channel.pipeline().addLast(new OneProtocol());
     }
     channel.pipeline().addLast(new SocketHandler(context, mqtt, pendingLogins, keys));
   }

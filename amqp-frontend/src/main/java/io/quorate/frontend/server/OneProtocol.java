@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Keeps a port for MQTT from being a way around the rules for AMQP clients. */
-final class MqttOnly extends ChannelInboundHandlerAdapter {
+final class OneProtocol extends ChannelInboundHandlerAdapter {
 
-  private static final Logger log = LoggerFactory.getLogger(MqttOnly.class);
+  private static final Logger log = LoggerFactory.getLogger(OneProtocol.class);
 
   private static final byte CONNECT = 0x10;
 
