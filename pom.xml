@@ -239,6 +239,23 @@
         <version>1.7.0</version>
       </dependency>
       <dependency>
+        <groupId>com.rabbitmq</groupId>
+        <artifactId>stream-client</artifactId>
+        <version>1.13.1</version>
+        <exclusions>
+          <exclusion>
+            <!-- qpid-jms-client brings another version -->
+            <groupId>org.apache.qpid</groupId>
+            <artifactId>proton-j</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.amqp</groupId>
+        <artifactId>spring-rabbit-stream</artifactId>
+        <version>4.1.0</version>
+      </dependency>
+      <dependency>
         <groupId>org.apache.qpid</groupId>
         <artifactId>qpid-jms-client</artifactId>
         <version>2.10.0</version>

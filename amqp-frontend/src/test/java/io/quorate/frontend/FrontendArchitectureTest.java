@@ -18,13 +18,19 @@ import java.util.Set;
 
 /** Which package may use what. */
 @AnalyzeClasses(
-    packages = {"io.quorate.frontend", "io.quorate.amqp", "io.quorate.amqp10", "io.quorate.mqtt"},
+    packages = {
+      "io.quorate.frontend",
+      "io.quorate.amqp",
+      "io.quorate.amqp10",
+      "io.quorate.mqtt",
+      "io.quorate.streams"
+    },
     importOptions = ImportOption.DoNotIncludeTests.class)
 class FrontendArchitectureTest {
 
   private static final String SHARED = "io.quorate.frontend..";
   private static final String[] PROTOCOLS = {
-    "io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt.."
+    "io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt..", "io.quorate.streams.."
   };
 
   private static final Set<String> CALLS_OF_THE_CORE =
@@ -70,7 +76,8 @@ class FrontendArchitectureTest {
               "io.quorate.amqp",
               "io.quorate.amqp.connection",
               "io.quorate.amqp10",
-              "io.quorate.mqtt")
+              "io.quorate.mqtt",
+              "io.quorate.streams")
           .layer("core")
           .definedBy("io.quorate.frontend.core")
           .layer("message")

@@ -39,6 +39,7 @@ import io.quorate.raftqueue.cluster.membership.ClusterJoin;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.settings.Setting;
+import io.quorate.streams.StreamClientSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -144,6 +145,8 @@ final class NodeAssembly implements AutoCloseable {
         .add("mqtt.port", settings.amqpHost(), settings.get(MqttSettings.PORT))
         .add("mqtt.tls-port", settings.amqpHost(), tlsPort(MqttSettings.TLS_PORT))
         .add("mqtt.websocket-port", settings.amqpHost(), settings.get(MqttSettings.WEBSOCKET_PORT))
+        .add("stream.port", settings.amqpHost(), settings.get(StreamClientSettings.PORT))
+        .add("stream.tls-port", settings.amqpHost(), tlsPort(StreamClientSettings.TLS_PORT))
         .add("admin.port", host, settings.get(AdminSettings.PORT))
         .add("http.port", host, settings.get(NodeSettings.HTTP_PORT))
         .add("api.port", host, settings.get(HttpSettings.PORT))
@@ -201,6 +204,8 @@ final class NodeAssembly implements AutoCloseable {
       addListener(running, "mqtt", settings.get(MqttSettings.PORT));
       addListener(running, "mqtt/ssl", tlsPort(MqttSettings.TLS_PORT));
       addListener(running, "http/web-mqtt", settings.get(MqttSettings.WEBSOCKET_PORT));
+      addListener(running, "stream", settings.get(StreamClientSettings.PORT));
+      addListener(running, "stream/ssl", tlsPort(StreamClientSettings.TLS_PORT));
       health.serving();
       PortsFile.write(settings, running, this::adminPort, data.path());
       // Testcontainers waits for the first words, which are RabbitMQ's.

@@ -32,7 +32,11 @@ class ModuleDirectionTest {
   };
 
   private static final String[] FRONTEND = {
-    "io.quorate.frontend..", "io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt.."
+    "io.quorate.frontend..",
+    "io.quorate.amqp..",
+    "io.quorate.amqp10..",
+    "io.quorate.mqtt..",
+    "io.quorate.streams.."
   };
 
   private static final String[] OLD_DATA = {"io.quorate.raftqueue.legacy..", "io.quorate.legacy.."};

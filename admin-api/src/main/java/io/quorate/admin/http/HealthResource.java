@@ -237,6 +237,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
       case "amqp091", "amqp0.9.1", "amqp0-9-1", "amqp-0-9-1", "amqp10", "amqp1.0" -> "amqp";
       case "amqps" -> "amqp/ssl";
       case "mqtts" -> "mqtt/ssl";
+      case "streams" -> "stream/ssl";
       case "prometheus" -> "http/prometheus";
       default -> name;
     };

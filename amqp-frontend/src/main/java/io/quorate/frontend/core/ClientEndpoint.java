@@ -199,7 +199,7 @@ public final class ClientEndpoint {
   }
 
   /** {@link #await} that passes an error to {@code then} too. */
-  <T> void awaitOutcome(
+  public <T> void awaitOutcome(
       CompletableFuture<T> answer,
       BiConsumer<? super @Nullable T, ? super @Nullable Throwable> then) {
     awaited++;

@@ -86,6 +86,32 @@ public final class ClientLogin {
     await(response.user(), check(response), then);
   }
 
+  /**
+   * An open connection logs in again, by the same mechanism. A new token of the same user takes the
+   * place of the old one.
+   *
+   * @param then receives the user whom the login names; null if it is refused
+   */
+  public void repeat(byte[] octets, Consumer<@Nullable String> then) {
+    ConnectionUser owner = endpoint.owner();
+    SaslResponse response = SaslResponse.parse(mechanism, octets);
+    if (response == null) {
+      then.accept(mechanism.equals(EXTERNAL) ? owner.name() : null);
+      return;
+    }
+    endpoint.await(
+        check(response),
+        login -> {
+          UserDefinition user = login.user();
+          if (user == null) {
+            onChecked(response.user(), login, null);
+          } else if (user.name().equals(owner.name())) {
+            owner.onRenewed(login);
+          }
+          then.accept(user == null ? null : user.name());
+        });
+  }
+
   private CompletableFuture<Login> check(SaslResponse response) {
     String user = response.user();
     boolean isElsewhere = isLocalUserElsewhere(user);

@@ -221,6 +221,17 @@ public final class FrontendMetrics {
     }
   }
 
+  /** A batch of the stream protocol. The sizes of its messages are unknown. */
+  public void appended(int records) {
+    published.increment(records);
+    routed.increment(records);
+    confirmable.increment(records);
+  }
+
+  public void deliveredInChunk(int records) {
+    deliveredAutoAck.increment(records);
+  }
+
   public void confirmed(long count) {
     confirmed.increment(count);
   }

@@ -1,8 +1,10 @@
 package io.quorate.frontend.core;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.AppendedEntries;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -51,13 +53,13 @@ public final class InboundFlowControl {
   private final Consumer<@Nullable String> notices;
   private final Runnable resumeInput;
   private final PublisherTurns turns;
-  private final long maxUnconfirmedBytes;
   private final int maxQueuedMethods;
   private final long maxQueuedBytes;
   private final long maxUnfinishedBytes;
   private final long maxTransactionBytes;
   private final long maxUnsentBytes;
   private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
+  private long maxUnconfirmedBytes;
   private int steps;
   private long unconfirmedBytes;
   private long unfinishedBytes;
@@ -93,6 +95,11 @@ public final class InboundFlowControl {
     this.maxTransactionBytes = settings.get(AmqpSettings.TRANSACTION_BYTES);
     this.maxUnsentBytes = settings.get(AmqpSettings.UNSENT_BYTES);
     this.maxUnfinishedBytes = 4L * settings.size(AmqpSettings.MAX_MESSAGE) + maxUnconfirmedBytes;
+  }
+
+  /** For a protocol with its own setting. */
+  public void limitUnconfirmedBytes(long bytes) {
+    maxUnconfirmedBytes = bytes;
   }
 
   /** The client wants to know when it waits for the broker. */
@@ -222,15 +229,24 @@ public final class InboundFlowControl {
    * connection has had its thread for long.
    */
   public void charge(Message message, List<QueueRef> queues) {
-    if (stopped) {
-      return;
+    if (!stopped) {
+      charge(MESSAGE_STEPS + queues.size(), turns.charge(message, queues));
     }
-    steps += MESSAGE_STEPS + queues.size();
+  }
+
+  /** As {@link #charge(Message, List)}, for entries of a stream: they were only copied. */
+  public void charge(AppendedEntries entries, QueueDefinition stream) {
+    if (!stopped) {
+      charge(MESSAGE_STEPS + 1 + entries.entries() / 16, turns.charge(entries, stream));
+    }
+  }
+
+  private void charge(int work, PublisherBudget.@Nullable Pause pause) {
+    steps += work;
     if (steps >= STEPS_IN_ONE_GO && !reasons.contains(Reason.YIELDED)) {
       pause(Reason.YIELDED);
       socket.schedule(0, this::afterOthers); // unlike a task, a timer lets sockets be read first
     }
-    PublisherBudget.Pause pause = turns.charge(message, queues);
     if (pause != null) {
       pause(Reason.AWAITED_TURN);
       if (pause.isShardFull() && !isBlocked()) {

@@ -1,8 +1,10 @@
 package io.quorate.frontend.core;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.AppendedEntries;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.PublisherBudget;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +40,21 @@ final class PublisherTurns {
 
   /** As {@link PublisherBudget#charge}; {@code onTurn} runs at the end of the pause. */
   PublisherBudget.@Nullable Pause charge(Message message, List<QueueRef> queues) {
+    return awaitTurn(budget().charge(message, queues));
+  }
+
+  PublisherBudget.@Nullable Pause charge(AppendedEntries entries, QueueDefinition stream) {
+    return awaitTurn(budget().charge(entries, stream));
+  }
+
+  private PublisherBudget budget() {
     if (budget == null) {
       budget = broker.newPublisherBudget();
     }
-    PublisherBudget.Pause pause = budget.charge(message, queues);
+    return budget;
+  }
+
+  private PublisherBudget.@Nullable Pause awaitTurn(PublisherBudget.@Nullable Pause pause) {
     if (pause != null) {
       latest = pause;
       events.post(pause.turn(), (begun, error) -> begin(pause));

@@ -32,6 +32,7 @@ import io.quorate.raftqueue.api.admin.ClientConnections;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.streams.StreamClientSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -46,7 +47,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The server for the clients of a node: AMQP 0-9-1, AMQP 1.0 and MQTT. Thread-safe. */
+/**
+ * The server for the clients of a node: AMQP 0-9-1, AMQP 1.0, MQTT and the stream protocol.
+ * Thread-safe.
+ */
 public final class FrontendServer implements ClientConnections, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(FrontendServer.class);
@@ -102,10 +106,12 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
       }
       if (tls != null) {
         listeners.add(bind("amqp", AmqpSettings.TLS_PORT, tls));
-        listenForMqtt(MqttSettings.TLS_PORT, tls);
+        listenIfSet("mqtt", MqttSettings.TLS_PORT, tls);
+        listenIfSet("stream", StreamClientSettings.TLS_PORT, tls);
       }
-      listenForMqtt(MqttSettings.PORT, null);
-      listenForMqtt(MqttSettings.WEBSOCKET_PORT, null);
+      listenIfSet("mqtt", MqttSettings.PORT, null);
+      listenIfSet("mqtt", MqttSettings.WEBSOCKET_PORT, null);
+      listenIfSet("stream", StreamClientSettings.PORT, null);
     } catch (IOException e) {
       listeners.forEach(Channel::close);
       shutDownThreads();
@@ -156,9 +162,10 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
         .build();
   }
 
-  private void listenForMqtt(Setting<Integer> port, @Nullable ServerTls keys) throws IOException {
+  private void listenIfSet(String kind, Setting<Integer> port, @Nullable ServerTls keys)
+      throws IOException {
     if (settings.get(port) > 0) {
-      listeners.add(bind("mqtt", port, keys));
+      listeners.add(bind(kind, port, keys));
     }
   }
 
@@ -208,7 +215,8 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
         isForPages ? MqttSettings.WEBSOCKET_ORIGINS : AmqpSettings.WEBSOCKET_ORIGINS;
     channel.pipeline().addLast(new WebSockets(settings, origins));
     if (isForPages || (tls == null && !AmqpSettings.allowsPlain(settings))) {
-      channel.pipeline().addLast(new OneProtocol());
+      boolean isForStreams = port.equals(StreamClientSettings.PORT);
+      channel.pipeline().addLast(isForStreams ? OneProtocol.streams() : OneProtocol.mqtt());
     }
     channel.pipeline().addLast(new SocketHandler(context, mqtt, pendingLogins, keys));
   }

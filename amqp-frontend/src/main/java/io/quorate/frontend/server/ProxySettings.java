@@ -69,8 +69,9 @@ public final class ProxySettings {
       GROUP.declare(
           "amqp.proxy-ports",
           ValueTypes.list(
-              "amqp, mqtt, or both with a comma", ValueTypes.oneOf("amqp", "mqtt")::parse),
-          "amqp,mqtt",
+              "amqp, mqtt or stream, with commas",
+              ValueTypes.oneOf("amqp", "mqtt", "stream")::parse),
+          "amqp,mqtt,stream",
           "The ports, with and without TLS, to which amqp.proxies applies.");
 
   private ProxySettings() {}

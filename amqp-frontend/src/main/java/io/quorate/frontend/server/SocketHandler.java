@@ -13,6 +13,7 @@ import io.quorate.frontend.core.Peer;
 import io.quorate.mqtt.MqttNode;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.tls.ServerTls;
+import io.quorate.streams.protocol.FrameReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
@@ -128,7 +129,7 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
         socket.onReceived(input.readableBytes());
         ByteBuffer octets = input.nioBuffer();
         if (header.hasRemaining()) {
-          readHeader(octets.duplicate(), socket);
+          readHeader(ctx, octets.duplicate(), socket);
         }
         ClientProtocol spoken = protocol;
         if (spoken != null) {
@@ -140,8 +141,8 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Looks for MQTT and AMQP 1.0; everything else is up to AMQP 0-9-1. */
-  private void readHeader(ByteBuffer octets, NettyTransport socket) {
+  /** Looks for MQTT, AMQP 1.0 and the stream protocol; everything else is up to AMQP 0-9-1. */
+  private void readHeader(ChannelHandlerContext ctx, ByteBuffer octets, NettyTransport socket) {
     int before = header.position();
     while (header.hasRemaining() && octets.hasRemaining()) {
       header.put(octets.get());
@@ -156,12 +157,18 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
       use(new MqttProtocol(mqtt, socket, peer));
       return;
     }
+    long first = header.getLong(0);
+    boolean isStream = FrameReader.isFirst(first);
     if (!header.hasRemaining()
-        && Amqp10Protocol.isHeader(header.getLong(0))
+        && (isStream || Amqp10Protocol.isHeader(first))
         && protocol instanceof Amqp091Protocol unused
         && peer != null) {
       unused.abandon();
-      ClientProtocol spoken = new Amqp10Protocol(context, socket, peer);
+      ClientProtocol spoken =
+          isStream
+              ? new StreamProtocol(
+                  context, socket, peer, StreamProtocol.reachedAddress(ctx.channel()))
+              : new Amqp10Protocol(context, socket, peer);
       use(spoken);
       spoken.onInput(header.duplicate().flip().limit(before));
     }

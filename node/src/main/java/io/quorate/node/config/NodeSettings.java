@@ -172,7 +172,7 @@ public final class NodeSettings {
           "tls.require-client-certificate",
           ValueTypes.oneOf("true", "false"),
           "false",
-          "Whether amqp.tls-port and mqtt.tls-port refuse clients without a certificate.");
+          "Whether the TLS ports of all protocols refuse clients without a certificate.");
   public static final Setting<List<String>> TLS_LOGIN_FROM =
       GROUP.declare(
           "tls.login-from",

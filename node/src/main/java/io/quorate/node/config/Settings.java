@@ -15,6 +15,7 @@ import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.shard.ShardSettings;
+import io.quorate.streams.StreamClientSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,7 @@ public final class Settings {
           new Area("Node", NodeSettings.all()),
           new Area("AMQP clients", AmqpSettings.all()),
           new Area("MQTT clients", MqttSettings.all()),
+          new Area("Stream clients", StreamClientSettings.all()),
           new Area("Logins", LoginSettings.all()),
           new Area("Proxies", ProxySettings.all()),
           new Area("Flow control and alarms", LimitSettings.all()),

@@ -24,13 +24,14 @@ public final class RabbitMqConfiguration {
   /** Plugins whose functions every node has. */
   private static final Pattern BUILT_IN =
       Pattern.compile(
-          "rabbitmq_(management(_agent)?|web_dispatch|prometheus|amqp1_0|auth_mechanism_ssl"
+          "rabbitmq_(stream(_management)?|management(_agent)?|web_dispatch|prometheus|amqp1_0|auth_mechanism_ssl"
               + "|auth_backend_oauth2|(consistent_hash|delayed_message|random)_exchange)");
 
   /** No name of Quorate's settings has an underscore or one of these beginnings. */
   private static final Pattern FOREIGN_KEY =
       Pattern.compile(
-          "[a-z0-9.]+_.*|(listeners|management|prometheus|stomp|stream|log\\.(console|file\\.))\\b.*");
+          "[a-z0-9.]+_.*|(listeners|management|prometheus|stomp|stream\\.(listeners|heartbeat)"
+              + "|log\\.(console|file\\.))\\b.*");
 
   private final Translation to;
 
@@ -98,6 +99,9 @@ public final class RabbitMqConfiguration {
       if (plugin.name().matches("rabbitmq_(web_)?mqtt")) {
         to.set("mqtt.port", "1883", plugin);
       }
+      if (plugin.name().matches("rabbitmq_stream(_management)?")) {
+        to.set("stream.port", "5552", plugin);
+      }
       if (plugin.name().equals("rabbitmq_trust_store")) {
         to.refuse(plugin, "it demands certificates. Use ssl_options.verify = verify_peer instead");
       } else if (plugin.name().equals("rabbitmq_web_mqtt")) {
@@ -135,6 +139,10 @@ public final class RabbitMqConfiguration {
     translateListener("listeners.ssl", "amqp.tls-port");
     translateListener("mqtt.listeners.tcp", "mqtt.port");
     translateListener("mqtt.listeners.ssl", "mqtt.tls-port");
+    translateListener("stream.listeners.tcp", "stream.port");
+    translateListener("stream.listeners.ssl", "stream.tls-port");
+    translateAdvertised("stream.advertised_", "stream.advertised-address");
+    translateAdvertised("stream.advertised_tls_", "stream.advertised-tls-address");
     translateHosts();
     to.copy("api.port", "management.ssl.port", "management.tcp.port", "management.listener.port");
     to.copy("http.port", "prometheus.tcp.port");
@@ -152,6 +160,17 @@ public final class RabbitMqConfiguration {
       String list = origins.stream().map(Entry::value).collect(Collectors.joining(","));
       to.set("api.origins", list, origins.get(0));
     }
+  }
+
+  /** RabbitMQ has a key for the host and one for the port. */
+  private void translateAdvertised(String prefix, String setting) {
+    Optional<Entry> host = to.take(prefix + "host");
+    Optional<Entry> port = to.take(prefix + "port");
+    String name = host.map(Entry::value).orElse("");
+    String address =
+        (name.contains(":") ? "[" + name + "]" : name)
+            + port.map(one -> ":" + one.value()).orElse("");
+    host.or(() -> port).ifPresent(source -> to.set(setting, address, source));
   }
 
   /** A listener is a port, or an address and a port. */
@@ -220,6 +239,7 @@ public final class RabbitMqConfiguration {
     translateCount("channel_max_per_node", "amqp.max-channels", "10000000");
     translateCount("connection_max", "amqp.max-connections", "1000000");
     translateCount("frame_max", "amqp.frame-max", "1MiB");
+    translateCount("stream.frame_max", "stream.frame-max", "16MiB");
     to.copy("amqp.max-message-bytes", "max_message_size");
     to.copy("mqtt.prefetch", "mqtt.prefetch");
     to.copy("mqtt.max-topic-aliases", "mqtt.topic_alias_maximum");

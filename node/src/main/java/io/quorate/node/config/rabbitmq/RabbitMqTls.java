@@ -19,7 +19,10 @@ final class RabbitMqTls {
     Optional<Entry> old = to.take("management.listener.ssl").filter(one -> !one.is("false"));
     Optional<Entry> encryptedApi = to.take("management.ssl.port").or(() -> old);
     boolean hasEncryptedApi = encryptedApi.isPresent();
-    if (!to.has("amqp.tls-port") && !to.has("mqtt.tls-port") && !hasEncryptedApi) {
+    if (!to.has("amqp.tls-port")
+        && !to.has("mqtt.tls-port")
+        && !to.has("stream.tls-port")
+        && !hasEncryptedApi) {
       return;
     }
     Optional<Entry> certificate =

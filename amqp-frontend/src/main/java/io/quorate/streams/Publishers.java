@@ -1,0 +1,164 @@
+package io.quorate.streams;
+
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.admin.ClientConnections.StreamPublisher;
+import io.quorate.streams.protocol.Code;
+import io.quorate.streams.protocol.Command;
+import io.quorate.streams.protocol.FieldReader;
+import io.quorate.streams.protocol.FrameWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The publishers of a connection, by the ids that the client has chosen. */
+final class Publishers {
+
+  /** Of an entry in Publish: its id and its size. */
+  static final int MIN_ENTRY_BYTES = Long.BYTES + Integer.BYTES;
+
+  private final StreamConnection connection;
+  private final Map<Integer, Publisher> byId = new TreeMap<>();
+
+  /**
+   * The only one with entries that are not appended yet. So the entries of several publishers of
+   * one stream stay in the order of the connection.
+   */
+  private @Nullable Publisher gathering;
+
+  Publishers(StreamConnection connection) {
+    this.connection = connection;
+  }
+
+  void declare(Request request, int id, String reference, String streamName) {
+    connection.owner().access().writeStream(streamName);
+    StreamConnection.requireName(reference);
+    if (byId.containsKey(id) || (!reference.isEmpty() && isTaken(streamName, reference))) {
+      throw new RefusedException(
+          RefusedException.Reason.PRECONDITION_FAILED,
+          "this connection has a publisher with the id " + id + " or with its reference");
+    }
+    request.await(
+        connection.findStream(streamName),
+        stream -> {
+          byId.put(id, new Publisher(connection, id, stream, reference));
+          connection.context().metrics().publisherStarted();
+          connection.startTicking();
+          request.answer(Code.OK);
+          connection.onAccessChanged(); // it may have happened while the stream was looked for
+        });
+  }
+
+  private boolean isTaken(String streamName, String reference) {
+    return byId.values().stream()
+        .anyMatch(one -> one.reference().equals(reference) && one.isFor(streamName));
+  }
+
+  void delete(Request request, int id) {
+    Publisher publisher = byId.remove(id);
+    if (publisher != null) {
+      end(publisher);
+    }
+    request.answer(publisher == null ? Code.PUBLISHER_DOES_NOT_EXIST : Code.OK);
+  }
+
+  void querySequence(Request request, String reference, String streamName) {
+    Streams streams = connection.streams();
+    request.await(
+        connection
+            .readableStream(streamName)
+            .thenCompose(stream -> streams.lastId(stream.ref(), reference)),
+        lastId -> request.accept().int64(lastId).end());
+  }
+
+  void publish(FieldReader in, int version) {
+    int id = in.uint8();
+    int count = in.count(MIN_ENTRY_BYTES);
+    Publisher publisher = byId.get(id);
+    if (publisher == null) {
+      refuseAll(id, count, in, version);
+      return;
+    }
+    if (!publisher.equals(gathering)) {
+      if (gathering == null) {
+        connection.endpoint().requestFlush(this::flush);
+      }
+      flush();
+      gathering = publisher;
+    }
+    publisher.gather(in, count, version > 1);
+  }
+
+  private void refuseAll(int id, int count, FieldReader in, int version) {
+    long[] ids = new long[count];
+    for (int i = 0; i < count; i++) {
+      ids[i] = in.int64();
+      if (version > 1) {
+        in.optionalText();
+      }
+      in.skip(in.entrySize());
+    }
+    answer(connection, id, ids, count, Code.PUBLISHER_DOES_NOT_EXIST);
+  }
+
+  /** Writes PublishConfirm or PublishError, in as many frames as the ids need. */
+  static void answer(StreamConnection connection, int publisher, long[] ids, int count, Code code) {
+    boolean isError = code != Code.OK;
+    int key = (isError ? Command.PUBLISH_ERROR : Command.PUBLISH_CONFIRM).key();
+    int idBytes = Long.BYTES + (isError ? Short.BYTES : 0);
+    int inFrame = (connection.terms().frameMax() - FrameWriter.OVERHEAD) / idBytes;
+    for (int from = 0; from < count; from += inFrame) {
+      int some = Math.min(inFrame, count - from);
+      FrameWriter out = new FrameWriter(connection.socket().writer(some * idBytes), key, 1);
+      out.uint8(publisher).int32(some);
+      for (int i = from; i < from + some; i++) {
+        out.int64(ids[i]);
+        if (isError) {
+          out.code(code);
+        }
+      }
+      out.end();
+    }
+  }
+
+  /** Appends what the frames of this burst have brought. */
+  void flush() {
+    Publisher last = gathering;
+    if (last != null) {
+      gathering = null;
+      last.append();
+    }
+  }
+
+  List<QueueDefinition> streams() {
+    return byId.values().stream().map(Publisher::stream).toList();
+  }
+
+  List<StreamPublisher> describe() {
+    return byId.values().stream().map(Publisher::describe).toList();
+  }
+
+  /** Returns whether the stream had any. */
+  boolean removeAll(String streamName) {
+    List<Publisher> removed = new ArrayList<>(byId.values());
+    removed.removeIf(one -> !one.isFor(streamName));
+    byId.values().removeAll(removed);
+    removed.forEach(this::end);
+    return !removed.isEmpty();
+  }
+
+  /** The connection ends; what it has sent counts. */
+  void close() {
+    byId.values().forEach(this::end);
+    byId.clear();
+  }
+
+  private void end(Publisher publisher) {
+    flush();
+    publisher.end();
+    connection.context().metrics().publisherEnded();
+  }
+}

@@ -1,0 +1,95 @@
+package io.quorate.streams;
+
+import static io.quorate.streams.Frames.entry;
+import static io.quorate.streams.Frames.frame;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.raftqueue.api.GroupMember;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A member of a group in the orders of events that a cluster shows only now and then. */
+class SubscriberTest {
+
+  private static final short DELIVER = 8;
+  private static final short CLOSE = 22;
+  private static final short UPDATE = 26;
+  private static final byte ONE = 1;
+  private static final byte[] NOTHING = {};
+
+  private final StubbedStreamBroker broker = new StubbedStreamBroker();
+  private long nanos;
+  private final StubbedStreamClient client =
+      new StubbedStreamClient(StubbedStreamClient.context(broker.broker, () -> nanos));
+  private GroupMember.Listener leader;
+
+  @BeforeEach
+  void subscribe() {
+    List<ByteBuffer> last = List.of();
+    for (byte[] frame : DamagedStreamFramesTest.OPENING) {
+      last = client.send(frame);
+    }
+    assertThat(keys(last)).as("the response comes first").containsExactly((short) 0x8007, UPDATE);
+    leader = broker.members.get(0);
+    // each of them fills a frame
+    List<Frames.Raw> entries =
+        IntStream.range(0, 4).mapToObj(i -> entry(i, "x".repeat(2_500))).toList();
+    client.send(
+        Frames.fields(
+            entries.stream().map(one -> new Frames.Raw(frame(2, 1, ONE, List.of(one)))).toArray()));
+  }
+
+  private static List<Short> keys(List<ByteBuffer> frames) {
+    return frames.stream().map(frame -> frame.getShort(0)).toList();
+  }
+
+  /** Asks for the first record. */
+  private List<ByteBuffer> answer(int correlationId) {
+    return client.send(frame(0x801a, 1, correlationId, (short) 1, (short) 1));
+  }
+
+  private static List<Long> offsets(List<ByteBuffer> chunks) {
+    assertThat(keys(chunks)).containsOnly(DELIVER);
+    return chunks.stream().map(chunk -> chunk.getLong(29)).toList();
+  }
+
+  @Test
+  void a_late_answer_starts_nothing_and_the_member_steps_down_after_its_own() {
+    leader.onDeactivated();
+    assertThat(keys(client.send(NOTHING))).containsExactly(UPDATE);
+    assertThat(answer(1)).isEmpty();
+    assertThat(broker.stepsDown).isZero();
+    assertThat(answer(2)).isEmpty();
+    assertThat(broker.stepsDown).isOne();
+  }
+
+  @Test
+  void a_paused_member_gets_nothing() {
+    leader.onPaused();
+    assertThat(answer(1)).isEmpty();
+    leader.onResumed();
+    assertThat(offsets(client.send(NOTHING))).containsExactly(0L, 1L);
+  }
+
+  @Test
+  void a_reader_whose_blocks_were_dropped_goes_on_where_it_was() {
+    assertThat(offsets(answer(1))).containsExactly(0L, 1L);
+    for (int second = 0; second < 20; second++) {
+      assertThat(client.tick()).isEmpty();
+    }
+    assertThat(offsets(client.send(frame(9, 1, ONE, (short) 9)))).containsExactly(2L, 3L);
+  }
+
+  @Test
+  void a_client_that_does_not_answer_leaves_its_group() {
+    nanos = TimeUnit.SECONDS.toNanos(59);
+    assertThat(client.tick()).isEmpty();
+    nanos = TimeUnit.SECONDS.toNanos(61);
+    assertThat(keys(client.tick())).containsExactly(CLOSE);
+    assertThat(broker.consumers).isZero();
+  }
+}
