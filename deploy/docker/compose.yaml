@@ -2,7 +2,7 @@
 #
 #   docker compose -f deploy/docker/compose.yaml up          (--wait returns when they are ready)
 #
-# AMQP on 127.0.0.1:5672, 5673 and 5674, user guest, password guest. BUILDER and BASE choose other images to build with, see Dockerfile.
+# AMQP on 127.0.0.1:5672, 5673 and 5674, streams on 5552, 5553 and 5554, user guest, password guest. BUILDER and BASE choose other images to build with, see Dockerfile.
 
 x-node: &node
   image: quorate:latest
@@ -32,7 +32,8 @@ services:
     environment:
       <<: *settings
       QUORATE_NODE_ID: 1
-    ports: ["127.0.0.1:5672:5672", "127.0.0.1:7671:7671", "127.0.0.1:15672:15672", "127.0.0.1:15692:15692"]
+      QUORATE_STREAM_ADVERTISED_ADDRESS: 127.0.0.1:5552
+    ports: ["127.0.0.1:5672:5672", "127.0.0.1:5552:5672", "127.0.0.1:7671:7671", "127.0.0.1:15672:15672", "127.0.0.1:15692:15692"]
     volumes: ["node-1:/var/lib/quorate"]
   node-2:
     <<: *node
@@ -40,7 +41,8 @@ services:
     environment:
       <<: *settings
       QUORATE_NODE_ID: 2
-    ports: ["127.0.0.1:5673:5672", "127.0.0.1:7672:7671", "127.0.0.1:15673:15672", "127.0.0.1:15693:15692"]
+      QUORATE_STREAM_ADVERTISED_ADDRESS: 127.0.0.1:5553
+    ports: ["127.0.0.1:5673:5672", "127.0.0.1:5553:5672", "127.0.0.1:7672:7671", "127.0.0.1:15673:15672", "127.0.0.1:15693:15692"]
     volumes: ["node-2:/var/lib/quorate"]
   node-3:
     <<: *node
@@ -48,7 +50,8 @@ services:
     environment:
       <<: *settings
       QUORATE_NODE_ID: 3
-    ports: ["127.0.0.1:5674:5672", "127.0.0.1:7673:7671", "127.0.0.1:15674:15672", "127.0.0.1:15694:15692"]
+      QUORATE_STREAM_ADVERTISED_ADDRESS: 127.0.0.1:5554
+    ports: ["127.0.0.1:5674:5672", "127.0.0.1:5554:5672", "127.0.0.1:7673:7671", "127.0.0.1:15674:15672", "127.0.0.1:15694:15692"]
     volumes: ["node-3:/var/lib/quorate"]
 
 volumes:

@@ -12,7 +12,7 @@ spec:
   ports:
     - {name: raft, port: 6671, targetPort: raft}
 ---
-# For clients. Each port serves all protocols; these are the ones that clients of AMQP and MQTT expect.
+# For clients. Each port serves all protocols; these are the ones that clients of AMQP, MQTT and streams expect.
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,9 +22,11 @@ spec:
   ports:
     - {name: amqp, port: 5672, targetPort: amqp}
     - {name: mqtt, port: 1883, targetPort: amqp}
+    - {name: stream, port: 5552, targetPort: amqp}
     {{- if .Values.tlsSecret }}
     - {name: amqps, port: 5671, targetPort: amqps}
     - {name: mqtts, port: 8883, targetPort: amqps}
+    - {name: streams, port: 5551, targetPort: amqps}
     {{- end }}
 ---
 # For administration and metrics, also while the cluster is not ready.
