@@ -24,7 +24,7 @@ public final class Structs {
     return struct.build();
   }
 
-  private static Value value(@Nullable Object value) {
+  public static Value value(@Nullable Object value) {
     Value.Builder built = Value.newBuilder();
     if (value == null) {
       built.setNullValue(NullValue.NULL_VALUE);
@@ -55,7 +55,7 @@ public final class Structs {
     return table;
   }
 
-  private static @Nullable Object toObject(Value value) {
+  public static @Nullable Object toObject(Value value) {
     return switch (value.getKindCase()) {
       case BOOL_VALUE -> value.getBoolValue();
       case NUMBER_VALUE -> {

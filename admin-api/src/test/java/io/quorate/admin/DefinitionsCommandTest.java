@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.admin.definitions.AcceptingBridges;
 import io.quorate.admin.definitions.CatalogBroker;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;
@@ -37,6 +38,7 @@ class DefinitionsCommandTest {
             cluster.broker,
             new InMemoryCluster().status(1),
             TestCluster.NO_MESSAGES,
+            AcceptingBridges.INSTANCE,
             OperatorKey.read(key));
     server = AdminServer.start("127.0.0.1", null, services);
   }
@@ -65,7 +67,7 @@ class DefinitionsCommandTest {
     assertThat(plan.out())
         .containsPattern("queues +5 +0 +0")
         .contains("Changed:\n- vhost '/'\n")
-        .contains("- shovel 'move' in vhost '/' is left out: Quorate has no shovels\n")
+        .containsPattern("parameters +2 +0 +0")
         .endsWith("Nothing has changed: this is only a plan.\n");
     assertThat(cluster.catalog.queues()).isEmpty();
 

@@ -2,6 +2,7 @@ package io.quorate.admin;
 
 import io.quorate.admin.cli.Quorate;
 import io.quorate.admin.cli.Terminal;
+import io.quorate.admin.definitions.AcceptingBridges;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
@@ -61,7 +62,12 @@ final class TestCluster implements AutoCloseable {
   private Services services(SettingValues settings, int node) throws IOException {
     Services created =
         Services.create(
-            settings, state.store(node), state.status(node), NO_MESSAGES, OperatorKey.read(key));
+            settings,
+            state.store(node),
+            state.status(node),
+            NO_MESSAGES,
+            AcceptingBridges.INSTANCE,
+            OperatorKey.read(key));
     services.add(created);
     return created;
   }

@@ -66,7 +66,8 @@ final class Administration implements AutoCloseable {
     OperatorKey key = OperatorKey.readOrCreate(operatorKey);
     AdminMessages messages = new AdminMessages(member.broker(), settings.settings());
     Services shared =
-        Services.create(settings.settings(), member.broker(), member.status(), messages, key);
+        Services.create(
+            settings.settings(), member.broker(), member.status(), messages, bridges, key);
     services = shared;
     new LocalReports(shared, node).start();
     admin = AdminServer.start(host, tls, shared);

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.cluster.ClusterMember;
 import java.nio.file.Path;
 import java.util.Map;
@@ -39,12 +40,14 @@ final class ClusterReadiness {
   private static final long REPORT_MS = 5_000;
 
   private final ClusterMember member;
+  private final Bridges bridges;
   private final Health health;
   private final Configuration settings;
   private boolean explained;
 
-  ClusterReadiness(ClusterMember member, Health health, Configuration settings) {
+  ClusterReadiness(ClusterMember member, Bridges bridges, Health health, Configuration settings) {
     this.member = member;
+    this.bridges = bridges;
     this.health = health;
     this.settings = settings;
   }
@@ -126,7 +129,7 @@ final class ClusterReadiness {
       return CompletableFuture.completedFuture(null);
     }
     Path file = Path.of(settings.get(NodeSettings.DEFINITIONS_FILE));
-    return DefinitionsFiles.importAll(file, member.broker())
+    return DefinitionsFiles.importAll(file, member.broker(), bridges)
         .thenRun(
             () -> {
               if (member.catalog().users().isEmpty()) {

@@ -6,6 +6,7 @@ import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
@@ -28,9 +29,9 @@ final class DefinitionsFiles {
   private DefinitionsFiles() {}
 
   /** Fails with {@link StartException} if a file is at fault, else with the cluster's refusal. */
-  static CompletableFuture<Void> importAll(Path path, Broker broker) {
+  static CompletableFuture<Void> importAll(Path path, Broker broker, Bridges bridges) {
     Definitions definitions =
-        new Definitions(broker, task -> DaemonThreads.of(task, "definitions").start());
+        new Definitions(broker, bridges, task -> DaemonThreads.of(task, "definitions").start());
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (Path file : filesAt(path)) {
       done = done.thenCompose(previous -> importOne(file, definitions));

@@ -189,7 +189,7 @@ final class NodeAssembly implements AutoCloseable {
       administration.start();
     }
 
-    if (new ClusterReadiness(member, health, settings).await(stop)) {
+    if (new ClusterReadiness(member, bridges, health, settings).await(stop)) {
       FrontendServer amqp =
           FrontendServer.start(
               settings.amqpHost(), settings.settings(), tls, member.broker(), metrics.registry());

@@ -608,7 +608,7 @@ class HttpApiTest {
     assertThat(get(limits).statusCode()).isEqualTo(404);
     HttpResponse<String> shovel = send("PUT", "parameters/shovel/%2F/s", "{\"value\":{}}");
     assertThat(shovel.statusCode()).isEqualTo(400);
-    assertThat(shovel.body()).contains("Quorate has no shovels");
+    assertThat(shovel.body()).contains("src-uri");
     HttpResponse<String> forwarding =
         send(
             "PUT",

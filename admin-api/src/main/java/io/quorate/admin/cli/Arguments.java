@@ -22,7 +22,7 @@ final class Arguments {
     return table.build();
   }
 
-  private static Value value(String value) {
+  static Value value(String value) {
     if (value.matches("-?\\d{1,15}")) {
       return Value.newBuilder().setNumberValue(Long.parseLong(value)).build();
     }

@@ -13,6 +13,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.MapEntry;
 import com.google.protobuf.Message;
 import com.google.protobuf.Struct;
+import com.google.protobuf.Value;
 import io.quorate.admin.Structs;
 import java.util.Base64;
 import java.util.List;
@@ -79,13 +80,20 @@ final class ProtoJson {
     return value(field, message.getField(field));
   }
 
+  private static JsonElement ofMessage(Message message) {
+    if (message instanceof Value value) {
+      return GSON.toJsonTree(Structs.toObject(value));
+    }
+    return message instanceof Struct struct ? toJson(struct) : toJson(message);
+  }
+
   private static JsonElement value(FieldDescriptor field, Object value) {
     return switch (field.getJavaType()) {
       case INT, LONG, FLOAT, DOUBLE -> new JsonPrimitive((Number) value);
       case BOOLEAN -> new JsonPrimitive((Boolean) value);
       case STRING -> new JsonPrimitive((String) value);
       case ENUM -> new JsonPrimitive(EnumNames.of((EnumValueDescriptor) value));
-      case MESSAGE -> value instanceof Struct struct ? toJson(struct) : toJson((Message) value);
+      case MESSAGE -> ofMessage((Message) value);
       case BYTE_STRING ->
           throw new IllegalArgumentException("no JSON format for the bytes of " + field.getName());
     };

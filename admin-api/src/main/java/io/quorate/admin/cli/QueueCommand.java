@@ -11,6 +11,7 @@ import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.MessageServiceGrpc;
+import io.quorate.admin.v1.MoveMessagesRequest;
 import io.quorate.admin.v1.PeekMessagesRequest;
 import io.quorate.admin.v1.PeekMessagesResponse;
 import io.quorate.admin.v1.PeekedMessage;
@@ -280,6 +281,34 @@ final class QueueCommand extends CommandGroup {
       root.printNote(
           "there are more messages; continue with --from " + (isStream ? next - 1 : next));
     }
+  }
+
+  @Command(
+      name = "move",
+      description = {
+        "Move the ready messages of a queue to another one, and wait until they are there.",
+        "",
+        "A shovel moves them, so none is lost or doubled, and it goes on if the command is ended."
+      },
+      footer = "  quorate queue move orders.dead orders --limit 100")
+  void move(
+      @Parameters(paramLabel = "FROM", description = "The queue that has them.") String from,
+      @Parameters(paramLabel = "TO", description = "The queue that gets them.") String to,
+      @Mixin VhostOption vhost,
+      @Option(names = "--limit", paramLabel = "N", description = "Maximum messages (default: all).")
+          @Nullable Long limit,
+      @Mixin Deletion options) {
+    if (limit != null && limit < 1) {
+      throw invalid("invalid --limit: expected 1 or more, got " + limit);
+    }
+    MessageMove.run(
+        root,
+        MoveMessagesRequest.newBuilder()
+            .setVhost(vhost.name)
+            .setFrom(from)
+            .setTo(to)
+            .setLimit(limit == null ? 0 : limit),
+        options);
   }
 
   @Command(

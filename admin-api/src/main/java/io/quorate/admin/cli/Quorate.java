@@ -80,6 +80,7 @@ public final class Quorate implements Runnable {
           MessageCommand.class,
           TopCommand.class,
           PolicyCommand.class,
+          BridgeCommand.class,
           UserCommand.class,
           VhostCommand.class,
           DefinitionsCommand.class,
@@ -206,7 +207,7 @@ public final class Quorate implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "missing command: expected cluster, node, shard, queue, stream, exchange, binding, connection,"
-            + " channel, consumer, message, top, policy, user, vhost or definitions");
+            + " channel, consumer, message, top, policy, bridge, user, vhost or definitions");
   }
 
   /** Makes an idempotent call. */

@@ -24,7 +24,9 @@ record Definition(Kind kind, String name, CatalogChange change, int line) {
     EXCHANGES,
     QUEUES,
     BINDINGS,
-    USERS
+    USERS,
+    /** Shovels and upstreams, which begin to use all the others at once. */
+    PARAMETERS
   }
 
   /** A queue or an exchange. */

@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
+import io.quorate.raftqueue.api.admin.Bridges;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -21,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -35,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An import first applies the whole file to a copy of the catalog. If something is refused
  * there, it changes nothing. It never deletes. Existing queues, exchanges and bindings stay as they
- * are; virtual hosts, users and policies are replaced.
+ * are; virtual hosts, users, policies and parameters are replaced.
  */
 public final class Definitions {
 
@@ -61,16 +63,25 @@ public final class Definitions {
       Set.of(Definition.Kind.EXCHANGES, Definition.Kind.QUEUES, Definition.Kind.BINDINGS);
 
   private final Broker broker;
+  private final Bridges bridges;
   private final CatalogChanges changes;
   private final Executor executor;
 
   /**
    * @param executor reads and checks files, which takes a second for some 100,000 queues
    */
-  public Definitions(Broker broker, Executor executor) {
+  public Definitions(Broker broker, Bridges bridges, Executor executor) {
     this.broker = broker;
+    this.bridges = bridges;
     this.changes = new CatalogChanges(broker, executor);
     this.executor = executor;
+  }
+
+  /** The kinds of parameters that users set and files have. The cluster keeps others for itself. */
+  public static Set<String> componentsOf(Bridges bridges) {
+    Set<String> components = new TreeSet<>(bridges.components());
+    components.remove("migration");
+    return components;
   }
 
   /** For changes that are not in RabbitMQ's format. */
@@ -86,7 +97,7 @@ public final class Definitions {
    */
   public void exportTo(@Nullable String vhost, Writer out) throws IOException {
     requireVhost(vhost);
-    new DefinitionsWriter(broker.catalog(), vhost, out).write();
+    new DefinitionsWriter(broker.catalog(), componentsOf(bridges), vhost, out).write();
   }
 
   private void requireVhost(@Nullable String vhost) {
@@ -165,7 +176,7 @@ public final class Definitions {
   private CatalogChange read(String file, ImportReport report) {
     List<Definition> read;
     try {
-      read = new DefinitionsReader(broker, null, report).read(new StringReader(file));
+      read = new DefinitionsReader(broker, bridges, null, report).read(new StringReader(file));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -187,7 +198,7 @@ public final class Definitions {
   private Plan check(Reader file, Options options) {
     requireVhost(options.vhost());
     ImportReport report = new ImportReport();
-    DefinitionsReader reader = new DefinitionsReader(broker, options.vhost(), report);
+    DefinitionsReader reader = new DefinitionsReader(broker, bridges, options.vhost(), report);
     List<Definition> definitions;
     try {
       definitions = reader.read(file);
@@ -212,7 +223,8 @@ public final class Definitions {
         addRefusal(report, omissions, definition, effect.refusal(), exists);
       } else if (!effect.isChange()
           || (definition.change() instanceof CatalogChange.PutPolicy put
-              && policies.contains(put.policy()))) {
+              && policies.contains(put.policy()))
+          || ParametersReader.isStored(catalog, definition.change())) {
         report.addUnchanged(definition);
       } else {
         changes.add(definition);
@@ -265,6 +277,8 @@ public final class Definitions {
       return catalog.vhost(c.vhost().name()) != null;
     } else if (change instanceof CatalogChange.PutUser c) {
       return catalog.user(c.user().name()) != null;
+    } else if (change instanceof CatalogChange.PutParameter c) {
+      return ParametersReader.stored(catalog, c.parameter()) != null;
     }
     return change instanceof CatalogChange.PutPolicy c
         && catalog.policies().stream()

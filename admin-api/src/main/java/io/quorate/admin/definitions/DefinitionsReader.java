@@ -12,11 +12,13 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.admin.Bridges;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -79,6 +81,7 @@ final class DefinitionsReader {
   static final String UNDEFINED = "undefined";
 
   private final Broker broker;
+  private final ParametersReader parameters;
   private final @Nullable String vhost;
   private final ImportReport report;
   private final List<Definition> definitions = new ArrayList<>();
@@ -105,8 +108,9 @@ final class DefinitionsReader {
   /**
    * @param vhost null for the whole cluster
    */
-  DefinitionsReader(Broker broker, @Nullable String vhost, ImportReport report) {
+  DefinitionsReader(Broker broker, Bridges bridges, @Nullable String vhost, ImportReport report) {
     this.broker = broker;
+    this.parameters = new ParametersReader(broker.catalog(), bridges, report);
     this.vhost = vhost;
     this.report = report;
   }
@@ -317,17 +321,15 @@ final class DefinitionsReader {
       case VHOST_LIMITS ->
           vhosts.put(in, known(in).withLimits(item.require("value").limits("value")));
       case OPERATOR_POLICY -> readPolicy(item.item("value"), name, true, in);
-      default ->
-          report.addWarning(
-              "%s '%s' in vhost '%s' is left out: Quorate has no %s"
-                  .formatted(
-                      component,
-                      name,
-                      in,
-                      component.equals("shovel")
-                          ? "shovels"
-                          : component.startsWith("federation") ? "federation" : "such parameters"));
+      default -> parameters.read(item, in).ifPresent(this::addParameter);
     }
+  }
+
+  private void addParameter(ParameterDefinition parameter) {
+    add(
+        Definition.Kind.PARAMETERS,
+        parameter.toString(),
+        new CatalogChange.PutParameter(parameter));
   }
 
   private void readGlobalParameter(JsonItem item) {
@@ -347,22 +349,17 @@ final class DefinitionsReader {
     String appliesTo = item.text("apply-to", "all");
     Map<String, Object> settings = item.item("definition").table();
     boolean isLevel1 = broker.catalog().membership().level() < Release.LEVEL_2;
-    boolean isForStreams =
-        appliesTo.equals("streams") || PolicyDefinition.isForStreams(settings.keySet());
-    if (isForStreams) {
-      report.addWarning(
-          text + (isLevel1 ? " is left out" : " has no effect") + ": Quorate has no streams");
-      if (isLevel1) {
-        return; // it applies to no queue, so it keeps no other policy from one
-      }
+    if (isLevel1
+        && (appliesTo.equals("streams") || PolicyDefinition.isForStreams(settings.keySet()))) {
+      report.addWarning(text + " is left out: streams need feature level 2");
+      return; // it applies to no queue, so it keeps no other policy from one
     }
     Set<String> missing = new TreeSet<>(settings.keySet());
-    missing.retainAll(PolicyDefinition.OF_MISSING_FEATURES);
-    if (!missing.isEmpty() && !isForStreams) {
+    missing.removeIf(key -> !key.matches("federation-upstream.*|stream-filter-size-bytes"));
+    if (isLevel1 && !missing.isEmpty()) {
       report.addWarning(
-          "%s: %s %s, since Quorate has no streams and no federation; the policy still takes the place of those with a lower priority"
-              .formatted(
-                  text, String.join(", ", missing), isLevel1 ? "are left out" : "have no effect"));
+          "%s: %s are left out, since they need feature level 2; the policy still takes the place of those with a lower priority"
+              .formatted(text, String.join(", ", missing)));
     }
     Set<String> idle = new TreeSet<>(settings.keySet());
     idle.retainAll(PolicyDefinition.WITHOUT_EFFECT);

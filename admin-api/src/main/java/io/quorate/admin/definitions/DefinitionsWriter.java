@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PasswordHash;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
@@ -21,6 +22,7 @@ import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -32,13 +34,16 @@ final class DefinitionsWriter {
   private static final String RESERVED = "amq.";
 
   private final Catalog catalog;
+  private final Set<String> components;
   private final @Nullable String vhost;
   private final JsonWriter out;
 
   /**
+   * @param components of the parameters that are written
    * @param vhost null for the whole cluster
    */
-  DefinitionsWriter(Catalog catalog, @Nullable String vhost, Writer out) {
+  DefinitionsWriter(Catalog catalog, Set<String> components, @Nullable String vhost, Writer out) {
+    this.components = components;
     this.catalog = catalog;
     this.vhost = vhost;
     this.out = new JsonWriter(out);
@@ -201,7 +206,29 @@ final class DefinitionsWriter {
         out.endObject().endObject();
       }
     }
+    for (ParameterDefinition parameter : catalog.parameters()) {
+      if (components.contains(parameter.component()) && isChosen(parameter.vhost())) {
+        write(parameter);
+      }
+    }
     out.endArray();
+  }
+
+  private void write(ParameterDefinition parameter) throws IOException {
+    out.beginObject();
+    writeVhost(parameter.vhost());
+    out.name("component").value(parameter.component()).name("name").value(parameter.name());
+    out.name("value");
+    writeValue(parameter.value());
+    if (parameter.isPaused()) {
+      out.name(ParametersReader.PAUSED).value(true);
+    }
+    UserDefinition author = catalog.user(parameter.user());
+    if (!parameter.user().isEmpty()
+        && (author == null || !author.tags().contains(UserDefinition.ADMINISTRATOR))) {
+      out.name(ParametersReader.USER).value(parameter.user());
+    }
+    out.endObject();
   }
 
   private void writePolicies() throws IOException {

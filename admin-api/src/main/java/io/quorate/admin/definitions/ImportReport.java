@@ -62,7 +62,9 @@ public final class ImportReport {
 
   ImportReport() {
     for (Definition.Kind kind : Definition.Kind.values()) {
-      counts.put(kind, new Counts());
+      if (kind != Definition.Kind.PARAMETERS) { // few files have any
+        counts.put(kind, new Counts());
+      }
     }
   }
 

@@ -197,8 +197,9 @@ public record JsonItem(JsonObject json) {
         "invalid '%s': expected %s, got %s".formatted(key, expected, shortened(value)));
   }
 
-  private static String shortened(JsonElement value) {
-    String text = value.toString();
+  /** For an error, which is logged: it ends where an address with its password could follow. */
+  public static String shortened(JsonElement value) {
+    String text = value.toString().replaceFirst("(?s)(://|secret).*", "$1…");
     return text.length() > 100 ? text.substring(0, 100) + "…" : text;
   }
 }

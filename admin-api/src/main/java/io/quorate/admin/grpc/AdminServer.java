@@ -91,6 +91,7 @@ public final class AdminServer implements AutoCloseable {
     Stream.of(
             new ClusterServiceImpl(replies, services),
             new PolicyServiceImpl(replies, services),
+            new BridgeServiceImpl(replies, services),
             new AccessServiceImpl(replies, services),
             new DefinitionsServiceImpl(services),
             new MessageServiceImpl(replies, services),

@@ -17,6 +17,7 @@ import io.quorate.admin.service.AdminLogin;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.SetParameterRequest;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.AuditLog;
@@ -74,6 +75,11 @@ final class Authorization implements ServerInterceptor {
           Map.entry("PolicyService/ListPolicies", Right.POLICYMAKER),
           Map.entry("PolicyService/SetPolicy", Right.POLICYMAKER),
           Map.entry("PolicyService/DeletePolicy", Right.POLICYMAKER),
+          Map.entry("BridgeService/ListBridges", Right.MANAGEMENT),
+          Map.entry("BridgeService/SetParameter", Right.POLICYMAKER),
+          Map.entry("BridgeService/DeleteParameter", Right.POLICYMAKER),
+          Map.entry("BridgeService/ControlBridge", Right.POLICYMAKER),
+          Map.entry("BridgeService/MoveMessages", Right.POLICYMAKER),
           Map.entry("DefinitionsService/ExportDefinitions", Right.ADMINISTRATOR),
           Map.entry("DefinitionsService/ImportDefinitions", Right.ADMINISTRATOR),
           Map.entry("AccessService/ListUsers", Right.ADMINISTRATOR),
@@ -107,6 +113,7 @@ final class Authorization implements ServerInterceptor {
     boolean isOfCatalog() {
       return method.startsWith("AccessService/")
           || method.startsWith("PolicyService/")
+          || method.startsWith("BridgeService/")
           || method.startsWith("DefinitionsService/");
     }
   }
@@ -274,7 +281,8 @@ final class Authorization implements ServerInterceptor {
     request.getAllFields().keySet().stream()
         .filter(
             field ->
-                field.getName().contains("password")
+                field.getName().matches(".*(password|url).*")
+                    || (request instanceof SetParameterRequest && field.getName().equals("value"))
                     || field.getJavaType() == FieldDescriptor.JavaType.BYTE_STRING)
         .forEach(shown::clearField);
     String text = TextFormat.printer().emittingSingleLine(true).printToString(shown);

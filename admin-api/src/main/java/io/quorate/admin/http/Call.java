@@ -84,7 +84,7 @@ record Call(
       throw HttpError.badRequest("the body is no JSON: " + JsonSyntax.explain(text, e));
     }
     if (!(json instanceof JsonObject) && !json.isJsonNull() && !(json instanceof JsonArray)) {
-      throw HttpError.badRequest("expected an object in the body, got " + json);
+      throw HttpError.badRequest("expected an object in the body, got " + JsonItem.shortened(json));
     }
     return json.isJsonNull() ? new JsonItem(new JsonObject()) : JsonItem.of(json);
   }

@@ -56,14 +56,7 @@ final class FeatureResource implements Routes.Resource {
           "tracking_records_in_ets");
 
   private static final List<String> MISSING =
-      List.of(
-          "/deprecated-features",
-          "/deprecated-features/used",
-          "/extensions",
-          "/federation-links",
-          "/federation-links/:vhost",
-          "/shovels",
-          "/shovels/:vhost");
+      List.of("/deprecated-features", "/deprecated-features/used", "/extensions");
 
   @Override
   public void addTo(Routes routes) {

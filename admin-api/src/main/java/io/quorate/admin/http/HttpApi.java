@@ -269,8 +269,11 @@ public final class HttpApi implements AutoCloseable {
     try {
       JsonObject shown = call.body().json().deepCopy();
       List.copyOf(shown.keySet()).stream()
-          .filter(key -> key.contains("password") || key.equals("payload"))
+          .filter(key -> key.matches(".*(password|secret|ur[il]).*|payload"))
           .forEach(shown::remove);
+      if (ParameterResource.mayHaveSecrets(call)) {
+        shown.remove("value");
+      }
       return shown.toString();
     } catch (RuntimeException e) {
       return ""; // the reply says what is wrong with it

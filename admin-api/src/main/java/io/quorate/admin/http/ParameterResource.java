@@ -8,18 +8,21 @@ import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What RabbitMQ keeps as parameters: the limits of virtual hosts, the operator policies, and the
- * name of the cluster. Quorate has no others.
+ * What RabbitMQ keeps as parameters: shovels, upstreams of federation, the limits of virtual hosts,
+ * the operator policies, and the name of the cluster.
  */
 record ParameterResource(Services services, LocalNode node) implements Routes.Resource {
 
@@ -38,18 +41,26 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/parameters", POLICYMAKER, "limits of virtual hosts and operator policies")
+        .get("/parameters", POLICYMAKER, "parameters, without their secrets")
         .list(ParameterView.class, this::all);
     routes
-        .get("/parameters/:component", POLICYMAKER, "parameters of vhost-limits or operator_policy")
+        .get("/parameters/:component", POLICYMAKER, "parameters of a kind, such as shovel")
         .list(ParameterView.class, this::all);
     routes
         .get("/parameters/:component/:vhost", POLICYMAKER, "parameters of a virtual host")
         .list(ParameterView.class, this::all);
     String one = "/parameters/:component/:vhost/:name";
-    routes.get(one, POLICYMAKER, "a parameter").oneLater(ParameterView.class, this::find);
-    routes.put(one, ADMINISTRATOR, "sets a parameter").body("value object").created(this::put);
-    routes.delete(one, ADMINISTRATOR, "deletes a parameter").done(this::delete);
+    routes
+        .get(one, POLICYMAKER, "a parameter; with its secrets for an administrator")
+        .oneLater(ParameterView.class, this::find);
+    routes
+        .put(
+            one,
+            POLICYMAKER,
+            "sets a parameter; limits and operator policies need an administrator")
+        .body("value object")
+        .created(this::put);
+    routes.delete(one, POLICYMAKER, "deletes a parameter").done(this::delete);
     routes
         .get("/global-parameters", POLICYMAKER, "the name of the cluster")
         .list(GlobalParameterView.class, call -> List.of(global(call)));
@@ -83,6 +94,7 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
                 policy.vhost(), OPERATOR_POLICY, policy.name(), PolicyResource.Rule.of(policy)));
       }
     }
+    services.bridges().parameters(call.user()).forEach(one -> all.add(describe(one)));
     return all.stream()
         .filter(one -> call.isAbout(one.vhost()))
         .filter(
@@ -90,11 +102,46 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
         .toList();
   }
 
+  private static ParameterView describe(ParameterDefinition one) {
+    return new ParameterView(one.vhost(), one.component(), one.name(), one.value());
+  }
+
+  /** Whether the path names a parameter that is not known to be harmless. */
+  static boolean mayHaveSecrets(Call call) {
+    return !Set.of("", VHOST_LIMITS, OPERATOR_POLICY).contains(call.path("component"));
+  }
+
   private CompletableFuture<ParameterView> find(Call call) {
-    return call.find(() -> all(call).stream().findFirst().orElse(null), "parameter_not_found");
+    return call.find(() -> lookUp(call), "parameter_not_found");
+  }
+
+  private @Nullable ParameterView lookUp(Call call) {
+    if (!mayHaveSecrets(call)) {
+      return all(call).stream().findFirst().orElse(null);
+    }
+    ParameterDefinition found =
+        services
+            .bridges()
+            .read(call.user(), call.vhost(), call.path("component"), call.path("name"));
+    return found == null ? null : describe(found);
+  }
+
+  private static void requireAdministrator(Call call) {
+    if (!ADMINISTRATOR.isOf(call.user())) {
+      throw HttpError.notAuthorised(
+          "user '%s' may not change %s: expected the tag administrator"
+              .formatted(call.user().name(), call.path("component")));
+    }
   }
 
   private CompletableFuture<Boolean> put(Call call) {
+    if (mayHaveSecrets(call)) {
+      Object value = call.body().table().get("value");
+      return services
+          .bridges()
+          .put(call.user(), call.vhost(), call.path("component"), call.path("name"), value, false);
+    }
+    requireAdministrator(call);
     boolean isNew = all(call).isEmpty();
     JsonObject value = call.body().require("value").item("value").json();
     var parameter =
@@ -106,13 +153,20 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
   }
 
   private CompletableFuture<?> delete(Call call) {
+    if (!mayHaveSecrets(call)) {
+      requireAdministrator(call);
+    }
     return find(call).thenCompose(found -> delete(call.user(), found));
   }
 
   private CompletableFuture<?> delete(UserDefinition user, ParameterView found) {
-    return found.component().equals(OPERATOR_POLICY)
-        ? services.policies().delete(user, found.vhost(), found.name(), true, false)
-        : services.changes().changeVhost(found.vhost(), vhost -> vhost.withLimits(Map.of()), false);
+    String in = found.vhost();
+    return switch (found.component()) {
+      case OPERATOR_POLICY -> services.policies().delete(user, in, found.name(), true, false);
+      case VHOST_LIMITS ->
+          services.changes().changeVhost(in, vhost -> vhost.withLimits(Map.of()), false);
+      default -> services.bridges().delete(user, in, found.component(), found.name(), false);
+    };
   }
 
   private GlobalParameterView global(Call call) {

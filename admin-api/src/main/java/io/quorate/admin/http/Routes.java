@@ -48,6 +48,7 @@ final class Routes {
             new FeatureResource(),
             new HealthResource(services, node, tls),
             new ParameterResource(services, node),
+            new BridgeResource(services),
             new QueueResource(services, history),
             new StreamResource(services),
             new ExchangeResource(),

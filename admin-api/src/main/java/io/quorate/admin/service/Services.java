@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
@@ -38,6 +39,7 @@ public record Services(
     Clients clients,
     Accounts accounts,
     PolicyChanges policies,
+    BridgeOperations bridges,
     Definitions definitions,
     ExecutorService executor)
     implements AutoCloseable {
@@ -49,12 +51,13 @@ public record Services(
       Broker broker,
       ClusterStatus status,
       Messages messages,
+      Bridges bridges,
       OperatorKey key) {
     ExecutorService executor =
         Executors.newFixedThreadPool(THREADS, new DefaultThreadFactory("admin", true));
     GroupViews groups = new GroupViews(status, executor);
     NodeReports reports = new NodeReports(status, executor);
-    Definitions definitions = new Definitions(broker, executor);
+    Definitions definitions = new Definitions(broker, bridges, executor);
     return new Services(
         settings,
         broker,
@@ -69,6 +72,7 @@ public record Services(
         new Clients(broker, reports, executor),
         new Accounts(broker, definitions.changes()),
         new PolicyChanges(broker, definitions.changes()),
+        new BridgeOperations(broker, bridges, definitions.changes()),
         definitions,
         executor);
   }

@@ -38,7 +38,8 @@ class DefinitionsTest {
   private static final Options PLAN = new Options(null, true, false);
 
   private final CatalogBroker cluster = new CatalogBroker();
-  private final Definitions definitions = new Definitions(cluster.broker, Runnable::run);
+  private final Definitions definitions =
+      new Definitions(cluster.broker, AcceptingBridges.INSTANCE, Runnable::run);
 
   /** An export of a running RabbitMQ. */
   private static String file(String name) {
@@ -121,11 +122,11 @@ class DefinitionsTest {
         .contains(
             new PolicyDefinition(
                 "shop", "limits", true, ".*", "queues", 0, Map.of("max-length", 5_000_000L)));
-    assertThat(report.warnings())
-        .contains(
-            "shovel 'move' in vhost '/' is left out: Quorate has no shovels",
-            "federation-upstream 'other' in vhost '/' is left out: Quorate has no federation",
-            "policy 'federate' in vhost '/': federation-upstream-set have no effect, since Quorate has no streams and no federation; the policy still takes the place of those with a lower priority");
+    assertThat(cluster.catalog.parameters())
+        .map(Object::toString)
+        .containsExactlyInAnyOrder(
+            "shovel 'move' in vhost '/'", "federation-upstream 'other' in vhost '/'");
+    assertThat(report.warnings()).noneMatch(text -> text.matches(".*(shovel|federat).*"));
   }
 
   @Test
@@ -176,11 +177,11 @@ class DefinitionsTest {
     assertThat(cluster.requests).isZero();
 
     CatalogBroker other = new CatalogBroker();
-    new Definitions(other.broker, Runnable::run)
+    new Definitions(other.broker, AcceptingBridges.INSTANCE, Runnable::run)
         .importFrom(new StringReader(exported), APPLY)
         .join();
     StringWriter copy = new StringWriter();
-    new Definitions(other.broker, Runnable::run).exportTo(null, copy);
+    new Definitions(other.broker, AcceptingBridges.INSTANCE, Runnable::run).exportTo(null, copy);
     assertThat(JsonParser.parseString(copy.toString())).isEqualTo(JsonParser.parseString(exported));
   }
 
@@ -209,7 +210,7 @@ class DefinitionsTest {
     assertThat(counts(plan))
         .isEqualTo(
             "vhosts 1 1 0, policies 4 0 0, exchanges 5 0 0, queues 5 0 0, bindings 7 0"
-                + " 0, users 3 0 0");
+                + " 0, users 3 0 0, parameters 2 0 0");
     assertThat(plan.changed()).containsExactly("vhost '/'");
     assertThat(cluster.requests).isZero();
     assertThat(cluster.catalog.queues()).isEmpty();

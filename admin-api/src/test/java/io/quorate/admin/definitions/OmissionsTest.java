@@ -31,7 +31,7 @@ class OmissionsTest {
    * @param sections with single quotes for double ones
    */
   private ImportReport read(String sections, boolean skipsRefused) {
-    return new Definitions(cluster.broker, Runnable::run)
+    return new Definitions(cluster.broker, AcceptingBridges.INSTANCE, Runnable::run)
         .importFrom(
             new StringReader("{" + sections.replace('\'', '"') + "}"),
             new Definitions.Options(null, false, skipsRefused))
@@ -49,7 +49,7 @@ class OmissionsTest {
 
   @ParameterizedTest
   @CsvSource({"1, federation-upstream-set", "2, federation-upstream-set"})
-  void aPolicyWithoutEffectKeepsItsPlace(int level, String key) {
+  void aPolicyForFederationKeepsItsPlace(int level, String key) {
     cluster = new CatalogBroker(level);
 
     ImportReport report =
@@ -57,7 +57,9 @@ class OmissionsTest {
             withHigherPolicy("'pattern': '^orders$', 'definition': {'" + key + "': 'all'}"), false);
 
     assertThat(report.isApplied()).isTrue();
-    assertThat(report.warnings()).singleElement().asString().contains("policy 'high'", key);
+    assertThat(report.warnings())
+        .hasSize(level == 1 ? 1 : 0)
+        .allSatisfy(text -> assertThat(text).contains("policy 'high'", key));
     assertThat(cluster.catalog.settings(cluster.catalog.queue("/", "orders")))
         .isEqualTo(QueueSettings.NONE);
   }
@@ -71,7 +73,9 @@ class OmissionsTest {
     ImportReport report =
         read(withHigherPolicy("'pattern': '.*', 'definition': " + definition), false);
 
-    assertThat(report.warnings()).singleElement().asString().contains("policy 'high'", "streams");
+    assertThat(report.warnings())
+        .hasSize(level == 1 ? 1 : 0)
+        .allSatisfy(text -> assertThat(text).contains("policy 'high'", "streams"));
     QueueSettings settings = cluster.catalog.settings(cluster.catalog.queue("/", "orders"));
     assertThat(settings.maxBytes()).isEqualTo(QueueSettings.UNLIMITED);
     assertThat(settings).isNotEqualTo(QueueSettings.NONE);
@@ -180,7 +184,7 @@ class OmissionsTest {
             + " 'topic_permissions': [{'user': 'u', 'vhost': 'v', 'exchange': 'amq.topic', 'write': 'a', 'read': 'b'}]",
         false);
     StringWriter file = new StringWriter();
-    new Definitions(cluster.broker, Runnable::run).exportTo(null, file);
+    new Definitions(cluster.broker, AcceptingBridges.INSTANCE, Runnable::run).exportTo(null, file);
     cluster = new CatalogBroker();
 
     read(file.toString().substring(1, file.toString().length() - 1), false);

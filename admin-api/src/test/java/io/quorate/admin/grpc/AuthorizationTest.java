@@ -3,6 +3,7 @@ package io.quorate.admin.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.admin.v1.AccessServiceGrpc;
+import io.quorate.admin.v1.BridgeServiceGrpc;
 import io.quorate.admin.v1.ClientServiceGrpc;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
@@ -22,6 +23,7 @@ class AuthorizationTest {
     assertThat(
             Stream.of(
                     AccessServiceGrpc.getServiceDescriptor(),
+                    BridgeServiceGrpc.getServiceDescriptor(),
                     ClientServiceGrpc.getServiceDescriptor(),
                     ClusterServiceGrpc.getServiceDescriptor(),
                     DefinitionsServiceGrpc.getServiceDescriptor(),

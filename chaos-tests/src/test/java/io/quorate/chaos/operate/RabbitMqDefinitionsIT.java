@@ -75,11 +75,7 @@ class RabbitMqDefinitionsIT {
 
       JsonObject plan = quorate.json("definitions", "import", exported, "--plan");
       assertThat(plan.getAsJsonArray("refused")).isEmpty();
-      // The policy for federation has made the whole way, and has no effect here.
-      assertThat(plan.getAsJsonArray("warnings"))
-          .singleElement()
-          .asString()
-          .contains("federate", "federation-upstream-set have no effect");
+      assertThat(plan.getAsJsonArray("warnings")).isEmpty();
       for (JsonElement kind : plan.getAsJsonArray("counts")) {
         JsonObject counts = kind.getAsJsonObject();
         assertThat(counts.get("created").getAsInt() + counts.get("changed").getAsInt())

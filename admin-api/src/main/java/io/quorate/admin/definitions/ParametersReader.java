@@ -1,0 +1,75 @@
+package io.quorate.admin.definitions;
+
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.admin.Bridges;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the shovels and upstreams of a file. One that cannot run here is left out with a warning,
+ * and refuses nothing else: nodes of release 0.1.0 start with such files.
+ */
+record ParametersReader(Catalog catalog, Bridges bridges, ImportReport report) {
+
+  static final String PAUSED = "paused";
+
+  /** Key of the user whose rights a bridge has, so that an export and an import give it no more. */
+  static final String USER = "quorate_user";
+
+  /** Empty if it is left out. */
+  Optional<ParameterDefinition> read(JsonItem item, String vhost) {
+    String component = item.text("component");
+    String name = item.text("name");
+    String problem;
+    if (!Definitions.componentsOf(bridges).contains(component)) {
+      problem = "Quorate has no such parameters";
+    } else if (catalog.membership().level() < Release.LEVEL_2) {
+      problem = "it needs feature level 2";
+    } else {
+      try {
+        Object value = item.table().get("value");
+        return Optional.of(
+            complete(
+                bridges.check(null, vhost, component, name, value == null ? Map.of() : value),
+                item));
+      } catch (RefusedException e) {
+        problem = e.getMessage();
+      }
+    }
+    report.addWarning(
+        "%s '%s' in vhost '%s' is left out: %s".formatted(component, name, vhost, problem));
+    return Optional.empty();
+  }
+
+  private ParameterDefinition complete(ParameterDefinition checked, JsonItem item) {
+    ParameterDefinition stored = stored(catalog, checked);
+    boolean isSame = stored != null && stored.value().equals(checked.value());
+    return new ParameterDefinition(
+        checked.vhost(),
+        checked.component(),
+        checked.name(),
+        checked.value(),
+        item.text(USER, stored != null && isSame ? stored.user() : checked.user()),
+        item.flag(PAUSED, checked.isPaused()),
+        checked.revision());
+  }
+
+  /** The parameter of the same name; null without one. */
+  static @Nullable ParameterDefinition stored(Catalog catalog, ParameterDefinition other) {
+    return catalog.parameter(other.vhost(), other.component(), other.name());
+  }
+
+  /** Whether a change puts a parameter that the catalog has in just this form. */
+  static boolean isStored(Catalog catalog, CatalogChange change) {
+    if (!(change instanceof CatalogChange.PutParameter put)) {
+      return false;
+    }
+    ParameterDefinition stored = stored(catalog, put.parameter());
+    return stored != null && stored.equals(put.parameter().withRevision(stored.revision()));
+  }
+}

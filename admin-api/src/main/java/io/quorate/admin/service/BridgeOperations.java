@@ -1,0 +1,271 @@
+package io.quorate.admin.service;
+
+import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.definitions.Definitions;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.access.ExclusiveAccess;
+import io.quorate.raftqueue.api.admin.Bridges;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parameters of shovels and federation, and their bridges, by the rights of a user. Only {@link
+ * #read} returns a secret. Refusals are thrown at once, or fail the future. Thread-safe.
+ */
+public final class BridgeOperations {
+
+  /** The component of the parameters that federation's links name as their upstream. */
+  public static final String UPSTREAM = "federation-upstream";
+
+  private final Broker broker;
+  private final Bridges bridges;
+  private final CatalogChanges changes;
+
+  BridgeOperations(Broker broker, Bridges bridges, CatalogChanges changes) {
+    this.broker = broker;
+    this.bridges = bridges;
+    this.changes = changes;
+  }
+
+  // ---- parameters
+
+  /** The kinds of parameters that users set. */
+  private Set<String> components() {
+    return Definitions.componentsOf(bridges);
+  }
+
+  public List<ParameterDefinition> parameters(UserDefinition user) {
+    Set<String> components = components();
+    return broker.catalog().parameters().stream()
+        .filter(one -> components.contains(one.component()) && Right.canSee(user, one.vhost()))
+        .map(one -> one.withValue(bridges.withoutSecrets(one)))
+        .toList();
+  }
+
+  /** One parameter; with its secrets for an administrator. Null without it. */
+  public @Nullable ParameterDefinition read(
+      UserDefinition user, String vhost, String component, String name) {
+    Right.requireVisible(user, vhost);
+    ParameterDefinition stored =
+        components().contains(component) ? find(vhost, component, name) : null;
+    return stored == null || Right.ADMINISTRATOR.isOf(user)
+        ? stored
+        : stored.withValue(bridges.withoutSecrets(stored));
+  }
+
+  private @Nullable ParameterDefinition find(String vhost, String component, String name) {
+    return broker.catalog().parameter(vhost, component, name);
+  }
+
+  /** Creates or replaces a parameter. Completes with whether it is new. */
+  public CompletableFuture<Boolean> put(
+      UserDefinition user,
+      String vhost,
+      String component,
+      String name,
+      @Nullable Object value,
+      boolean isPlan) {
+    requireChange(user, vhost, component);
+    if (value == null) {
+      throw new RefusedException(Reason.COMMAND_INVALID, "'value' is missing");
+    }
+    boolean isNew = find(vhost, component, name) == null;
+    return changes
+        .make(new CatalogChange.PutParameter(check(user, vhost, component, name, value)), isPlan)
+        .thenApply(done -> isNew);
+  }
+
+  /** The operator of a node has no name, and all rights. */
+  private ParameterDefinition check(
+      UserDefinition user, String vhost, String component, String name, Object value) {
+    return bridges.check(user.name().isEmpty() ? null : user, vhost, component, name, value);
+  }
+
+  /** Completes with whether there was such a parameter. */
+  public CompletableFuture<Boolean> delete(
+      UserDefinition user, String vhost, String component, String name, boolean isPlan) {
+    requireChange(user, vhost, component);
+    CatalogChange change =
+        new CatalogChange.DeleteParameter(vhost, component, name, ParameterDefinition.ANY);
+    return broker
+        .refreshCatalog()
+        .thenCompose(
+            refreshed ->
+                find(vhost, component, name) == null
+                    ? CompletableFuture.completedFuture(false)
+                    : changes.make(change, isPlan).thenApply(done -> true));
+  }
+
+  // ---- bridges
+
+  /** Of shovels and federation's links; a migration has a status of its own. */
+  public CompletableFuture<List<Bridges.Status>> status(UserDefinition user) {
+    return bridges
+        .status()
+        .thenApply(
+            all ->
+                all.stream()
+                    .filter(one -> Set.of(Bridges.SHOVEL, Bridges.FEDERATION).contains(one.kind()))
+                    .filter(one -> Right.canSee(user, one.vhost()))
+                    .toList());
+  }
+
+  /** Whether a parameter defines a bridge: a shovel, or a link to an upstream. */
+  public static boolean isOf(Bridges.Status bridge, String component, String name) {
+    return bridge.kind().equals(Bridges.SHOVEL)
+        ? component.equals(Bridges.SHOVEL) && name.equals(bridge.name())
+        : component.equals(UPSTREAM) && name.equals(bridge.details().get("upstream"));
+  }
+
+  /** Fails with NOT_FOUND. */
+  public CompletableFuture<Void> setPaused(
+      UserDefinition user, String vhost, String component, String name, boolean isPaused) {
+    requireBridges(user, vhost, component);
+    return bridges.setPaused(vhost, component, name, isPaused);
+  }
+
+  /** Restarts all bridges of a parameter. Fails with NOT_FOUND if it has none. */
+  public CompletableFuture<Void> restart(
+      UserDefinition user, String vhost, String component, String name) {
+    requireBridges(user, vhost, component);
+    if (component.equals(Bridges.SHOVEL)) {
+      return bridges.restart(Bridges.SHOVEL, vhost, name);
+    }
+    return status(user)
+        .thenCompose(
+            all -> {
+              CompletableFuture<?>[] restarts =
+                  all.stream()
+                      .filter(one -> one.vhost().equals(vhost) && isOf(one, component, name))
+                      .map(one -> restart(user, one))
+                      .toArray(CompletableFuture<?>[]::new);
+              return restarts.length > 0
+                  ? CompletableFuture.allOf(restarts)
+                  : RefusedException.future(
+                      Reason.NOT_FOUND,
+                      "no link to upstream '%s' in vhost '%s'".formatted(name, vhost));
+            });
+  }
+
+  public CompletableFuture<Void> restart(UserDefinition user, Bridges.Status bridge) {
+    requireVhost(user, bridge.vhost());
+    return bridges.restart(bridge.kind(), bridge.vhost(), bridge.name());
+  }
+
+  // ---- moving messages
+
+  /**
+   * Starts a shovel that moves ready messages to another queue, and then deletes itself. Completes
+   * with its name.
+   *
+   * @param limit 0 for as many as the queue has now
+   */
+  public CompletableFuture<String> move(
+      UserDefinition user, String vhost, String from, String to, long limit, boolean isPlan) {
+    Access access = Access.of(broker.catalog(), user, vhost);
+    if (access == null) {
+      throw Right.refuseVhost(user, vhost);
+    } else if (from.equals(to) || limit < 0) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          limit < 0
+              ? "invalid limit: expected 0 or more, got " + limit
+              : "the destination is the source: expected another queue");
+    }
+    access.readQueue(from);
+    access.publish("");
+    String name = "Move from " + from;
+    return broker
+        .refreshCatalog()
+        .thenCompose(refreshed -> broker.stats(requireMove(vhost, from, to, name).ref()))
+        .thenCompose(
+            stats -> {
+              // A shovel with a number would wait for messages that the queue does not have.
+              Object end = limit > 0 && limit < stats.ready() ? (Object) limit : "queue-length";
+              ParameterDefinition shovel =
+                  check(user, vhost, Bridges.SHOVEL, name, localShovel(vhost, from, to, end));
+              return changes.make(
+                  new CatalogChange.PutParameter(shovel.withRevision(ParameterDefinition.NEW)),
+                  isPlan);
+            })
+        .thenApply(done -> name);
+  }
+
+  /** Returns the source. */
+  private QueueDefinition requireMove(String vhost, String from, String to, String shovel) {
+    QueueDefinition source = requireQueue(vhost, from);
+    requireQueue(vhost, to);
+    if (source.isStream()) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "'%s' is a stream, which keeps its messages; use 'quorate stream replay'"
+              .formatted(from));
+    } else if (find(vhost, Bridges.SHOVEL, shovel) != null) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "the shovel '%s' is still moving messages; wait for it, or delete it".formatted(shovel));
+    }
+    return source;
+  }
+
+  private QueueDefinition requireQueue(String vhost, String name) {
+    QueueDefinition queue = broker.catalog().queue(vhost, name);
+    if (queue == null) {
+      throw RefusedException.noQueue(name, vhost);
+    }
+    return ExclusiveAccess.require(queue, null);
+  }
+
+  private static Map<String, Object> localShovel(String vhost, String from, String to, Object end) {
+    String uri = "amqp:///" + URLEncoder.encode(vhost, StandardCharsets.UTF_8).replace("+", "%20");
+    return Map.ofEntries(
+        Map.entry("src-uri", uri),
+        Map.entry("src-queue", from),
+        Map.entry("src-predeclared", true),
+        Map.entry("src-delete-after", end),
+        Map.entry("dest-uri", uri),
+        Map.entry("dest-queue", to),
+        Map.entry("dest-predeclared", true));
+  }
+
+  // ---- rights
+
+  private void requireChange(UserDefinition user, String vhost, String component) {
+    requireVhost(user, vhost);
+    if (!components().contains(component)) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "unknown kind of parameter: expected one of %s, got '%s'"
+              .formatted(new TreeSet<>(components()), component));
+    }
+  }
+
+  private static void requireBridges(UserDefinition user, String vhost, String component) {
+    requireVhost(user, vhost);
+    if (!component.equals(Bridges.SHOVEL) && !component.equals(UPSTREAM)) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid kind: expected shovel or %s, got '%s'".formatted(UPSTREAM, component));
+    }
+  }
+
+  /** The tag monitoring shows all virtual hosts, but gives no right to change them. */
+  private static void requireVhost(UserDefinition user, String vhost) {
+    if (!Right.ADMINISTRATOR.isOf(user) && !user.permissions().containsKey(vhost)) {
+      throw Right.refuseVhost(user, vhost);
+    }
+  }
+}
