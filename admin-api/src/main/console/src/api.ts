@@ -188,6 +188,10 @@ export interface Queue {
   policy?: string
   operator_policy?: string
   effective_policy_definition: Record<string, unknown>
+  /** Of a stream; times are in milliseconds. */
+  first_offset?: number
+  next_offset?: number
+  first_appended_at?: number
   leader?: string
   members?: string[]
   online?: string[]

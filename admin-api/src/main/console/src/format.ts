@@ -35,7 +35,8 @@ export const plural = (n: number, one: string, many = one + 's') => `${count(n)}
 // ---- settings of policies and arguments of queues, as lines of KEY = VALUE
 
 /** Their values are texts, even if they look like numbers. */
-const TEXTS = ['alternate-exchange', 'dead-letter-exchange', 'dead-letter-routing-key', 'transform']
+const TEXTS = ['alternate-exchange', 'dead-letter-exchange', 'dead-letter-routing-key', 'transform', 'history-stream', 'federation-upstream', 'federation-upstream-set']
+const isText = (key: string) => TEXTS.includes(key.replace(/^x-/, '')) || /^(src|dest)-(queue|exchange(-key)?)$/.test(key)
 
 export const settingText = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
 
@@ -51,7 +52,7 @@ export function parseSettings(lines: string) {
       throw new Error(`Invalid setting: expected KEY = VALUE, got ${line.trim()}. Further lines of a value begin with a space.`)
     }
     const text = value.trim().replace(/\n\s+/g, '\n')
-    settings[key] = TEXTS.includes(key.replace(/^x-/, '')) ? text : fromJson(text)
+    settings[key] = isText(key) ? text : fromJson(text)
   }
   return settings
 }

@@ -2,6 +2,7 @@ import { render } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiError, type Me, call, get, hasTag, whenLoggedOut } from './api'
 import { Access } from './access'
+import { Bridges } from './bridges'
 import { Cluster } from './cluster'
 import { Connections } from './connections'
 import { Overview } from './overview'
@@ -14,14 +15,15 @@ import { Routing } from './routing'
 import './style.css'
 
 /** Who may see a screen: the users with a tag, or with permissions. */
-const SCREENS: { name: string; title: string; tag?: string }[] = [
+const SCREENS: { name: string; title: string; tags?: string[] }[] = [
   { name: 'overview', title: 'Overview' },
   { name: 'queues', title: 'Queues' },
   { name: 'connections', title: 'Connections' },
   { name: 'routing', title: 'Routing' },
-  { name: 'policies', title: 'Policies', tag: 'policymaker' },
-  { name: 'cluster', title: 'Cluster', tag: 'monitoring' },
-  { name: 'access', title: 'Access', tag: 'administrator' },
+  { name: 'policies', title: 'Policies', tags: ['policymaker'] },
+  { name: 'bridges', title: 'Bridges', tags: ['policymaker', 'monitoring'] },
+  { name: 'cluster', title: 'Cluster', tags: ['monitoring'] },
+  { name: 'access', title: 'Access', tags: ['administrator'] },
 ]
 
 function Login({ onDone }: { onDone: (me: Me) => void }) {
@@ -51,13 +53,15 @@ function Screen({ names, me }: { names: string[]; me: Me }) {
     case 'overview':
       return <Overview me={me} />
     case 'queues':
-      return rest.length >= 2 ? <Queue key={rest.slice(0, 2).join('/')} vhost={rest[0]} name={rest[1]} view={rest[2]} /> : <Queues />
+      return rest.length >= 2 ? <Queue key={rest.slice(0, 2).join('/')} vhost={rest[0]} name={rest[1]} view={rest[2]} me={me} /> : <Queues />
     case 'connections':
       return <Connections me={me} />
     case 'routing':
       return <Routing />
     case 'policies':
       return <Policies me={me} />
+    case 'bridges':
+      return <Bridges me={me} />
     case 'cluster':
       return <Cluster me={me} />
     case 'access':
@@ -115,7 +119,7 @@ function App() {
       <a class="skip" href="#main" onClick={(event) => { event.preventDefault(); document.getElementById('main')!.focus() }}>Skip to the content</a>
       <nav aria-label="Screens">
         <ul>
-          {SCREENS.filter((one) => !one.tag || hasTag(me, one.tag)).map((one) => (
+          {SCREENS.filter((one) => one.tags?.some((tag) => hasTag(me, tag)) ?? true).map((one) => (
             <li key={one.name}><a href={link(one.name)} aria-current={one.name === screen ? 'page' : undefined}>{one.title}</a></li>
           ))}
         </ul>

@@ -7,6 +7,9 @@ import { link } from './route'
 
 export interface Message {
   position: number
+  /** In a stream; the time is in milliseconds. */
+  offset?: number
+  appended_at?: number
   state: string
   node?: string
   consumer?: string
@@ -136,7 +139,7 @@ function Payload({ message, onWhole, actions }: { message: Message; onWhole: () 
     <>
       <div class="bar" role="group" aria-label="Format">
         {formats.map((one) => <button key={one} type="button" aria-pressed={one === format} onClick={() => setFormat(one)}>{one}</button>)}
-        <button type="button" onClick={() => save(new Blob([data]), `message-${message.position}`)}>Save</button>
+        <button type="button" onClick={() => save(new Blob([data]), `message-${message.offset ?? message.position}`)}>Save</button>
         {actions}
         {isCut(message) && (
           <>
@@ -196,8 +199,8 @@ function Row({ vhost, queue, listed, queueSteps, read }: { vhost: string; queue:
   return (
     <details class="message" open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
-        <span class="position">{count(message.position)}</span>
-        <span class={'state ' + message.state}>{STATES[message.state] ?? message.state}</span>
+        <span class="position">{count(message.offset ?? message.position)}</span>
+        <span class={'state ' + message.state}>{message.appended_at ? moment(message.appended_at / 1000) : (STATES[message.state] ?? message.state)}</span>
         <code class="start">{start || 'empty'}</code>
         <span class="size">{bytes(message.payload_bytes)}</span>
       </summary>
@@ -252,8 +255,9 @@ function follow(known: Message[], newest: MessagePage, isWanted: (message: Messa
  * @param steps the transformation of the queue; empty without one
  * @param total the messages in the queue, if that is known
  */
-export function Messages({ vhost, queue, steps, total = 0 }: { vhost: string; queue: string; steps: string; total?: number }) {
+export function Messages({ vhost, queue, steps, total = 0, isStream }: { vhost: string; queue: string; steps: string; total?: number; isStream: boolean }) {
   const [from, setFrom] = useState('front')
+  const [place, setPlace] = useState('')
   const [text, setText] = useState('')
   const [isLive, setLive] = useState(false)
   const [messages, setMessages] = useState<Message[]>([])
@@ -266,7 +270,7 @@ export function Messages({ vhost, queue, steps, total = 0 }: { vhost: string; qu
   const isWanted = (message: Message) => !wanted || contains(message, wanted)
   const size = wanted ? SEARCH_PAGE : PAGE
 
-  const read = (options: Record<string, number | boolean | undefined>) =>
+  const read = (options: Record<string, string | number | boolean | undefined>) =>
     get<MessagePage>(`quorate/v1/queues/${path(vhost, queue)}/messages` + query(options))
 
   /** Reads on until there is a page of messages with the text, or none is left. */
@@ -279,7 +283,7 @@ export function Messages({ vhost, queue, steps, total = 0 }: { vhost: string; qu
     setError(undefined)
     try {
       do {
-        const page = await read({ position, backwards: from === 'end' || undefined, count: size })
+        const page = await read({ position, from: position === undefined ? place.trim() : undefined, backwards: from === 'end' || undefined, count: size })
         if (mine !== run.current) {
           return
         }
@@ -316,7 +320,7 @@ export function Messages({ vhost, queue, steps, total = 0 }: { vhost: string; qu
   }
 
   useEffect(() => {
-    const delayMs = text ? 2 * TYPING_MS : 0
+    const delayMs = text || place ? 2 * TYPING_MS : 0
     if (isLive) {
       setMessages([])
       setState('busy')
@@ -327,7 +331,7 @@ export function Messages({ vhost, queue, steps, total = 0 }: { vhost: string; qu
       run.current++
       clearTimeout(timer)
     }
-  }, [vhost, queue, from, text, isLive])
+  }, [vhost, queue, from, place, text, isLive])
 
   const live = (isOn: boolean) => {
     setLive(isOn)
@@ -336,11 +340,12 @@ export function Messages({ vhost, queue, steps, total = 0 }: { vhost: string; qu
   const gone = messages.filter((one) => one.state === 'gone').length
   const found = messages.length - gone
   const seen = wanted ? searched : found
-  const range = next === undefined ? plural(seen, 'message') : `the ${isLive ? 'newest' : 'first'} ${count(seen)}${total > seen ? ` of ${count(total)}` : ''} messages`
+  const range = next === undefined ? plural(seen, 'message') : `the ${isLive ? 'newest' : 'first'} ${count(seen)}${total > seen && !place ? ` of ${count(total)}` : ''} messages`
   return (
     <>
       <div class="bar" role="search">
         <input type="search" aria-label="Search in bodies, routing keys and properties" placeholder="Search in messages" value={text} onInput={(e) => setText(e.currentTarget.value)} />
+        {isStream && <input type="text" aria-label="Begin at an offset, an age or a time" placeholder="From: offset, 10m, time" title="Such as 1000, 10m, 7D or 2026-03-01T09:30:00Z" value={place} disabled={isLive} onInput={(e) => setPlace(e.currentTarget.value)} />}
         <select aria-label="Order" value={from} disabled={isLive} onChange={(e) => setFrom(e.currentTarget.value)}>
           <option value="front">Oldest first</option>
           <option value="end">Newest first</option>
@@ -359,7 +364,7 @@ export function Messages({ vhost, queue, steps, total = 0 }: { vhost: string; qu
           <Row key={message.position} vhost={vhost} queue={queue} listed={message} queueSteps={steps} read={async (position, bodyBytes) => (await read({ position, count: 1, body_bytes: bodyBytes })).messages[0]} />
         ))}
       </div>
-      {messages.length === 0 && state === 'done' && !error && <p class="empty">{wanted ? 'No message has this text.' : 'The queue is empty.'}</p>}
+      {messages.length === 0 && state === 'done' && !error && <p class="empty">{wanted ? 'No message has this text.' : place && !isLive ? 'No message is there.' : 'The queue is empty.'}</p>}
       {next !== undefined && state === 'done' && !isLive && <button type="button" onClick={() => more(next, messages)}>{wanted ? 'Search on' : 'More'}</button>}
       <p class="quiet">
         {isLive

@@ -12,7 +12,7 @@ interface Policy {
   definition: Record<string, unknown>
 }
 
-const KINDS: [string, string][] = [['all', 'queues and exchanges'], ['queues', 'queues'], ['exchanges', 'exchanges'], ['classic_queues', 'classic queues'], ['quorum_queues', 'quorum queues']]
+const KINDS: [string, string][] = [['all', 'queues and exchanges'], ['queues', 'queues'], ['exchanges', 'exchanges'], ['classic_queues', 'classic queues'], ['quorum_queues', 'quorum queues'], ['streams', 'streams']]
 
 /** The queues that a policy applies to. */
 function Matches({ vhost, pattern, appliesTo }: { vhost: string; pattern: string; appliesTo: string }) {

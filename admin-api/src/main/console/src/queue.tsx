@@ -1,10 +1,12 @@
 import { useState } from 'preact/hooks'
-import { type Queue as QueueFigures, call, path, query, useFigures } from './api'
+import { type Me, type Queue as QueueFigures, call, hasTag, path, query, useFigures } from './api'
+import { Move } from './bridges'
 import { bytes, count, duration, rate, settingText } from './format'
 import { Messages, Publish } from './messages'
 import { Chart, Choice, Figure, Form, Problem, Question, Section, Table, Text, rateRows, rows, trend, useRange } from './parts'
 import { Removal } from './queues'
 import { link } from './route'
+import { NamedConsumers, StreamFigures, lag } from './stream'
 
 interface Consumer {
   id: string
@@ -14,6 +16,8 @@ interface Consumer {
   prefetch_count: number
   messages_unacknowledged: number
   oldest_unacknowledged_ms?: number
+  /** In a stream, the offset that it gets next. */
+  arguments: { 'x-stream-offset-now'?: number }
   channel_details: { number: number; connection_name: string; user_provided_name?: string; peer_host: string; user: string }
 }
 
@@ -101,12 +105,13 @@ function Bindings({ vhost, name }: { vhost: string; name: string }) {
   )
 }
 
-export function Queue({ vhost, name, view }: { vhost: string; name: string; view?: string }) {
+export function Queue({ vhost, name, view, me }: { vhost: string; name: string; view?: string; me: Me }) {
   const range = useRange()
   const queue = useFigures<QueueFigures>('queues/' + path(vhost, name) + query(view ? {} : range.parameters), 5000, path(vhost, name))
   const value = queue.value
   const consumers = useFigures<Consumer[]>(view ? null : `consumers/${path(vhost)}${query({ queue: name })}`)
-  const [dialog, setDialog] = useState<'purge' | 'delete'>()
+  const [dialog, setDialog] = useState<'purge' | 'delete' | 'move'>()
+  const isStream = value?.type === 'stream'
   const stats = value?.message_stats
   const close = (isDone: boolean) => {
     if (isDone && dialog === 'delete') {
@@ -123,13 +128,15 @@ export function Queue({ vhost, name, view }: { vhost: string; name: string; view
         <h1>{name}</h1>
         {value && (
           <div class="actions">
-            <button type="button" onClick={() => setDialog('purge')}>Purge …</button>
+            {!isStream && hasTag(me, 'policymaker') && <button type="button" onClick={() => setDialog('move')}>Move messages …</button>}
+            {!isStream && <button type="button" onClick={() => setDialog('purge')}>Purge …</button>}
             <button type="button" onClick={() => setDialog('delete')}>Delete …</button>
           </div>
         )}
       </header>
       <Problem error={queue.error} />
-      {value && (
+      {isStream && <StreamFigures stream={value} />}
+      {value && !isStream && (
         <dl class="figures">
           <Figure name="Ready" value={count(value.messages_ready)} note={trend(value.messages_ready, value.messages_ready_details.rate)} />
           <Figure name="Unacknowledged" value={count(value.messages_unacknowledged)} />
@@ -145,7 +152,7 @@ export function Queue({ vhost, name, view }: { vhost: string; name: string; view
           <li key={title}><a href={link('queues', vhost, name, ...(part ? [part] : []))} aria-current={part === view ? 'page' : undefined}>{title}</a></li>
         ))}
       </ul>
-      {view === 'messages' && <Messages vhost={vhost} queue={name} steps={transformation(value)} total={value?.messages} />}
+      {view === 'messages' && <Messages vhost={vhost} queue={name} steps={transformation(value)} total={value?.messages} isStream={isStream} />}
       {!view && value && (
         <>
           {value.problem && <p class={'health ' + (value.state === 'down' ? 'unavailable' : 'degraded')} role="status">{value.problem}</p>}
@@ -159,13 +166,15 @@ export function Queue({ vhost, name, view }: { vhost: string; name: string; view
               columns={[
                 { name: 'Client', cell: (one) => <a href={`#/connections?filter=${encodeURIComponent(one.channel_details.connection_name)}`}>{one.channel_details.user_provided_name ?? one.channel_details.user}, {one.channel_details.peer_host}</a> },
                 { name: 'Tag', wide: true, cell: (one) => <code>{one.consumer_tag}</code> },
-                { name: 'Prefetch', number: true, cell: (one) => (one.prefetch_count === 0 ? 'no limit' : count(one.prefetch_count)) },
+                ...(isStream ? [{ name: 'Lag', number: true, cell: (one: Consumer) => lag(value, one.arguments['x-stream-offset-now']) }] : []),
+                { name: 'Prefetch', number: true, wide: isStream, cell: (one) => (one.prefetch_count === 0 ? 'no limit' : count(one.prefetch_count)) },
                 { name: 'Unacked', number: true, cell: (one) => count(one.messages_unacknowledged) },
-                { name: 'Oldest for', number: true, cell: (one) => (one.oldest_unacknowledged_ms === undefined ? '–' : <span class={one.oldest_unacknowledged_ms >= STUCK_MS ? 'warning' : ''}>{duration(one.oldest_unacknowledged_ms / 1000)}</span>) },
+                { name: 'Oldest for', number: true, wide: isStream, cell: (one) => (one.oldest_unacknowledged_ms === undefined ? '–' : <span class={one.oldest_unacknowledged_ms >= STUCK_MS ? 'warning' : ''}>{duration(one.oldest_unacknowledged_ms / 1000)}</span>) },
                 { name: 'Acks', wide: true, cell: (one) => (one.ack_required ? 'by the client' : 'automatic') },
               ]}
             />
           </Section>
+          {isStream && <NamedConsumers vhost={vhost} name={name} />}
           <Section title="Messages" actions={range.buttons}>
             <div class="charts">
               <Chart title="In the queue" names={['ready', 'unacked']} samples={rows([value.messages_ready_details, value.messages_unacknowledged_details])} age={range.age} format={(n) => count(Math.round(n))} />
@@ -208,7 +217,8 @@ export function Queue({ vhost, name, view }: { vhost: string; name: string; view
           </Section>
         </>
       )}
-      {dialog && value && <Removal kind={dialog} queues={[value]} onClose={close} />}
+      {dialog === 'move' && value && <Move queue={value} onClose={() => close(false)} />}
+      {dialog && dialog !== 'move' && value && <Removal kind={dialog} queues={[value]} onClose={close} />}
     </>
   )
 }

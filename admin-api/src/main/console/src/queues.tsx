@@ -4,13 +4,13 @@ import { count, parseSettings, plural, rate } from './format'
 import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from './parts'
 import { link, setParameter, useRoute } from './route'
 
-const SHOWN = 'name,vhost,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state'
+const SHOWN = 'name,vhost,type,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state'
 
 /** The last five minutes of each queue. */
 const HISTORY = { lengths_age: '300', lengths_incr: '30' }
 
 /** One for each kind of condition; a click adds it to the filter. */
-const EXAMPLES = ['ready>1000', 'consumers=0', 'unacked>0', 'in>100', 'type:quorum', 'problem:yes']
+const EXAMPLES = ['ready>1000', 'consumers=0', 'unacked>0', 'in>100', 'type:quorum', 'type:stream', 'problem:yes']
 
 /** Whether a filter can be the name of a new queue. */
 const isName = (filter: string) => /^[^\s<>=!]+$/.test(filter)
@@ -96,13 +96,15 @@ async function declare(vhost: string, name: string, settings = {}) {
 function NewQueue({ vhosts, inVhost, suggested, onClose }: { vhosts: string[]; inVhost: string; suggested: string; onClose: (isDone: boolean) => void }) {
   const [name, setName] = useState(suggested)
   const [vhost, setVhost] = useState(inVhost)
+  const [isStream, setStream] = useState(false)
   const [settings, setSettings] = useState('')
   return (
     <Dialog title="New queue" onClose={() => onClose(false)}>
-      <Form action={() => declare(vhost, name, parseSettings(settings))} submit="Declare" onCancel={() => onClose(false)}>
+      <Form action={() => declare(vhost, name, { ...(isStream && { 'x-queue-type': 'stream' }), ...parseSettings(settings) })} submit="Declare" onCancel={() => onClose(false)}>
         <Text label="Name" value={name} onValue={setName} required />
         {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={setVhost} options={vhosts} />}
-        <Lines label="Arguments" value={settings} onValue={setSettings} rows={3} hint="One a line, such as x-single-active-consumer = true. None are needed." />
+        <label class="check"><input type="checkbox" checked={isStream} onChange={(e) => setStream(e.currentTarget.checked)} /> A stream: messages stay after they were read</label>
+        <Lines label="Arguments" value={settings} onValue={setSettings} rows={3} hint={`One a line, such as ${isStream ? 'x-max-age = 7D. Without a limit it fills the disk.' : 'x-single-active-consumer = true. None are needed.'}`} />
       </Form>
       <p class="quiet">The queue is durable and replicated.</p>
     </Dialog>
@@ -127,8 +129,8 @@ export function Queues() {
     { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => count(queue.messages_unacknowledged) },
     { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.publish_details.rate) },
     { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.deliver_get_details.rate) },
-    { name: 'Consumers', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready > 0 ? <strong class="warning">0</strong> : count(queue.consumers)) },
-    { name: 'Trend', width: '190px', sort: 'messages_details.rate', wide: true, cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : trend(queue.messages_ready, queue.messages_ready_details.rate)}</> },
+    { name: 'Consumers', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready > 0 && queue.type !== 'stream' ? <strong class="warning">0</strong> : count(queue.consumers)) },
+    { name: 'Trend', width: '190px', sort: 'messages_details.rate', wide: true, cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details.rate)}</> },
   ]
   const close = (isDone: boolean) => {
     setDialog(undefined)

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -62,6 +63,7 @@ class ConsoleIT {
       channel.queueDeclare("reminders", false, false, true, null);
       channel.basicConsume("reminders", false, (tag, message) -> {}, tag -> {});
       channel.basicPublish("", "reminders", null, "remind me".getBytes(UTF_8));
+      readTwoOfFive(first.createChannel());
       result =
           NpmClient.install(SOURCES)
               .program("test/browser.js", cluster.apiUri(2))
@@ -80,6 +82,25 @@ class ConsoleIT {
     for (String task : tasks) {
       String[] parts = task.split(": ");
       assertThat(documented).contains("| %s | %s | ".formatted(parts[1], parts[2]));
+    }
+  }
+
+  /** A named consumer of a stream that stops at its third message. */
+  private static void readTwoOfFive(Channel channel) throws Exception {
+    channel.queueDeclare("invoices", true, false, false, Map.of("x-queue-type", "stream"));
+    channel.basicQos(1);
+    channel.basicConsume(
+        "invoices",
+        false,
+        Map.of("x-stream-consumer", "ledger", "x-stream-offset", "first"),
+        (tag, message) -> {
+          if (message.getEnvelope().getDeliveryTag() <= 2) {
+            channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
+          }
+        },
+        tag -> {});
+    for (int i = 0; i < 5; i++) {
+      channel.basicPublish("", "invoices", null, new byte[1]);
     }
   }
 }

@@ -1,0 +1,169 @@
+import { useState } from 'preact/hooks'
+import { type Me, type Queue, call, hasTag, path, useFigures } from './api'
+import { count, parseSettings, plural } from './format'
+import { Migration } from './migration'
+import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from './parts'
+import { nameOf } from './queues'
+import { link } from './route'
+
+interface Shovel {
+  vhost: string
+  name: string
+  state: string
+  blocked_status?: string
+  reason?: string
+  src_uri?: string
+  src_queue?: string
+  src_exchange?: string
+  dest_uri?: string
+  dest_queue?: string
+  dest_exchange?: string
+  forwarded?: number
+}
+
+interface Link {
+  vhost: string
+  id: string
+  upstream: string
+  type: string
+  exchange?: string
+  queue?: string
+  uri?: string
+  status: string
+  error?: string
+}
+
+const State = ({ state, reason }: { state: string; reason?: string }) => (
+  <>
+    <span class={state === 'running' || state === 'paused' ? '' : 'warning'}>{state}</span>
+    {reason && <small class="reason">{reason}</small>}
+  </>
+)
+
+/** An address without a host is this cluster. */
+const End = ({ name, uri = '' }: { name?: string; uri?: string }) => (
+  <>{name}{/^\w+:\/\/[^/?]/.test(uri) && <code class="setting">{uri}</code>}</>
+)
+
+const EXAMPLE = 'src-uri = amqp://\nsrc-queue = \ndest-uri = amqp://\ndest-queue = '
+
+function NewShovel({ onClose }: { onClose: () => void }) {
+  const vhosts = (useFigures<{ name: string }[]>('vhosts?columns=name', 60_000).value ?? []).map((one) => one.name)
+  const [chosen, setVhost] = useState<string>()
+  const vhost = chosen ?? vhosts[0] ?? '/'
+  const [name, setName] = useState('')
+  const [settings, setSettings] = useState(EXAMPLE)
+  const save = async () => {
+    await call('PUT', 'parameters/shovel/' + path(vhost, name), { value: parseSettings(settings) })
+    onClose()
+  }
+  return (
+    <Dialog title="New shovel" onClose={onClose}>
+      <Form action={save} submit="Save" onCancel={onClose}>
+        <Text label="Name" value={name} onValue={setName} required />
+        {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={setVhost} options={vhosts} />}
+        <Lines label="Settings" value={settings} onValue={setSettings} rows={6} hint="RabbitMQ's keys, one a line. An address without a host is this cluster." required />
+      </Form>
+    </Dialog>
+  )
+}
+
+/** Moves the messages that a queue has now, by a shovel that then deletes itself. */
+export function Move({ queue, onClose }: { queue: Queue; onClose: () => void }) {
+  const [to, setTo] = useState('')
+  const [isStarted, setStarted] = useState(false)
+  const move = async () => {
+    await call('POST', `quorate/v1/queues/${path(queue.vhost, queue.name)}/move`, { to })
+    setStarted(true)
+  }
+  return (
+    <Dialog title={`Move the messages of ${queue.name}`} onClose={onClose}>
+      {isStarted ? (
+        <p role="status">The messages are on their way to <a href={link('queues', queue.vhost, to)}>{to}</a>. Until the last one is there, <a href={link('bridges')}>Bridges</a> shows the shovel that moves them.</p>
+      ) : (
+        <Form action={move} submit={`Move ${plural(queue.messages_ready, 'message')}`} onCancel={onClose}>
+          <Text label="To the queue" value={to} onValue={setTo} hint="No message is lost or doubled. Unacknowledged messages stay." required />
+        </Form>
+      )}
+    </Dialog>
+  )
+}
+
+function Shovels({ mayEdit }: { mayEdit: boolean }) {
+  const shovels = useFigures<Shovel[]>('shovels')
+  const [dialog, setDialog] = useState<Shovel | 'new'>()
+  const [error, setError] = useState<Error>()
+  const close = () => {
+    setDialog(undefined)
+    shovels.refresh()
+  }
+  const act = (one: Shovel, title: string, method: string, address: string) => (
+    <button type="button" onClick={() => call(method, address).then(() => setError(undefined), setError).then(shovels.refresh)}>{title}<span class="hidden"> {one.name}</span></button>
+  )
+  const actions = (one: Shovel) => {
+    const own = path(one.vhost, one.name)
+    return (
+      <div class="actions">
+        {one.state === 'paused' ? act(one, 'Resume', 'PUT', `shovels/${own}/resume`) : act(one, 'Pause', 'PUT', `shovels/${own}/pause`)}
+        {one.state !== 'paused' && act(one, 'Restart', 'DELETE', `shovels/vhost/${own}/restart`)}
+        <button type="button" onClick={() => setDialog(one)}>Delete …<span class="hidden"> {one.name}</span></button>
+      </div>
+    )
+  }
+  return (
+    <Section title="Shovels" actions={mayEdit && <button type="button" onClick={() => setDialog('new')}>New shovel</button>}>
+      <Problem error={error ?? shovels.error} />
+      <Table<Shovel>
+        label="Shovels"
+        items={shovels.value}
+        keyOf={(one) => one.vhost + '\n' + one.name}
+        empty="None. A shovel takes messages from one queue or exchange to another, also in another broker."
+        columns={[
+          { name: 'Name', cell: nameOf },
+          { name: 'From', wide: true, cell: (one) => <End name={one.src_queue ?? one.src_exchange} uri={one.src_uri} /> },
+          { name: 'To', wide: true, cell: (one) => <End name={one.dest_queue ?? one.dest_exchange} uri={one.dest_uri} /> },
+          { name: 'Forwarded', number: true, wide: true, cell: (one) => count(one.forwarded ?? 0) },
+          { name: 'State', cell: (one) => <State state={one.blocked_status ?? one.state} reason={one.reason} /> },
+          ...(mayEdit ? [{ name: '', cell: actions }] : []),
+        ]}
+      />
+      {dialog === 'new' && <NewShovel onClose={close} />}
+      {dialog && dialog !== 'new' && (
+        <Question title={`Delete shovel ${dialog.name}?`} submit="Delete" action={() => call('DELETE', 'parameters/shovel/' + path(dialog.vhost, dialog.name))} onClose={close}>
+          Its source no longer sends messages to its destination.
+        </Question>
+      )}
+    </Section>
+  )
+}
+
+function Links() {
+  const links = useFigures<Link[]>('federation-links')
+  return (
+    <Section title="Federation">
+      <Problem error={links.error} />
+      <Table<Link>
+        label="Federation links"
+        items={links.value}
+        keyOf={(one) => one.vhost + '\n' + one.id}
+        empty="No links. A policy with federation-upstream links exchanges or queues to another broker."
+        columns={[
+          { name: 'Here', cell: (one) => `${one.type} ${nameOf({ vhost: one.vhost, name: one.exchange ?? one.queue ?? '' })}` },
+          { name: 'Upstream', cell: (one) => <End name={one.upstream} uri={one.uri} /> },
+          { name: 'State', cell: (one) => <State state={one.status} reason={one.error} /> },
+        ]}
+      />
+    </Section>
+  )
+}
+
+export function Bridges({ me }: { me: Me }) {
+  return (
+    <>
+      <header><h1>Bridges</h1></header>
+      {hasTag(me, 'administrator') && <Migration />}
+      <Shovels mayEdit={hasTag(me, 'policymaker')} />
+      <Links />
+    </>
+  )
+}

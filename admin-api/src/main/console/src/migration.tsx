@@ -1,0 +1,82 @@
+import { count, moment } from './format'
+import { useFigures } from './api'
+import { Figure, Problem, Section, Table } from './parts'
+import { nameOf } from './queues'
+import { link } from './route'
+
+interface Side {
+  messages: number
+  consumers: number
+  connections?: number
+}
+
+interface MovingQueue {
+  vhost: string
+  name: string
+  direction: string
+  moved: number
+  rabbitmq: Side
+  quorate: Side
+  problem?: string
+}
+
+interface Status {
+  source: string
+  phase: string
+  started_at: number
+  read_at: number
+  problems: string[]
+  rabbitmq: Side
+  quorate: Side
+  queues: MovingQueue[]
+  clients: string[]
+}
+
+const DIRECTIONS: Record<string, string> = { pull: 'to here', push: 'to RabbitMQ', rest: 'stay' }
+
+const PHASES: Record<string, string> = {
+  running: 'Clients can move in any order. When RabbitMQ has none, run quorate migrate finish.',
+  finishing: 'The last messages come over.',
+  aborting: 'The messages go back to RabbitMQ.',
+  finished: 'The migration is finished.',
+  aborted: 'The migration is aborted.',
+}
+
+const both = (side: Side) => `${count(side.messages)} / ${count(side.consumers)}`
+
+/** What is still at RabbitMQ, and what is here. Shows nothing without a migration. */
+export function Migration() {
+  const { value, error } = useFigures<Status>('migration')
+  if (!value || error?.status === 404) {
+    return error?.status === 404 ? null : <Problem error={error} />
+  }
+  const left = (name: string, key: keyof Side) => <Figure name={`${name} at RabbitMQ`} value={count(value.rabbitmq[key] ?? 0)} note={`${count(value.quorate[key] ?? 0)} here`} />
+  return (
+    <Section title="Migration">
+      <Problem error={error} />
+      <p class={'health ' + (value.problems.length > 0 ? 'degraded' : 'ok')}>
+        From {value.source}, since {moment(value.started_at / 1000)}. {PHASES[value.phase] ?? value.phase}
+      </p>
+      {value.problems.length > 0 && <ul class="concerns">{value.problems.map((one) => <li key={one}>{one}</li>)}</ul>}
+      <dl class="figures">
+        {left('Connections', 'connections')}
+        {left('Consumers', 'consumers')}
+        {left('Messages', 'messages')}
+      </dl>
+      {value.clients.length > 0 && <p class="quiet">Still at RabbitMQ: {value.clients.join(', ')}</p>}
+      <Table<MovingQueue>
+        label="Queues of the migration"
+        items={value.queues}
+        keyOf={(one) => one.vhost + '\n' + one.name}
+        empty="No queues."
+        columns={[
+          { name: 'Queue', cell: (one) => <><a href={link('queues', one.vhost, one.name)}>{nameOf(one)}</a>{one.problem && <small class="reason">{one.problem}</small>}</> },
+          { name: 'Messages go', cell: (one) => DIRECTIONS[one.direction] ?? one.direction },
+          { name: 'Moved', number: true, cell: (one) => count(one.moved) },
+          { name: 'Messages / consumers at RabbitMQ', number: true, wide: true, cell: (one) => both(one.rabbitmq) },
+          { name: 'Here', number: true, wide: true, cell: (one) => both(one.quorate) },
+        ]}
+      />
+    </Section>
+  )
+}
