@@ -160,7 +160,7 @@ public final class ClusterBroker implements Broker {
     if (queues.size() == 1) {
       QueueRef queue = queues.get(0);
       Enqueue.Builder enqueue = newEnqueue(message, options).addQueueIds(queue.id());
-      publishTo(queue.shard(), enqueue, completion);
+      publishTo(queue.shard(), enqueue, MessageSize.QUEUE_COST, completion);
       return;
     }
     if (queues.isEmpty()) {
@@ -170,7 +170,9 @@ public final class ClusterBroker implements Broker {
     Map<Integer, Enqueue.Builder> byShard = byShard(message, options, queues);
     Completion joined =
         byShard.size() == 1 ? completion : new JoinedCompletion(completion, byShard.size());
-    byShard.forEach((shard, enqueue) -> publishTo(shard, enqueue, joined));
+    long queueCost =
+        ConnectionBudget.queueCost(MessageSize.inFlight(message), queues, this::isStream);
+    byShard.forEach((shard, enqueue) -> publishTo(shard, enqueue, queueCost, joined));
   }
 
   static Map<Integer, Enqueue.Builder> byShard(
@@ -208,7 +210,8 @@ public final class ClusterBroker implements Broker {
     return enqueue;
   }
 
-  private void publishTo(int shard, Enqueue.Builder enqueue, Completion completion) {
+  private void publishTo(
+      int shard, Enqueue.Builder enqueue, long queueCost, Completion completion) {
     ShardClient client = clients.get(shard);
     if (client == null) {
       completion.done(Outcome.REJECTED); // the local shard of a removed node
@@ -218,7 +221,7 @@ public final class ClusterBroker implements Broker {
     long bytes =
         DeadLetter.isProducer(enqueue.getProducer().getName())
             ? 0
-            : MessageSize.cost(enqueue.getMessage(), enqueue.getQueueIdsCount());
+            : MessageSize.inFlight(enqueue.getMessage()) + queueCost * enqueue.getQueueIdsCount();
     client.publish(enqueue, bytes, completion);
   }
 

@@ -26,6 +26,12 @@ public final class ConnectionBudget implements PublisherBudget {
   /** A look at the catalog for each message would slow down the publishers of queues. */
   private static final long SAMPLED_COST = 128 << 10;
 
+  private static final int SAMPLED_QUEUES = 4;
+  private static final long LEAST_COPIED_BYTES = 16 << 10;
+
+  /** As the least budget of a shard. More would use up the node's bytes, which no copy needs. */
+  private static final long MAX_COPIED_BYTES = 1 << 20;
+
   private final PublisherFlowControl flowControl;
   private final Predicate<QueueRef> isStream;
   private final Map<Integer, ShardBudget.Account> accounts = new HashMap<>(4);
@@ -81,10 +87,11 @@ public final class ConnectionBudget implements PublisherBudget {
     for (QueueRef queue : queues) {
       counts.computeIfAbsent(queue.shard(), shard -> new int[1])[0]++;
     }
+    long queueCost = queueCost(bytes, queues, isStream);
     long highestCost = 0;
     ShardBudget.Account worst = null;
     for (Map.Entry<Integer, int[]> count : counts.entrySet()) {
-      long cost = bytes + MessageSize.QUEUE_COST * count.getValue()[0];
+      long cost = bytes + queueCost * count.getValue()[0];
       highestCost = Math.max(highestCost, cost);
       ShardBudget.Account account = account(count.getKey());
       if (account.charge(cost)
@@ -93,6 +100,23 @@ public final class ConnectionBudget implements PublisherBudget {
       }
     }
     return pauseAt(worst, highestCost, exchange, key);
+  }
+
+  /**
+   * What a message costs in each of several queues. Queues share its body, but each stream writes
+   * it. A few of the queues stand for all.
+   */
+  static long queueCost(long bytes, List<QueueRef> queues, Predicate<QueueRef> isStream) {
+    int count = queues.size();
+    if (bytes * count < LEAST_COPIED_BYTES) {
+      return MessageSize.QUEUE_COST;
+    }
+    int samples = Math.min(count, SAMPLED_QUEUES);
+    int streams = 0;
+    for (int i = 0; i < samples; i++) {
+      streams += isStream.test(queues.get(i * count / samples)) ? 1 : 0;
+    }
+    return MessageSize.QUEUE_COST + Math.min(bytes * streams / samples, MAX_COPIED_BYTES / count);
   }
 
   private void sample(long bytes, List<QueueRef> queues) {

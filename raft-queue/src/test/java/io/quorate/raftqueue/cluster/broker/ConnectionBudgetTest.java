@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -160,6 +161,17 @@ class ConnectionBudgetTest {
     measure();
     assertThat(probe.longestWaitMs).isBetween(1L, 60L);
     assertThat(flood.confirmedCost).isGreaterThan(95_000 * 10_000L);
+  }
+
+  @Test
+  void aFanoutCountsItsBodyForEachStreamUpToTheLeastBudget() {
+    List<QueueRef> queues = IntStream.range(0, 100).mapToObj(id -> new QueueRef(id, 0)).toList();
+
+    assertThat(ConnectionBudget.queueCost(1_000, queues, queue -> false)).isEqualTo(64);
+    assertThat(ConnectionBudget.queueCost(1_000, queues, queue -> true)).isEqualTo(1_064);
+    assertThat(ConnectionBudget.queueCost(1_000, queues, queue -> queue.id() < 50)).isEqualTo(564);
+    assertThat(ConnectionBudget.queueCost(8 * MIB, queues, queue -> true))
+        .isEqualTo(64 + MIB / 100);
   }
 
   @Test
