@@ -372,8 +372,10 @@ final class SelectorParser {
   private Part calculation(Part left, String operator, Part right) {
     require(Type.NUMBER, left);
     require(Type.NUMBER, right);
-    if (isFilter() && operator.equals("/")) {
-      return new Part(Type.NUMBER, of -> SelectorValues.divide(left.value(of), right.value(of)));
+    if (isFilter()) {
+      return new Part(
+          Type.NUMBER,
+          of -> SelectorValues.calculateAny(left.value(of), operator, right.value(of)));
     }
     return new Part(
         Type.NUMBER, of -> SelectorValues.calculate(left.value(of), operator, right.value(of)));
@@ -407,7 +409,8 @@ final class SelectorParser {
       return new Part(Type.NUMBER, of -> System.currentTimeMillis());
     }
     boolean isName = Character.isLetter(first) || first == '_' || first == '$' || first == '[';
-    if (!isName || KEYWORDS.contains(token.toUpperCase(Locale.ROOT))) {
+    boolean isKeyword = KEYWORDS.contains(token.toUpperCase(Locale.ROOT));
+    if (!isName || (isKeyword && !(isFilter() && isNext("BETWEEN")))) {
       throw unexpected("a property or a value");
     }
     String name = filterNames == null ? take() : filterNames.apply(take());

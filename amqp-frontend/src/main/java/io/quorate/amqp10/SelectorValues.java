@@ -100,11 +100,15 @@ final class SelectorValues {
     return !(number instanceof Double || number instanceof Float || number instanceof BigInteger);
   }
 
-  /** With a fraction, whatever the numbers. */
-  static @Nullable Object divide(@Nullable Object left, @Nullable Object right) {
-    return left instanceof Number a && right instanceof Number b && b.doubleValue() != 0
-        ? (Object) (a.doubleValue() / b.doubleValue())
-        : null;
+  /** For filters of streams: a division has a fraction, and integers do not overflow. */
+  static @Nullable Object calculateAny(
+      @Nullable Object left, String operator, @Nullable Object right) {
+    if (left instanceof Number a
+        && calculate(a.doubleValue(), operator, right) instanceof Double rough
+        && (operator.equals("/") || Math.abs(rough) >= 0x1p63)) {
+      return Double.isFinite(rough) ? rough : null;
+    }
+    return calculate(left, operator, right);
   }
 
   static @Nullable Object calculate(
@@ -142,8 +146,10 @@ final class SelectorValues {
       if (sign < signs.length && signs[sign] == ANY_TEXT) {
         anyText = sign++;
         lookedAt = at;
-      } else if (sign < signs.length
-          && (signs[sign] == ANY_CHARACTER || signs[sign] == text.charAt(at))) {
+      } else if (sign < signs.length && signs[sign] == ANY_CHARACTER) {
+        sign++;
+        at += Character.charCount(text.codePointAt(at));
+      } else if (sign < signs.length && signs[sign] == text.charAt(at)) {
         sign++;
         at++;
       } else if (anyText >= 0) {

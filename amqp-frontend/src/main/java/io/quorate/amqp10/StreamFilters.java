@@ -21,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -69,9 +68,7 @@ final class StreamFilters {
   private final Map<Object, @Nullable Object> inEffect = new LinkedHashMap<>();
   private final Set<String> types = new HashSet<>();
 
-  /** They look values up by {@code h.priority}, {@code p.FIELD} and {@code a.NAME}. */
-  private final List<Predicate<Function<String, @Nullable Object>>> conditions = new ArrayList<>();
-
+  private final List<Predicate<Fields>> conditions = new ArrayList<>();
   private final @Nullable Selector selector;
 
   private StreamFilters(Attach attach, Terminus source) {
@@ -137,7 +134,7 @@ final class StreamFilters {
       throw invalid(SQL, "expected a text");
     }
     SelectorParser.Part condition = SelectorParser.parseFilter(text, StreamFilters::sqlName);
-    conditions.add(values -> Boolean.TRUE.equals(condition.value(values)));
+    conditions.add(message -> Boolean.TRUE.equals(condition.value(message::value)));
   }
 
   private static String sqlName(String name) {
@@ -172,20 +169,21 @@ final class StreamFilters {
         (key, reference) -> {
           String own = String.valueOf(SelectorValues.plain(key));
           String name = type.equals(PROPERTIES) ? field(type, own) : "a." + own;
-          Predicate<Object> matches = matcher(type, reference);
-          conditions.add(
-              values -> {
-                Object found = values.apply(name);
-                return found != null && matches.test(found);
-              });
+          if (reference != null) {
+            Predicate<Object> matches = matcher(type, reference);
+            conditions.add(
+                message -> {
+                  Object found = message.value(name);
+                  return found != null && matches.test(found);
+                });
+          } else if (type.equals(APPLICATION_PROPERTIES)) { // a null matches any value
+            conditions.add(message -> message.own().containsKey(own));
+          }
         });
   }
 
-  /** A null matches any value. A text can ask for a prefix or a suffix. */
-  private static Predicate<Object> matcher(String type, @Nullable Object reference) {
-    if (reference == null) {
-      return value -> true;
-    }
+  /** A text can ask for a prefix or a suffix. */
+  private static Predicate<Object> matcher(String type, Object reference) {
     if (!(reference instanceof String text && text.startsWith("&"))) {
       Object wanted = SelectorValues.plain(reference);
       return value -> SelectorValues.isEqual(value, wanted);
@@ -212,23 +210,22 @@ final class StreamFilters {
       return true;
     }
     Amqp10Message message = Amqp10Format.sections(delivery);
-    Map<?, ?> own = message.applicationProperties();
-    Function<String, @Nullable Object> values =
-        name -> {
-          Object value = value(message, own, name);
-          return value == null ? null : SelectorValues.plain(value);
-        };
-    return conditions.stream().allMatch(condition -> condition.test(values));
+    Fields fields = new Fields(message, message.applicationProperties());
+    return conditions.stream().allMatch(condition -> condition.test(fields));
   }
 
-  private static @Nullable Object value(Amqp10Message message, Map<?, ?> own, String name) {
-    if (name.startsWith("a.")) {
-      return own.get(name.substring(2));
+  /** Of a message, by the names {@code a.NAME}, {@code p.FIELD} and {@code h.priority}. */
+  private record Fields(Amqp10Message message, Map<?, ?> own) {
+
+    @Nullable Object value(String name) {
+      if (name.startsWith("h.")) {
+        int priority = message.header().priority();
+        return priority == Performative.NONE ? DEFAULT_PRIORITY : priority;
+      }
+      String field = name.substring(2);
+      Object value =
+          name.startsWith("a.") ? own.get(field) : message.propertyAt(FIELDS.indexOf(field));
+      return value == null ? null : SelectorValues.plain(value);
     }
-    if (name.startsWith("p.")) {
-      return message.propertyAt(FIELDS.indexOf(name.substring(2)));
-    }
-    int priority = message.header().priority();
-    return priority == Performative.NONE ? DEFAULT_PRIORITY : priority;
   }
 }

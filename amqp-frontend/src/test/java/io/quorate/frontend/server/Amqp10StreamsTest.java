@@ -140,6 +140,8 @@ class Amqp10StreamsTest extends StreamFixture {
                 .creationTime(1_000)
                 .priority((byte) 7)
                 .property("n", 7)
+                .property("between", "😀")
+                .property("none", (String) null)
                 .property("a b", "&x")
                 .property("code", new byte[] {1, (byte) 0xff})
                 .propertySymbol("region", "eu"));
@@ -154,6 +156,7 @@ class Amqp10StreamsTest extends StreamFixture {
     expectOnly(filter -> filter.subject("&s:.new").creationTime(1_000), "1 order");
     expectOnly(filter -> filter.property("n", 7.0).property("region", "eu"), "1 order");
     expectOnly(filter -> filter.property("a b", "&&x"), "1 order");
+    expectOnly(filter -> filter.property("none", (String) null), "1 order");
     expectOnly(filter -> filter.property("n", 8L), "2 basic");
     assertThatThrownBy(() -> expectOnly(filter -> filter.subject("&x")))
         .hasStackTraceContaining("invalid filter amqp:properties-filter");
@@ -168,6 +171,8 @@ class Amqp10StreamsTest extends StreamFixture {
             "properties.subject > 'j' AND p.creation_time < UTC() - 1000",
             "n / 2 = 3.5 AND a.n % 4 = 3 AND n IN (1, 3 + 4) AND n = 07",
             "n != '7'",
+            "n * 2000000000000000000 > 0 AND n / 0 IS NULL",
+            "between LIKE '_'",
             "[a b] = '&x' AND code = 0x01FF AND region IN ('eu')",
             "p.correlation_id = 18446744073709551615 AND p.group_sequence IS NOT NULL",
             "p.message_id = 0x00000000000000010000000000000002")) {
