@@ -181,12 +181,5 @@ public interface ClientConnections {
       boolean exclusive,
       int prefetch,
       int unacked,
-      Map<String, @Nullable Object> arguments) {
-
-    /** As it is now. */
-    public ClientConsumer with(long acceptedId, int nowUnacked) {
-      return new ClientConsumer(
-          acceptedId, tag, queue, autoAck, exclusive, prefetch, nowUnacked, arguments);
-    }
-  }
+      Map<String, @Nullable Object> arguments) {}
 }
