@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.quorate.node.Way.Login;
@@ -15,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -49,6 +51,7 @@ class SameRulesTest {
           new Rule("headers: producer", ALL, Case::numberCountsOnceAndIsHidden),
           new Rule("headers: of the application", ALL, Case::ownHeadersPass),
           new Rule("headers: delay", ALL, Case::delayedMessageIsOvertaken),
+          new Rule("stream: filter value and transformation", ALL, Case::streamTakesAnyMessage),
           new Rule("transformation: of any publisher", ALL, Case::anyMessageIsTransformed),
           new Rule("transformation: for consumers only", ALL, Case::consumersGetTransformation));
 
@@ -202,6 +205,22 @@ class SameRulesTest {
       assertThat(first.getBody()).asString(UTF_8).isEqualTo("soon");
       assertThat(first.getProps().getHeaders().get("x-delay")).hasToString("-1");
       assertQueueHas();
+    }
+
+    void streamTakesAnyMessage() throws Exception {
+      declare(Map.of("x-queue-type", "stream", "x-transform", "remove body.card"));
+      way.publish(guest, TOPIC, key, "other", Map.of("x-stream-filter-value", "blue"));
+      way.publish(guest, TOPIC, key, ORDER, Map.of("x-stream-filter-value", "red"));
+      CompletableFuture<Delivery> first = new CompletableFuture<>();
+      channel.basicQos(1);
+      channel.basicConsume(
+          Way.queue(key),
+          false,
+          Map.of("x-stream-offset", "first", "x-stream-filter", "red"),
+          (tag, delivery) -> first.complete(delivery),
+          tag -> {});
+      assertThat(first.get().getBody()).asString(UTF_8).isEqualTo("{\"id\":\"kept\"}");
+      assertThat(first.get().getProperties().getHeaders()).containsEntry("x-stream-offset", 1L);
     }
 
     void anyMessageIsTransformed() throws Exception {

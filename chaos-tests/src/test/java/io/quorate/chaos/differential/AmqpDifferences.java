@@ -31,11 +31,6 @@ final class AmqpDifferences {
   static final List<Difference> ALL =
       List.of(
           new Difference(
-              "There are streams, shovels, federation, STOMP, LDAP, plugins and message tracing.",
-              "They are missing. The exchange `amq.rabbitmq.trace` is unlisted and gets no messages.",
-              "They are not built.",
-              AmqpDifferences::isMissing),
-          new Difference(
               "Each queue type refuses or ignores some arguments and flags, such as `x-delivery-limit` or an `exclusive` consumer.",
               "They work for both types, except `x-max-priority` for a quorum queue.",
               "Both types are one implementation.",
@@ -130,6 +125,13 @@ final class AmqpDifferences {
                   m -> m.is("body", "later", "behind"))
               .endingCase(),
           new Difference(
+              "A stream loses tables and arrays in headers, and adds a `delivery-mode`.",
+              "Messages arrive as they were published.",
+              "A stream does not convert what it stores.",
+              m ->
+                  m.follows("x-queue-type='stream'")
+                      && (m.is("delivery-mode", "1", ABSENT) || m.is("header list", ABSENT, ".*"))),
+          new Difference(
               "The `expiration` `+05` arrives as `5`.",
               "It arrives unchanged.",
               "Properties are passed on byte for byte.",
@@ -141,12 +143,6 @@ final class AmqpDifferences {
               AmqpDifferences::isOtherWording));
 
   private AmqpDifferences() {}
-
-  private static boolean isMissing(Mismatch m) {
-    return m.is(OUTCOME, "queue.declare-ok", "channel 406")
-        && m.isAt("x-queue-type='stream'")
-        && quorateSays(m, "invalid arg");
-  }
 
   private static boolean isOfOtherType(Mismatch m) {
     if (m.is(OUTCOME, "basic.consume-ok", "channel 403")) {
@@ -201,7 +197,7 @@ final class AmqpDifferences {
       return m.isAt("Größe|\"max-age\""); // RabbitMQ fails to write its text
     }
     if (m.is(OUTCOME, "connection 541", "channel 406")) {
-      return quorateSays(m, "invalid arg '(hash-|x-queue-type)");
+      return quorateSays(m, " arg '(hash-|x-queue-type|x-max-age|x-initial-cluster-size)");
     }
     // An Erlang term in the same text, or a long text that is cut earlier.
     String plain = m.rabbitMq().replaceAll("<<\"|\">>|rabbit_|_queue\\b|\\.\\.\\.$", "");

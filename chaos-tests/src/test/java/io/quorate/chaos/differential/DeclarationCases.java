@@ -111,6 +111,24 @@ final class DeclarationCases {
     }
   }
 
+  static void streams(Case c) {
+    AmqpSteps steps = new AmqpSteps(c);
+    String name = c.isChosen(95) ? c.name("s") : "";
+    List<Key> keys =
+        c.isChosen(50)
+            ? OF_QUEUES
+            : OF_QUEUES.stream()
+                .filter(
+                    key -> key.name().matches("x-(stream-.*|initial-.*|max-(age|length-bytes))"))
+                .toList();
+    Map<String, @Nullable Object> arguments = Values.table(c, keys, 2, 35);
+    arguments.put("x-queue-type", "stream");
+    steps.declareQueue(name, flags(c), arguments);
+    steps.endWithChannel();
+    steps.declareQueue(name, QueueFlags.DURABLE, Values.varied(c, arguments, keys));
+    steps.call(new Queue.Delete(0, name, c.isChosen(20), c.isChosen(20), false));
+  }
+
   private static QueueFlags flags(Case c) {
     return new QueueFlags(c.isChosen(85), c.isChosen(12), c.isChosen(12));
   }
