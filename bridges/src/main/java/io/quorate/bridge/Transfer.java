@@ -85,6 +85,7 @@ final class Transfer {
   private String refusal = "";
   private @Nullable End end;
   private long endAtMs;
+  private boolean isClosed;
 
   /**
    * @param wake asks for a call of {@link #step}; thread-safe
@@ -129,6 +130,9 @@ final class Transfer {
 
   /** Does what is due. Called after {@code wake}, and several times a second. */
   void step() {
+    if (isClosed) {
+      return;
+    }
     long now = clockMs.getAsLong();
     long lifetime = options.lifetime().toMillis();
     if (end == null && (remaining == 0 || (lifetime > 0 && now - startMs >= lifetime))) {
@@ -147,7 +151,8 @@ final class Transfer {
       recountIfIdle(from, now);
     }
     End why = end;
-    if (why != null && !ended.isDone() && (now >= endAtMs || hasDrained())) {
+    if (why != null && (now >= endAtMs || hasDrained())) {
+      isClosed = true;
       closeSource();
       closeDestination();
       sourceClosed.thenRun(() -> ended.complete(why));

@@ -11,6 +11,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,8 +97,8 @@ public record BridgeUri(
       throw new IllegalArgumentException("expected a port from 1 to 65535");
     } else if (host.isEmpty() && (isHttp() || port > 0)) {
       throw new IllegalArgumentException("expected a host");
-    } else if (!isHttp() && (path.lastIndexOf('/') > 0 || path.contains("@"))) {
-      // An @ here is what a slash in a password leaves behind.
+    } else if (!isHttp() && (path.lastIndexOf('/') > 0 || (path + query).contains("@"))) {
+      // An @ here is what a slash or a question mark in a password leaves behind.
       throw new IllegalArgumentException(
           "expected one virtual host as the path; write / as %2F and @ as %40");
     } else if (!isHttp()) {
@@ -184,7 +186,13 @@ public record BridgeUri(
   public String redacted() {
     String login = user == null ? "" : user + (password == null ? "" : ":" + HIDDEN) + "@";
     String options =
-        isHttp() ? HIDDEN : query.replaceAll("(^|&)password=[^&]*", "$1password=" + HIDDEN);
+        isHttp()
+            ? HIDDEN
+            : Stream.of(query.split("&", -1))
+                .map(
+                    one ->
+                        PLAIN_OPTIONS.contains(one.split("=", 2)[0]) ? one : "password=" + HIDDEN)
+                .collect(Collectors.joining("&"));
     return scheme
         + "://"
         + login

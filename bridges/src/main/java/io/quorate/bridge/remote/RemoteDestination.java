@@ -39,7 +39,7 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
       ByteBuffer payload = ByteBuffer.allocate(BEFORE_PROPERTIES + properties.size());
       payload.putShort((short) getClassId()).putShort((short) 0).putLong(bodySize);
       properties.copyTo(payload);
-      return new Frame(AMQP.FRAME_HEADER, channel, payload.array());
+      return new Frame(AMQP.FRAME_HEADER, channel, payload.flip());
     }
   }
 
