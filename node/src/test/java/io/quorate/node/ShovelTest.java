@@ -1,0 +1,438 @@
+package io.quorate.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.JsonObject;
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.GetResponse;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Shovels within one cluster and between two. All of them are defined in the cluster "here". */
+class ShovelTest {
+
+  private static final String PASSWORD = "s3cret";
+
+  @TempDir static Path directory;
+  private static TestNodes here;
+  private static TestNodes there;
+  private static ApiCalls api;
+  private static ApiCalls otherApi;
+  private static int count;
+
+  private Connection local;
+  private Connection remote;
+  private Channel source;
+  private Channel target;
+  private String name;
+  private String from;
+  private String to;
+
+  enum Route {
+    LOCAL(false, false),
+    PUSH(false, true),
+    PULL(true, false),
+    THROUGH(true, true);
+
+    final boolean isSourceRemote;
+    final boolean isTargetRemote;
+
+    Route(boolean isSourceRemote, boolean isTargetRemote) {
+      this.isSourceRemote = isSourceRemote;
+      this.isTargetRemote = isTargetRemote;
+    }
+  }
+
+  @BeforeAll
+  static void start() throws Exception {
+    there =
+        TestNodes.start(directory.resolve("there"), 1, Map.of("amqp.max-message-bytes", "2MiB"));
+    Path files = Files.createDirectory(directory.resolve("files"));
+    Files.writeString(files.resolve("login"), PASSWORD + "\n");
+    here =
+        TestNodes.start(
+            directory.resolve("here"),
+            1,
+            Map.of(
+                "bridge.allow",
+                "127.0.0.1:" + there.node(1).amqpPort(),
+                "bridge.files",
+                files.toString()));
+    api = new ApiCalls(here.api(1), "guest:guest");
+    otherApi = new ApiCalls(there.api(1), "guest:guest");
+    addUser(otherApi, "mover", "", ".*");
+    for (ApiCalls each : List.of(api, otherApi)) {
+      // It would make each transit queue drop its messages.
+      each.succeed("PUT", "policies/%2F/p", "{'pattern':'transit','definition':{'max-length':1}}");
+    }
+  }
+
+  private static void addUser(ApiCalls at, String user, String tags, String pattern)
+      throws Exception {
+    at.succeed("PUT", "users/" + user, "{'password':'%s','tags':'%s'}".formatted(PASSWORD, tags));
+    at.succeed(
+        "PUT",
+        "permissions/%2F/" + user,
+        "{'configure':'P','write':'P','read':'P'}".replace("P", pattern));
+  }
+
+  @AfterAll
+  static void stop() {
+    here.close();
+    there.close();
+  }
+
+  @BeforeEach
+  void connect() throws Exception {
+    name = "s" + ++count;
+    from = name + "-from";
+    to = name + "-to";
+    local = here.connect(1);
+    remote = there.connect(1);
+  }
+
+  @AfterEach
+  void disconnect() throws Exception {
+    api.status("DELETE", "parameters/shovel/%2F/" + name);
+    local.abort();
+    remote.abort();
+  }
+
+  private void declare(Route route, Map<String, Object> ofSource, Map<String, Object> ofTarget)
+      throws IOException {
+    source = (route.isSourceRemote ? remote : local).createChannel();
+    target = (route.isTargetRemote ? remote : local).createChannel();
+    source.confirmSelect();
+    source.queueDeclare(from, true, false, false, ofSource);
+    target.queueDeclare(to, true, false, false, ofTarget);
+  }
+
+  private static String uri(boolean isRemote) {
+    return isRemote
+        ? "amqp://mover:%s@127.0.0.1:%d".formatted(PASSWORD, there.node(1).amqpPort())
+        : "amqp://";
+  }
+
+  private void put(String keys) throws Exception {
+    api.succeed(
+        "PUT", "parameters/shovel/%2F/" + name, "{'value':{'reconnect-delay':0.2," + keys + "}}");
+  }
+
+  private void put(Route route, String keys) throws Exception {
+    put(
+        "'src-uri':'%s','dest-uri':'%s',%s"
+            .formatted(uri(route.isSourceRemote), uri(route.isTargetRemote), keys));
+  }
+
+  private String queues() {
+    return "'src-queue':'%s','dest-queue':'%s'".formatted(from, to);
+  }
+
+  private void publish(int first, int messages) throws Exception {
+    for (int i = first; i < first + messages; i++) {
+      source.basicPublish("", from, null, Integer.toString(i).getBytes(UTF_8));
+    }
+    source.waitForConfirmsOrDie(60_000);
+  }
+
+  private static List<Integer> numbers(int messages) {
+    return IntStream.range(0, messages).boxed().toList();
+  }
+
+  private static List<Integer> receive(Channel channel, String queue, int messages)
+      throws Exception {
+    BlockingQueue<byte[]> bodies = new LinkedBlockingQueue<>();
+    String tag =
+        channel.basicConsume(queue, true, (own, one) -> bodies.add(one.getBody()), own -> {});
+    List<Integer> received = new ArrayList<>();
+    while (received.size() < messages) {
+      byte[] body = bodies.poll(60, TimeUnit.SECONDS);
+      assertThat(body).as("message %d of %s", received.size(), queue).isNotNull();
+      received.add(Integer.valueOf(new String(body, UTF_8).trim()));
+    }
+    channel.basicCancel(tag);
+    assertThat(bodies).isEmpty();
+    return received;
+  }
+
+  private void await(String what, Callable<Boolean> condition) throws Exception {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    while (!condition.call()) {
+      if (System.nanoTime() > deadline) {
+        throw new AssertionError(what + ": " + api.succeed("GET", "shovels", ""));
+      }
+      Thread.sleep(20);
+    }
+  }
+
+  private JsonObject status() throws Exception {
+    return api.get("shovels/vhost/%2F/" + name);
+  }
+
+  private void awaitState(String state, String reason) throws Exception {
+    await(
+        state + " " + reason,
+        () -> {
+          JsonObject status = status();
+          assertThat(status.toString()).doesNotContain(PASSWORD);
+          String field =
+              status.has("blocked_status") && !status.get("blocked_status").isJsonNull()
+                  ? "blocked_status"
+                  : "state";
+          return status.get(field).getAsString().equals(state)
+              && status.toString().contains(reason);
+        });
+  }
+
+  private void awaitNoQueue(Route route, String part) throws Exception {
+    ApiCalls at = route.isSourceRemote ? otherApi : api;
+    await("no " + part, () -> !at.succeed("GET", "queues?columns=name", "").contains(part));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void messagesArriveOnceAndInOrderThroughPausesAndRestarts(Route route) throws Exception {
+    declare(route, null, null);
+    publish(0, 5_000);
+    put(route, queues());
+    await("a message", () -> target.messageCount(to) > 0);
+    api.succeed("DELETE", "shovels/vhost/%2F/" + name + "/restart", "");
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitState("paused", "");
+    publish(5_000, 1_000);
+    api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
+    assertThat(receive(target, to, 6_000)).isEqualTo(numbers(6_000));
+    awaitState("running", "\"exactly_once\":true");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void propertiesStayAsTheyAre(Route route) throws Exception {
+    declare(route, null, null);
+    BasicProperties own =
+        new BasicProperties.Builder()
+            .headers(Map.of("x-producer", "billing", "list", List.of(1, 2L)))
+            .priority(3)
+            .messageId("m")
+            .expiration("600000")
+            .build();
+    source.basicPublish("", from, own, new byte[300_000]);
+    source.basicPublish("", from, null, new byte[0]);
+    put(route, queues());
+    await("both", () -> target.messageCount(to) == 2);
+    GetResponse first = target.basicGet(to, true);
+    assertThat(first.getBody()).hasSize(300_000);
+    assertThat(first.getProps().getHeaders()).hasSize(2);
+    assertThat(first.getProps().getHeaders().get("x-producer")).hasToString("billing");
+    assertThat(first.getProps().builder().headers(own.getHeaders()).build()).isEqualTo(own);
+    assertThat(target.basicGet(to, true).getProps()).isEqualTo(new BasicProperties());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aFullDestinationLeavesTheBacklogAtTheSource(Route route) throws Exception {
+    declare(
+        route,
+        Map.of("x-queue-type", "quorum", "x-delivery-limit", 1),
+        Map.of("x-max-length", 7, "x-overflow", "reject-publish"));
+    publish(0, 100);
+    put(route, queues());
+    await("a full queue", () -> target.messageCount(to) == 7);
+    awaitState("blocked", "full");
+    assertThat(receive(target, to, 100)).containsExactlyInAnyOrderElementsOf(numbers(100));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PUSH", "PULL"})
+  void aRemovedShovelReturnsWhatIsInTransit(Route route) throws Exception {
+    declare(route, null, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+    publish(0, 2_500);
+    put(route, queues());
+    awaitState("blocked", "");
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    awaitNoQueue(route, from + ".transit");
+    GetResponse one = source.basicGet(from, false);
+    assertThat(one.getProps().getHeaders()).isNull();
+    source.basicReject(one.getEnvelope().getDeliveryTag(), true);
+    assertThat(receive(source, from, 2_500)).containsExactlyInAnyOrderElementsOf(numbers(2_500));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LOCAL", "PULL"})
+  void aShovelWithALimitDeletesItself(Route route) throws Exception {
+    declare(route, null, null);
+    publish(0, 50);
+    for (String limit : List.of("20", "'queue-length'")) {
+      put(route, queues() + ",'src-delete-after':" + limit);
+      await("its end", () -> api.status("GET", "parameters/shovel/%2F/" + name) == 404);
+      assertThat(target.messageCount(to)).isEqualTo(limit.equals("20") ? 20 : 50);
+    }
+    assertThat(receive(target, to, 50)).isEqualTo(numbers(50));
+  }
+
+  /** Each queue sees every second number, far more often than it can remember a gap. */
+  @ParameterizedTest
+  @EnumSource(names = {"LOCAL", "PUSH", "PULL"})
+  void exchangesAreJoinedThroughAQueueThatEndsWithTheShovel(Route route) throws Exception {
+    declare(route, null, null);
+    source.exchangeDeclare(from, "topic");
+    target.exchangeDeclare(to, "topic");
+    target.queueBind(to, to, "even");
+    put(
+        route,
+        "'src-exchange':'%s','src-exchange-key':'#','dest-exchange':'%s'".formatted(from, to));
+    awaitState("running", "");
+    for (int i = 0; i < 6_000; i++) {
+      source.basicPublish(from, i % 2 == 0 ? "even" : "odd", null, ("" + i / 2).getBytes(UTF_8));
+    }
+    assertThat(receive(target, to, 3_000)).isEqualTo(numbers(3_000));
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    awaitNoQueue(route, "shovel: " + name + " ");
+  }
+
+  @Test
+  void anInvalidMessageStopsTheShovelOrIsRejected() throws Exception {
+    declare(Route.PUSH, Map.of("x-dead-letter-exchange", "amq.direct"), null);
+    String dead = source.queueDeclare().getQueue();
+    source.queueBind(dead, "amq.direct", from);
+    publish(0, 3);
+    source.basicPublish("", from, null, new byte[3 << 20]);
+    publish(3, 3);
+    put(Route.PUSH, queues());
+    awaitState("terminated", "larger than configured max size");
+    put(Route.PUSH, queues() + ",'on-invalid':'reject'");
+    await("a dead letter", () -> source.messageCount(dead) == 1);
+    await("the others", () -> target.messageCount(to) >= 6);
+    awaitNoQueue(Route.PUSH, from + ".transit");
+    assertThat(receive(target, to, (int) target.messageCount(to))).containsAll(numbers(6));
+  }
+
+  @Test
+  void largeMessagesDoNotGatherInMemory() throws Exception {
+    declare(Route.PULL, null, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    for (int i = 0; i < 40; i++) {
+      source.basicPublish("", from, null, (i + " ".repeat(1 << 20)).getBytes(UTF_8));
+    }
+    put(Route.PULL, queues());
+    awaitState("blocked", "");
+    assertThat(status().get("pending").getAsInt()).isLessThan(12);
+    assertThat(receive(target, to, 40)).containsExactlyInAnyOrderElementsOf(numbers(40));
+  }
+
+  @Test
+  void aMissingExchangeCostsNoMessage() throws Exception {
+    declare(Route.LOCAL, Map.of("x-queue-type", "quorum", "x-delivery-limit", 1), null);
+    publish(0, 10);
+    put(Route.LOCAL, "'src-queue':'%s','dest-exchange':'%s'".formatted(from, to));
+    awaitState("terminated", "no exchange");
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitState("paused", "");
+    target.exchangeDeclare(to, "fanout");
+    target.queueBind(to, to, "");
+    api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
+    assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
+  }
+
+  @Test
+  void aListenerThatIsNotAllowedSeesNoConnection() throws Exception {
+    try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      put(
+          "'src-uri':'amqp://','dest-uri':'amqp://u:%s@127.0.0.1:%d',%s"
+              .formatted(PASSWORD, listener.getLocalPort(), queues()));
+      awaitState("terminated", "bridge.allow");
+      listener.setSoTimeout(1);
+      assertThatThrownBy(listener::accept).isInstanceOf(SocketTimeoutException.class);
+    }
+    assertThat(api.succeed("GET", "parameters", "")).contains(name).doesNotContain(PASSWORD);
+    URI metrics = URI.create("http://127.0.0.1:%d/metrics".formatted(here.node(1).httpPort()));
+    assertThat(
+            HttpClient.newHttpClient()
+                .send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString())
+                .body())
+        .containsPattern("rabbitmq_shovel_dynamic\\{.*status=\"terminated\".*} 1")
+        .containsPattern("quorate_bridge_idle_seconds\\{.*name=\"" + name);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mover@HOST?password_file=login, running, ''",
+    "mover@HOST?password_file=../here/x, terminated, bridge.files",
+    "mover:wrong@HOST, terminated, ACCESS_REFUSED",
+    "mover:s3cret@HOST/none, terminated, NOT_ALLOWED"
+  })
+  void theStatusTellsWhyALoginFails(String uri, String state, String reason) throws Exception {
+    String address = uri.replace("HOST", "127.0.0.1:" + there.node(1).amqpPort());
+    put("'src-uri':'amqp://','dest-uri':'amqp://%s',%s".formatted(address, queues()));
+    awaitState(state, reason);
+  }
+
+  @Test
+  void aLocalEndHasTheRightsOfItsUser() throws Exception {
+    declare(Route.LOCAL, null, null);
+    addUser(api, name, "policymaker", "^amq.default$");
+    ApiCalls user = new ApiCalls(api.address(), name + ":" + PASSWORD);
+    String path = "parameters/shovel/%2F/" + name;
+    String value =
+        "{'value':{'reconnect-delay':0.2,'src-uri':'%s','dest-uri':'amqp://'," + queues() + "}}";
+    assertThat(user.send("PUT", path, value.formatted("amqp://guest@")).body())
+        .contains("only an administrator");
+    user.succeed("PUT", path, value.formatted("amqp://"));
+    awaitState("terminated", "read access to queue");
+    addUser(api, name, "policymaker", ".*");
+    publish(0, 1);
+    assertThat(receive(target, to, 1)).containsExactly(0);
+    api.succeed("DELETE", "users/" + name, "");
+    awaitState("terminated", "may not connect");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '"',
+      value = {
+        "'src-queue':'a','src-exchange':'b'; either src-queue or src-exchange",
+        "'src-queue':'a','dest-queu':'b'; unknown key",
+        "'src-queue':'a','ack-mode':'soon'; ack-mode: expected one of",
+        "'src-queue':'a','src-delete-after':-1; src-delete-after: expected",
+        "'src-queue':'a','src-prefetch-count':'many'; expected a number",
+        "'src-queue':'a','dest-publish-properties':{'priority':300}; invalid priority"
+      })
+  void anInvalidParameterIsRefusedWithItsKey(String keys, String text) throws Exception {
+    HttpResponse<String> reply =
+        api.send(
+            "PUT",
+            "parameters/shovel/%2F/" + name,
+            "{'value':{'src-uri':'amqp://','dest-uri':'amqp://'," + keys + "}}");
+    assertThat(reply.statusCode()).isEqualTo(400);
+    assertThat(reply.body()).contains(text);
+  }
+}
