@@ -1,0 +1,219 @@
+package io.quorate.chaos.operate;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.GetResponse;
+import io.quorate.chaos.cluster.Await;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterExtension;
+import io.quorate.chaos.cluster.ClusterOptions;
+import io.quorate.chaos.cluster.Requirements;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * The same parameter gives the same messages and status in RabbitMQ and in Quorate. Each broker
+ * runs the shovel once within itself, once towards the other, and once from the other.
+ */
+@Tag("tools")
+class ShovelIT {
+
+  private static final int MESSAGES = 4;
+
+  /** IN and OUT stand for a queue and for an exchange that leads to it. */
+  private static final List<String> PARAMETERS =
+      List.of(
+          "'src-queue':'IN','dest-queue':'OUT'",
+          "'src-queue':'IN','dest-queue':'OUT','dest-add-forward-headers':true,'dest-add-timestamp-header':true",
+          "'src-exchange':'IN','src-exchange-key':'a.#','dest-exchange':'OUT','add-forward-headers':true",
+          "'src-queue':'IN','dest-exchange':'OUT','dest-exchange-key':'k','ack-mode':'on-publish','prefetch-count':1",
+          "'src-queue':'IN','dest-queue':'OUT','ack-mode':'no-ack','src-predeclared':true,"
+              + "'dest-publish-properties':{'app_id':'moved','priority':1,'delivery_mode':2}",
+          "'src-queue':'IN','dest-queue':'OUT','src-consumer-args':{'x-priority':2},'src-delete-after':"
+              + MESSAGES);
+
+  private record Side(ShovelApi api, String uri, Connection connection) {
+    static Side of(URI api, String host, int port) throws Exception {
+      ConnectionFactory factory = new ConnectionFactory();
+      factory.setHost(host);
+      factory.setPort(port);
+      return new Side(
+          new ShovelApi(api), "amqp://guest:guest@" + host + ":" + port, factory.newConnection());
+    }
+  }
+
+  @TempDir static Path home;
+  private static Cluster cluster;
+  private static RabbitMq rabbitMq;
+  private static Side ours;
+  private static Side theirs;
+  private static int count;
+
+  @BeforeAll
+  static void start() throws Exception {
+    Requirements.check(RabbitMq.obstacle());
+    rabbitMq = RabbitMq.start(home);
+    cluster =
+        Cluster.start(
+            ClusterOptions.named("shovel")
+                .withNodes(1)
+                .with("bridge.allow", "127.0.0.1:" + rabbitMq.amqpPort));
+    ours = Side.of(URI.create(cluster.apiUri(1)), cluster.host(1), cluster.amqpPort(1));
+    theirs = Side.of(rabbitMq.api(), "127.0.0.1", rabbitMq.amqpPort);
+  }
+
+  @AfterAll
+  static void stop() {
+    try (RabbitMq first = rabbitMq;
+        Cluster second = cluster) {
+      Stream.of(ours, theirs).filter(side -> side != null).forEach(side -> side.connection.abort());
+      if (second != null) {
+        ClusterExtension.assertClean(second, "ShovelIT");
+      }
+    }
+  }
+
+  static Stream<Arguments> shovels() {
+    return Stream.of("within", "push", "pull")
+        .flatMap(route -> PARAMETERS.stream().map(keys -> Arguments.of(route, keys)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("shovels")
+  void bothBrokersDoTheSame(String route, String keys) throws Exception {
+    List<String> expected = observe(theirs, ours, route, keys);
+    assertThat(observe(ours, theirs, route, keys)).containsExactlyElementsOf(expected);
+  }
+
+  private static List<String> observe(Side runner, Side other, String route, String keys)
+      throws Exception {
+    String name = "shovel" + ++count;
+    String in = name + "-in";
+    String out = name + "-out";
+    Side source = route.equals("pull") ? other : runner;
+    Side target = route.equals("push") ? other : runner;
+    List<String> seen = new ArrayList<>();
+    try (Channel from = source.connection.createChannel();
+        Channel to = target.connection.createChannel()) {
+      declare(from, in);
+      declare(to, out);
+      runner.api.put(
+          name,
+          "'src-uri':'%s','dest-uri':'%s',%s"
+              .formatted(
+                  source == runner ? "amqp://" : source.uri,
+                  target == runner ? "amqp://" : target.uri,
+                  keys.replace("IN", in).replace("OUT", out)));
+      runner.api.awaitRunning(name);
+      seen.add(describe(runner.api.status(name)));
+      for (int i = 0; i < MESSAGES; i++) {
+        from.basicPublish(in, "a." + i, properties(i), ("body " + i).getBytes(UTF_8));
+      }
+      Await.until(
+          "all have arrived", Duration.ofSeconds(60), () -> to.messageCount(out) == MESSAGES);
+      for (int i = 0; i < MESSAGES; i++) {
+        seen.add(describe(to.basicGet(out, true)));
+      }
+      if (keys.contains("delete-after")) {
+        Await.until("it deletes itself", Duration.ofSeconds(60), () -> !runner.api.has(name));
+      }
+    }
+    return seen.stream()
+        .map(text -> text.replace(name, "NAME").replaceAll("[0-9.]{7,}:[0-9]+", "OTHER"))
+        .toList();
+  }
+
+  private static void declare(Channel channel, String name) throws Exception {
+    channel.exchangeDeclare(name, "topic");
+    channel.queueDeclare(name, true, false, false, null);
+    channel.queueBind(name, name, "#");
+  }
+
+  private static BasicProperties properties(int number) {
+    BasicProperties.Builder properties = new BasicProperties.Builder();
+    return switch (number) {
+      case 0 -> properties.build();
+      case 1 ->
+          properties
+              .contentType("text/plain")
+              .contentEncoding("utf-8")
+              .deliveryMode(2)
+              .priority(5)
+              .correlationId("c")
+              .replyTo("r")
+              .expiration("600000")
+              .messageId("m")
+              .timestamp(new Date(1_000_000))
+              .type("t")
+              .userId("guest")
+              .appId("a")
+              .build();
+      case 2 ->
+          properties
+              .headers(Map.of("i", 1, "l", 2L, "s", "é", "t", Map.of("b", true), "a", List.of(1.5)))
+              .build();
+      default ->
+          properties
+              .headers(
+                  Map.of(
+                      "x-shovelled",
+                      List.of(Map.of("shovel-name", "earlier")),
+                      "x-shovelled-timestamp",
+                      7L))
+              .build();
+    };
+  }
+
+  private static String describe(JsonObject status) {
+    Map<String, String> fields = new TreeMap<>();
+    status.entrySet().forEach(field -> fields.put(field.getKey(), field.getValue().toString()));
+    fields.values().removeIf("null"::equals);
+    fields.remove("exactly_once"); // only Quorate has it
+    List.of("node", "timestamp").forEach(key -> fields.replace(key, "any"));
+    return fields.toString();
+  }
+
+  private static String describe(GetResponse got) {
+    return String.join(
+        " ",
+        got.getEnvelope().getExchange(),
+        got.getEnvelope().getRoutingKey(),
+        got.getProps().builder().headers(null).build().toString(),
+        describe("", got.getProps().getHeaders()),
+        new String(got.getBody(), UTF_8));
+  }
+
+  private static String describe(String key, Object value) {
+    if (value instanceof Map<?, ?> table) {
+      Map<Object, String> sorted = new TreeMap<>();
+      table.forEach((name, inner) -> sorted.put(name, describe(name.toString(), inner)));
+      return sorted.toString();
+    } else if (value instanceof List<?> list) {
+      return list.stream().map(inner -> describe("", inner)).toList().toString();
+    } else if (value == null) {
+      return "none";
+    }
+    boolean varies = key.equals("shovelled-by") || (value instanceof Long time && time > 1_000_000);
+    return value.getClass().getSimpleName() + (varies ? "" : " " + value);
+  }
+}
