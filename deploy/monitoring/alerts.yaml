@@ -133,13 +133,13 @@ groups:
             their length by a policy, or add disk space.
 
       - alert: QuorateDamagedPages
-        expr: quorate_paging_damaged_pages > 0
+        expr: quorate_paging_damaged_pages > 0 or quorate_segments_damaged > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: {{ $labels.instance }} has damaged pages that no other replica could repair."
+          summary: "{{ $labels.job }}: {{ $labels.instance }} has damaged messages that no other replica could repair."
           description: >-
-            Their queues stop at the damaged messages. Start all nodes that have replicas. If the damage remains, no replica has an undamaged copy. Check
+            Their queues and streams stop at the damaged messages. Start all nodes that have replicas. If the damage remains, no replica has an undamaged copy. Check
             the disk of the node, and replace it as in docs/operations.md if it has errors.
 
       - alert: QuorateQueueWithoutConsumers

@@ -40,7 +40,7 @@ final class MaintenanceTasks {
     this.member = member;
     this.memoryAlarm =
         new MemoryAlarm(
-            member.replicas::residentBytes,
+            () -> member.replicas.residentBytes() + member.streams.listBytes(),
             LimitSettings.memoryAlarmBytes(member.config.settings()));
     this.balancer = new LeaderBalancer(member.config, member.status(), member.fitness::report);
   }

@@ -328,6 +328,45 @@ class StreamFilesTest {
   }
 
   @Test
+  void theReadersOfAStalledReplicaGoToAnother() throws Exception {
+    start(nodes(3));
+    publish(1, 5, 100);
+    assertHasAll(3, 0);
+    CompletableFuture<StreamRead> next =
+        streams(3).read(stream, StreamCursor.atOffset(published), WAITS);
+    CompletableFuture<Void> stall = new CompletableFuture<>();
+    try {
+      cluster.member(3).replicas.get(0).loop().execute(stall::join);
+      publish(1, 1, 100);
+      assertThat(next.get(60, SECONDS).next().offset()).isEqualTo(published);
+      assertHasAll(3, 0);
+    } finally {
+      stall.complete(null);
+    }
+  }
+
+  @Test
+  void aDamagedBlockOfTheLeaderDoesNotKeepItsLastFollowerFromTheMajority() throws Exception {
+    start(nodes(3));
+    cluster.stop(3);
+    publish(1, SEGMENT + 30, LARGE);
+    awaitWritten(1, 1);
+    awaitPurgedLogs(1);
+    await(() -> cluster.gauge(1, "quorate.segments.memory.bytes") == 0);
+    cluster.stop(2);
+    flip(segments(1).get(0), 1 << 20);
+
+    cluster.start(3);
+    publish(1, 1, 100);
+    await(() -> cluster.gauge(3, "quorate.segments.damaged") == 1);
+
+    cluster.start(2);
+    await(() -> cluster.gauges("quorate.segments.damaged").stream().allMatch(left -> left == 0));
+    assertSameFiles(3, 2);
+    assertSameFiles(1, 2);
+  }
+
+  @Test
   void damageIsNeverDeliveredAndIsRepairedFromAnyReplica() throws Exception {
     start(nodes(3));
     publish(1, SEGMENT + 30, LARGE);

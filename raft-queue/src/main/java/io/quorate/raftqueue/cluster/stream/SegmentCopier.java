@@ -74,6 +74,7 @@ final class SegmentCopier {
   private final AtomicBoolean isRepairing = new AtomicBoolean();
   private final Object working = new Object();
   private volatile @Nullable Job copy;
+  private volatile boolean awaitsSnapshot;
   private volatile long repairNanos = System.nanoTime();
 
   /** Of the latest list. Event loop only. */
@@ -95,6 +96,16 @@ final class SegmentCopier {
     }
     known.clear();
     return true;
+  }
+
+  /** Whether the state is older than a leader's list, although its group may not say so yet. */
+  boolean awaitsSnapshot() {
+    return awaitsSnapshot;
+  }
+
+  /** On the event loop, from time to time. */
+  void onApplied(long index) {
+    awaitsSnapshot = index < listIndex;
   }
 
   // ---- before a snapshot
@@ -146,6 +157,7 @@ final class SegmentCopier {
     if (index >= listIndex) {
       // Committed entries have deleted the others, and the copy may need their space.
       listIndex = index;
+      awaitsSnapshot = true;
       shard.files().keepOnly(list);
     }
     for (StreamState stream : ShardStreams.streams(applied.state())) {
@@ -347,8 +359,8 @@ final class SegmentCopier {
         }
       }
       String problem =
-          "no other replica has offset %d of stream %d %s"
-              .formatted(part.nextOffset(), streamId, problems);
+          "no other replica has offset %d of stream %d%s"
+              .formatted(part.nextOffset(), streamId, problems.isEmpty() ? "" : " " + problems);
       if (job.isUrgent
           && !problems.isEmpty()
           && problems.get(0).contains(ReplicaReads.UNREADABLE)) {

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -33,6 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ShardStreams implements ReplicaStreams, Segments {
   private static final Logger LOG = LoggerFactory.getLogger(ShardStreams.class);
+
+  private static final int STALL_TICKS = 3;
 
   private final int number;
   private final StreamReplicas node;
@@ -50,6 +53,14 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   private volatile boolean isUsed;
 
   private volatile long storedBytes;
+  private volatile long storedSegments;
+
+  /** Whether it sits out or its loop stalls. Readers must not wait for it then. */
+  private volatile boolean isUnfit;
+
+  /** Since the loop was given the work of a tick; 0 if it has done that. */
+  private final AtomicInteger waitedTicks = new AtomicInteger();
+
   private volatile boolean wasCurrent;
   private volatile boolean isClosed;
 
@@ -98,6 +109,10 @@ public final class ShardStreams implements ReplicaStreams, Segments {
     return storedBytes;
   }
 
+  long storedSegments() {
+    return storedSegments;
+  }
+
   boolean isClosed() {
     return isClosed;
   }
@@ -107,7 +122,7 @@ public final class ShardStreams implements ReplicaStreams, Segments {
     if (!wasCurrent) {
       wasCurrent = node.isCurrent(number);
     }
-    return wasCurrent;
+    return wasCurrent && !copier.awaitsSnapshot();
   }
 
   /** Has a segment repaired from another replica. */
@@ -126,19 +141,37 @@ public final class ShardStreams implements ReplicaStreams, Segments {
    */
   void tick(long scrubBytes) {
     wasCurrent = false;
-    if (!requests.isEmpty()) {
-      loop.execute(
-          () -> {
-            reads.wakeAll();
-            reads.serveWoken();
-          });
+    if (!isUsed && !isUnfit && requests.isEmpty()) {
+      return;
     }
-    if (isUsed) {
-      ask(now -> streams(now.state()).stream().mapToLong(StreamState::bytes).sum())
-          .thenAccept(bytes -> storedBytes = bytes);
+    int waited = waitedTicks.getAndIncrement();
+    isUnfit = waited >= STALL_TICKS || node.sitsOut(number);
+    if (waited == 0) {
+      loop.execute(this::tickOnLoop);
+    }
+    if (isUnfit) {
+      requests.forEach(this::refuse);
+    } else if (isUsed) {
       copier.tick();
       audit.tick(scrubBytes);
     }
+  }
+
+  private void tickOnLoop() {
+    waitedTicks.set(0);
+    reads.wakeAll();
+    reads.serveWoken();
+    Applied now = applied.get();
+    if (now != null) {
+      count(now);
+    }
+  }
+
+  private void count(Applied now) {
+    List<StreamState> streams = streams(now.state());
+    storedBytes = streams.stream().mapToLong(StreamState::bytes).sum();
+    storedSegments = streams.stream().mapToLong(stream -> stream.segments().size()).sum();
+    copier.onApplied(now.index());
   }
 
   void close() {
@@ -152,7 +185,7 @@ public final class ShardStreams implements ReplicaStreams, Segments {
     CompletableFuture<T> request = new CompletableFuture<>();
     requests.add(request);
     request.whenComplete((result, failure) -> requests.remove(request));
-    if (isClosed) {
+    if (isClosed || isUnfit) {
       refuse(request);
     }
     return request;
@@ -160,18 +193,20 @@ public final class ShardStreams implements ReplicaStreams, Segments {
 
   private void refuse(CompletableFuture<?> request) {
     request.completeExceptionally(
-        new IOException("the replica of shard " + number + " has stopped"));
+        new IOException("the replica of shard " + number + " has stopped, stalls or sits out"));
   }
 
   /** Runs a step of a request on the loop. */
   void execute(CompletableFuture<?> request, Consumer<Applied> step) {
-    loop.execute(() -> run(request, step));
+    if (!request.isDone()) {
+      loop.execute(() -> run(request, step));
+    }
   }
 
   /** As {@link #execute}, on the loop. */
   void run(CompletableFuture<?> request, Consumer<Applied> step) {
     Applied current = applied.get();
-    if (current == null || isClosed) {
+    if (current == null || request.isDone()) {
       refuse(request);
       return;
     }

@@ -6,9 +6,12 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.StreamCursor;
 import io.quorate.raftqueue.api.StreamRead;
+import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +27,11 @@ public final class StreamReads {
   private static final long RETRY_MS = 50;
 
   private static final long MAX_RETRY_MS = 500;
+
+  private record Glance(int node, CompletableFuture<StreamRead> reply) {}
+
+  /** Those that other nodes have to answer. */
+  private final Map<Read, Glance> glances = new ConcurrentHashMap<>();
 
   private final StreamReplicas node;
   private final QueueDefinitions definitions;
@@ -54,6 +62,16 @@ public final class StreamReads {
     Read read = new Read(stream, cursor, options);
     read.begin();
     return read.result;
+  }
+
+  /** A frozen leader is replaced long before its link ends, and its readers follow at once. */
+  void onLeaderChanged(int shard, LeaderDirectory.@Nullable Leader leader) {
+    glances.forEach(
+        (read, glance) -> {
+          if (read.stream.shard() == shard && leader != null && leader.node() != glance.node()) {
+            glance.reply().cancel(false);
+          }
+        });
   }
 
   /** One step at a time, on any thread. */
@@ -113,8 +131,19 @@ public final class StreamReads {
       }
       if (others.hasNext()) {
         int other = others.next();
-        node.readAt(other, stream.shard(), query)
-            .whenComplete((read, failure) -> onGlance(other, read, failure));
+        Glance glance = new Glance(other, node.readAt(other, stream.shard(), query));
+        glances.put(this, glance);
+        glance
+            .reply()
+            .whenComplete(
+                (read, failure) -> {
+                  glances.remove(this);
+                  if (glance.reply().isCancelled()) {
+                    begin();
+                  } else {
+                    onGlance(other, read, failure);
+                  }
+                });
       } else if (!waits && ownEnd != null) {
         result.complete(ownEnd);
       } else if (!waits && System.nanoTime() - startNanos > timeoutNanos) {

@@ -48,6 +48,9 @@ public final class StreamReplicas implements AutoCloseable {
 
   private static final int FILE_READERS = 4;
 
+  /** What the state takes for a segment that it lists. */
+  private static final int SEGMENT_HEAP_BYTES = 72;
+
   /** A read of another node waits this long, and until the next tick. */
   private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -67,6 +70,9 @@ public final class StreamReplicas implements AutoCloseable {
 
   /** Each shard has a copy, a repair and an audit at most, and they block. */
   private final ExecutorService workers = DaemonThreads.asNeeded("quorate-segment-upkeep");
+
+  /** Not the readers of files: reads from other nodes go on while the disk hangs. */
+  private final ExecutorService turnStarter = DaemonThreads.onDemand("quorate-segment-turns", 1);
 
   private final ReadTurns turns;
   private final StreamReads reads;
@@ -95,7 +101,7 @@ public final class StreamReplicas implements AutoCloseable {
     this.rpc = rpc;
     long budget = PagingSettings.streamBytes(config.settings());
     this.store = new SegmentStore(config.streamDirectory(), budget / 4, budget / 8, onFailed);
-    this.turns = new ReadTurns(budget * 5 / 8, fileReaders);
+    this.turns = new ReadTurns(budget * 5 / 8, turnStarter);
     this.reads =
         new StreamReads(
             this,
@@ -103,6 +109,7 @@ public final class StreamReplicas implements AutoCloseable {
             turns,
             background,
             config.settings().get(ClusterSettings.REQUEST_TIMEOUT).toNanos());
+    leaders.addListener(reads::onLeaderChanged);
   }
 
   public StreamReads reads() {
@@ -167,6 +174,11 @@ public final class StreamReplicas implements AutoCloseable {
         && leaders.leader(shard) != null
         && group.standing() == RaftGroup.Standing.CAUGHT_UP
         && (group.status().members().contains(self()) || group.listeners().contains(self()));
+  }
+
+  boolean sitsOut(int shard) {
+    RaftGroup group = groups.get(shard);
+    return group != null && group.standing() == RaftGroup.Standing.SITS_OUT;
   }
 
   /** The leader first. It may be a node that is about to give up its replica. */
@@ -255,6 +267,12 @@ public final class StreamReplicas implements AutoCloseable {
     return shards.values().stream().mapToLong(ShardStreams::storedBytes).sum();
   }
 
+  /** Of the lists of segments: the only memory that grows with the streams. */
+  public long listBytes() {
+    return SEGMENT_HEAP_BYTES
+        * shards.values().stream().mapToLong(ShardStreams::storedSegments).sum();
+  }
+
   /** What a new replica of a shard has to copy. */
   public long storedBytes(int shard) {
     ShardStreams streams = shards.get(shard);
@@ -325,6 +343,7 @@ public final class StreamReplicas implements AutoCloseable {
     shards.values().forEach(ShardStreams::close);
     store.close();
     fileReaders.shutdown();
+    turnStarter.shutdown();
     workers.shutdown();
     try {
       if (!workers.awaitTermination(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {

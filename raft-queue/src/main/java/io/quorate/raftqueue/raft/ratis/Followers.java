@@ -100,6 +100,17 @@ final class Followers {
     return true;
   }
 
+  /** As {@link #leaseValid}, without the followers that wait for a snapshot and take no entries. */
+  boolean canCommit(RaftConfiguration members, long nowNanos) {
+    return Arrays.stream(quorums(members).quorums)
+        .allMatch(
+            quorum ->
+                Arrays.stream(quorum.followers)
+                        .filter(one -> one.lease.isValid(nowNanos) && one.appender.copy() == null)
+                        .count()
+                    >= quorum.needed);
+  }
+
   /**
    * Returns the last entry that this leader and a majority have forced; {@link #UNSETTLED} while
    * the members change.

@@ -75,8 +75,10 @@ final class SnapshotGate {
   }
 
   private void advance(Round current, long now) {
+    group.sleep().use(); // the leases of a sleeping group tell nothing
     boolean isUrgent =
-        group.bytesSinceSnapshot() >= SnapshotTransfer.MAX_LOG_BYTES || !group.leaseValid();
+        group.bytesSinceSnapshot() >= SnapshotTransfer.MAX_LOG_BYTES
+            || !group.followers().canCommit(group.machine().division().getRaftConf(), now);
     current.stepNanos = now;
     current.step =
         current.prelude.advance(isUrgent).thenAccept(progress -> current.progress = progress);
