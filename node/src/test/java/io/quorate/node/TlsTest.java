@@ -28,6 +28,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import javax.net.SocketFactory;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -94,6 +95,35 @@ class TlsTest {
   @AfterEach
   void stop() {
     node.close();
+  }
+
+  @Test
+  void aShovelVerifiesTheCertificateAndTheName() throws Exception {
+    Map<String, String> outcomes =
+        Map.of(
+            "cacertfile=node.pem&server_name_indication=localhost&auth_mechanism=external",
+                "\"running\"",
+            "cacertfile=node.pem&server_name_indication=other&verify=verify_none", "TLS: No ",
+            "server_name_indication=localhost", "TLS: PKIX");
+    try (QuorateBroker other =
+        QuorateBroker.start(
+            Map.of(
+                "bridge.allow", "127.0.0.1:" + amqpPort, "bridge.files", file(".").toString()))) {
+      ApiCalls api = new ApiCalls(other.apiUri(), "guest:guest");
+      for (Map.Entry<String, String> outcome : outcomes.entrySet()) {
+        api.succeed(
+            "PUT",
+            "parameters/shovel/%2F/s",
+            "{'value':{'src-uri':'amqp://','src-queue':'q','dest-uri':'amqps://127.0.0.1:%d?certfile=guest.pem&keyfile=guest.key&%s'}}"
+                .formatted(amqpPort, outcome.getKey()));
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        String status;
+        while (!(status = api.succeed("GET", "shovels", "")).contains(outcome.getValue())) {
+          assertThat(System.nanoTime()).as(status).isLessThan(deadline);
+          Thread.sleep(20);
+        }
+      }
+    }
   }
 
   @Test

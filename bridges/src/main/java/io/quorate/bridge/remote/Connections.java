@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -38,6 +39,7 @@ public final class Connections implements AutoCloseable {
   private final Dialer dialer;
   private final int maxConnections;
   private final List<SharedConnection> all = new ArrayList<>();
+  private final List<CompletableFuture<Void>> closing = new ArrayList<>();
   private final AtomicLong catalogChanges = new AtomicLong();
 
   public Connections(EventLoop loop, Network network, FrontendContext frontend) {
@@ -94,7 +96,8 @@ public final class Connections implements AutoCloseable {
 
   synchronized void release(SharedConnection shared) {
     if (--shared.users == 0 && all.remove(shared)) {
-      shared.close();
+      closing.removeIf(CompletableFuture::isDone);
+      closing.add(shared.close());
     }
   }
 
@@ -144,10 +147,18 @@ public final class Connections implements AutoCloseable {
         : 0;
   }
 
-  /** The sockets close with the loop. */
+  /** Waits a moment for the other brokers, which log a socket that just ends. */
   @Override
-  public synchronized void close() {
-    all.forEach(SharedConnection::close);
-    all.clear();
+  public void close() {
+    CompletableFuture<?>[] closed;
+    synchronized (this) {
+      all.forEach(shared -> closing.add(shared.close()));
+      all.clear();
+      closed = closing.toArray(CompletableFuture<?>[]::new);
+    }
+    CompletableFuture.allOf(closed)
+        .orTimeout(2, TimeUnit.SECONDS)
+        .exceptionally(late -> null)
+        .join();
   }
 }

@@ -99,13 +99,14 @@ final class SharedConnection {
     return blockedReason;
   }
 
-  void close() {
-    execute(
+  CompletableFuture<Void> close() {
+    return CompletableFuture.runAsync(
         () -> {
           if (connection != null) {
             connection.abort(CLOSE_MS);
           }
           socket.close();
-        });
+        },
+        thread);
   }
 }
