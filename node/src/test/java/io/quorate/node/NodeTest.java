@@ -317,6 +317,8 @@ class NodeTest {
       channel.basicPublish("", "log", null, body("x"));
       channel.waitForConfirmsOrDie(30_000);
       new CommandCalls(node).succeed("stream set-offset log slow first");
+      new CommandCalls(node).succeed("bridge set s src-uri=amqp:// src-queue=in dest-uri=amqp://");
+      metricsWith("quorate_bridge_idle_seconds{");
       String lag = "quorate_stream_consumer_lag{consumer=\"slow\",queue=\"log\",vhost=\"/\"} 1.0";
       assertThat(undocumented(metricsWith(lag))).isEmpty();
 
