@@ -2,6 +2,7 @@ package io.quorate.bridge;
 
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,12 @@ public interface Destination {
 
     /** Refused for now: it is offered again after a pause of at most a second. */
     void onLater(Parcel parcel, String reason);
+
+    /** The attempt has failed: the source, which is local, delivers it again after a delay. */
+    void onPostponed(Parcel parcel, Duration delay, String reason);
+
+    /** The last attempt has failed: the source makes it a dead letter. */
+    void onGivenUp(Parcel parcel, String reason);
 
     /** It was not tried, and is offered again at once. */
     void onUnsent(Parcel parcel);

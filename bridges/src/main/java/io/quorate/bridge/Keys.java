@@ -120,11 +120,15 @@ public final class Keys {
     return table;
   }
 
+  /** A single value counts as a list of one. */
+  public List<?> list(String key) {
+    Object value = get(key);
+    return value instanceof List<?> list ? list : value == null ? List.of() : List.of(value);
+  }
+
   /** One URI or a list; all of them are of one kind. */
   public List<BridgeUri> uris(String key) {
-    Object value = get(key);
-    List<?> texts =
-        value instanceof List<?> list ? list : value == null ? List.of() : List.of(value);
+    List<?> texts = list(key);
     if (texts.isEmpty() || !texts.stream().allMatch(String.class::isInstance)) {
       throw invalid(key, "a URI or a list of URIs");
     }

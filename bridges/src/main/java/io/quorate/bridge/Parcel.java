@@ -22,6 +22,7 @@ public final class Parcel {
   private final long bytes;
   private Message message;
   private boolean isAcked;
+  private int requeues;
 
   /** Its place among the deliveries of its {@link Transfer}. */
   long order;
@@ -45,6 +46,15 @@ public final class Parcel {
 
   public boolean isRedelivered() {
     return isRedelivered;
+  }
+
+  /** How often a local queue has got it back. */
+  public int requeues() {
+    return requeues;
+  }
+
+  public void setRequeues(int count) {
+    requeues = count;
   }
 
   public @Nullable ConsumerHandle consumer() {

@@ -1,5 +1,6 @@
 package io.quorate.bridge;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -61,6 +62,11 @@ public interface Source {
 
   /** The queue drops the message, or makes it a dead letter. */
   void reject(Parcel parcel);
+
+  /** The queue delivers the message again after a delay. Only a local queue can. */
+  default void postpone(Parcel parcel, Duration delay) {
+    throw new UnsupportedOperationException("a remote queue cannot delay a message");
+  }
 
   /** Gives the other deliveries back. Completes on any thread, and never fails. */
   CompletableFuture<Void> close();

@@ -2,6 +2,7 @@ package io.quorate.bridge;
 
 import io.quorate.bridge.BridgeSpec.Options;
 import io.quorate.raftqueue.api.admin.Bridges.State;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -452,6 +453,24 @@ final class Transfer {
         }
         window = Math.max(1, Math.min(window, sent.size()));
         wake.run();
+      }
+    }
+
+    @Override
+    public void onPostponed(Parcel parcel, Duration delay, String reason) {
+      if (this == output && sent.remove(parcel) && input != null) {
+        refusal = reason;
+        input.source.postpone(parcel, delay);
+        wake.run();
+      }
+    }
+
+    @Override
+    public void onGivenUp(Parcel parcel, String reason) {
+      if (this == output && sent.remove(parcel) && input != null) {
+        refusal = reason;
+        input.source.reject(parcel);
+        count();
       }
     }
 

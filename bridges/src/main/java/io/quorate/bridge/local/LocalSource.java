@@ -12,8 +12,10 @@ import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeleteCondition;
@@ -22,9 +24,11 @@ import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.TransitQueue;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -270,6 +274,7 @@ public final class LocalSource implements Source {
       for (Delivery one : deliveries) {
         Parcel parcel =
             new Parcel(one.getPosition(), one.getMessage(), one.getRedelivered(), handle);
+        parcel.setRequeues(one.getDeliveryCount());
         unreleased.add(parcel);
         if (!isClosed) {
           parcel.setMessage(transformation.apply(one.getMessage()));
@@ -290,18 +295,28 @@ public final class LocalSource implements Source {
   @Override
   public void ack(List<Parcel> parcels) {
     counts().add(MessageEvent.ACK, parcels.size());
-    release(parcels, Kind.ACK);
+    release(
+        parcels,
+        (queue, consumer, positions, done) -> broker.ack(queue, consumer, positions, true, done));
   }
 
   @Override
   public void reject(Parcel parcel) {
-    release(List.of(parcel), Kind.REJECT);
+    release(List.of(parcel), broker::reject);
   }
 
-  private enum Kind {
-    ACK,
-    REJECT,
-    REQUEUE
+  @Override
+  public void postpone(Parcel parcel, Duration delay) {
+    Feedback feedback = Broker.FAILED.toBuilder().setDelayMs(delay.toMillis()).build();
+    release(
+        List.of(parcel),
+        (queue, consumer, positions, done) ->
+            broker.giveBack(queue, consumer, positions, false, feedback, done));
+  }
+
+  /** A way to end deliveries. */
+  private interface Kind {
+    void send(QueueRef queue, long consumer, long[] positions, Completion done);
   }
 
   private void release(Collection<Parcel> parcels, Kind kind) {
@@ -329,14 +344,7 @@ public final class LocalSource implements Source {
     long[] positions = parcels.stream().mapToLong(Parcel::tag).sorted().toArray();
     CompletableFuture<Void> done = new CompletableFuture<>();
     released = done; // those before it take effect first
-    switch (kind) {
-      case ACK ->
-          broker.ack(consumer.queue(), consumer.id(), positions, true, o -> done.complete(null));
-      case REJECT ->
-          broker.reject(consumer.queue(), consumer.id(), positions, o -> done.complete(null));
-      case REQUEUE ->
-          broker.requeue(consumer.queue(), consumer.id(), positions, o -> done.complete(null));
-    }
+    kind.send(consumer.queue(), consumer.id(), positions, outcome -> done.complete(null));
   }
 
   @Override
@@ -345,7 +353,7 @@ public final class LocalSource implements Source {
     CompletableFuture<Void> cancelled = reader == null ? completedFuture(null) : reader.cancel();
     return cancelled.thenCompose(
         done -> {
-          release(List.copyOf(unreleased), Kind.REQUEUE);
+          release(List.copyOf(unreleased), broker::requeue);
           return released;
         });
   }

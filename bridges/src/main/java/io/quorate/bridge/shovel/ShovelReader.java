@@ -4,11 +4,13 @@ import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.BridgeSpec.Options;
+import io.quorate.bridge.Destination;
 import io.quorate.bridge.From;
 import io.quorate.bridge.Keys;
 import io.quorate.bridge.To;
 import io.quorate.bridge.local.LocalEnd;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.webhook.Webhook;
 import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.raftqueue.api.Broker;
@@ -53,14 +55,15 @@ final class ShovelReader {
   /** Throws {@link RefusedException} for an invalid value. */
   BridgeSpec spec() {
     From source = source();
-    To destination = destination();
+    boolean isWebhook = keys.uris("dest-uri").get(0).isHttp();
+    Destination.Spec destination = isWebhook ? webhook(source) : destination();
     ShovelHooks.Definition hooks =
         new ShovelHooks.Definition(
             parameter.revision(),
             properties(),
             keys.flag(keys.or("dest-add-forward-headers", "add-forward-headers")) ? route : null,
             keys.flag(keys.or("dest-add-timestamp-header", "add-timestamp-header")));
-    Options options = options(source);
+    Options options = options(source, isWebhook);
     // The management plugin's own marks, which an export can have.
     keys.get("internal");
     keys.get("internal_owner");
@@ -160,6 +163,16 @@ final class ShovelReader {
     return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString().substring(24);
   }
 
+  private Webhook webhook(From source) {
+    if (!source.isLocal()) {
+      throw keys.invalid("src-uri", "a queue of this cluster for a webhook, as in amqp://");
+    }
+    Webhook webhook = Webhook.read(keys);
+    details.put("dest_protocol", keys.oneOf("dest-protocol", "http"));
+    details.put("dest_uri", webhook.uri().toString());
+    return webhook;
+  }
+
   private To destination() {
     List<BridgeUri> uris = uris("dest");
     String exchange = place("dest-exchange");
@@ -197,11 +210,11 @@ final class ShovelReader {
     return properties;
   }
 
-  private Options options(From source) {
+  private Options options(From source, boolean isWebhook) {
+    int most = isWebhook ? Webhook.MAX_WINDOW : MAX_PREFETCH;
+    int usual = isWebhook ? Webhook.DEFAULT_WINDOW : DEFAULT_PREFETCH;
     int prefetch =
-        (int)
-            keys.number(
-                keys.or("src-prefetch-count", "prefetch-count"), 0, MAX_PREFETCH, DEFAULT_PREFETCH);
+        (int) keys.number(keys.or("src-prefetch-count", "prefetch-count"), 0, most, usual);
     double seconds = keys.number("reconnect-delay", 0, Integer.MAX_VALUE, DEFAULT_DELAY_SECONDS);
     Duration delay = Duration.ofMillis((long) Math.ceil(seconds * 1_000));
     String ackMode = keys.oneOf("ack-mode", "on-confirm", "on-publish", "no-ack");
@@ -216,7 +229,7 @@ final class ShovelReader {
             && source.consumerArguments().isEmpty()
             && !rejects;
     return new Options(
-        prefetch == 0 ? MAX_PREFETCH : prefetch,
+        prefetch == 0 ? most : prefetch,
         delay,
         Options.usualMaximum(delay),
         isNumbered,

@@ -85,25 +85,27 @@ final class Delays {
 
   /**
    * When messages that are about to be requeued are ready again, in milliseconds since 1970; empty
-   * if the queue does not delay retries. One that was requeued too often is dropped at once.
+   * if they need not wait. One that was requeued too often is dropped at once.
+   *
+   * @param askedMs the delay that the consumer asks for
    */
-  List<Long> retryTimes(List<Long> positions) {
+  List<Long> retryTimes(List<Long> positions, long askedMs) {
     QueueState state = queue.state();
     QueueSettings rules = queue.settings();
-    if (rules.retryDelay() == 0 || state == null) {
+    if ((rules.retryDelay() == 0 && askedMs == 0) || state == null) {
       return List.of();
     }
     return positions.stream()
-        .map(position -> retryTime(rules, state.messages().deliveryCount(position) + 1))
+        .map(position -> retryTime(rules, state.messages().deliveryCount(position) + 1, askedMs))
         .toList();
   }
 
-  private long retryTime(QueueSettings rules, int requeues) {
+  private long retryTime(QueueSettings rules, int requeues, long askedMs) {
+    long ownMs =
+        (long) Math.min((double) rules.retryDelay() * requeues, (double) rules.maxRetryDelay());
     return requeues > rules.deliveryLimit()
         ? 0
-        : queue.context.clusterTimeMs()
-            + (long)
-                Math.min((double) rules.retryDelay() * requeues, (double) rules.maxRetryDelay());
+        : queue.context.clusterTimeMs() + Math.max(ownMs, askedMs);
   }
 
   /** Whether the delay of a message has not passed. */

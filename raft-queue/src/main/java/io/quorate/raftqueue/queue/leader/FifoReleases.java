@@ -42,7 +42,10 @@ final class FifoReleases implements QueueLeader.Releases {
         return operation.toBuilder().setDrop(toHistory().addAllPositions(valid)).build();
       }
     }
-    List<Long> retries = operation.hasAck() ? List.of() : queue.rules.delays.retryTimes(valid);
+    List<Long> retries =
+        operation.hasAck()
+            ? List.of()
+            : queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
     return Decisions.withPositions(operation, valid, retries);
   }
 
@@ -103,7 +106,7 @@ final class FifoReleases implements QueueLeader.Releases {
                       .setQueueId(queue.id())
                       .addAllPositions(some)
                       .setFeedback(Broker.FAILED)
-                      .addAllReadyAtMs(queue.rules.delays.retryTimes(some))));
+                      .addAllReadyAtMs(queue.rules.delays.retryTimes(some, 0))));
     }
   }
 

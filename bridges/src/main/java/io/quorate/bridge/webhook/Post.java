@@ -1,0 +1,77 @@
+package io.quorate.bridge.webhook;
+
+import com.google.protobuf.ByteString;
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.bridge.Parcel;
+import io.quorate.frontend.message.BasicFormat;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.QueueRef;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message as an HTTP request.
+ *
+ * @param id the same in each attempt
+ * @param headers with values of printable ASCII
+ */
+record Post(String id, Map<String, String> headers, ByteString body) {
+
+  /** Servers refuse requests with more than some 8 KiB of headers. */
+  private static final int MAX_VALUE_BYTES = 2_048;
+
+  static Post of(Parcel parcel, Webhook webhook, String bridge, Membership cluster) {
+    BasicProperties properties = parcel.properties();
+    Map<String, String> headers = new LinkedHashMap<>();
+    headers.put("Content-Type", "application/octet-stream");
+    put(headers, "Content-Type", properties.contentType());
+    put(headers, "X-Message-Id", properties.messageId());
+    put(headers, "X-Shovel", bridge);
+    Map<String, @Nullable Object> own = properties.headers();
+    if (own != null) {
+      webhook.headers().forEach(name -> put(headers, name, own.get(name)));
+    }
+    ByteString body = BasicFormat.convert(parcel.message()).getBody();
+    return new Post(id(parcel, cluster, body), headers, body);
+  }
+
+  /**
+   * A position returns with another message after a restore, which renews the id of the cluster,
+   * and after {@code cluster.lost}, which removes nodes a moment later.
+   */
+  private static String id(Parcel parcel, Membership cluster, ByteString body) {
+    QueueRef queue = Objects.requireNonNull(parcel.consumer(), "the source is local").queue();
+    int removed = cluster.nodes().size() - cluster.present().size();
+    String origin =
+        "%s %d %d %d %d"
+            .formatted(cluster.clusterId(), removed, queue.id(), parcel.tag(), body.hashCode());
+    return "msg_" + UUID.nameUUIDFromBytes(origin.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static void put(Map<String, String> headers, String name, @Nullable Object value) {
+    if (value instanceof String || value instanceof Number || value instanceof Boolean) {
+      String text = escape(value.toString()).strip();
+      if (!text.isEmpty() && text.length() <= MAX_VALUE_BYTES) {
+        headers.put(name, text);
+      }
+    }
+  }
+
+  /** A line break in a value would begin a header of the publisher's choice. */
+  private static String escape(String text) {
+    StringBuilder escaped = new StringBuilder();
+    for (byte one : text.getBytes(StandardCharsets.UTF_8)) {
+      if (one >= ' ' && one <= '~') {
+        escaped.append((char) one);
+      } else {
+        escaped.append('%').append(HexFormat.of().withUpperCase().toHexDigits(one));
+      }
+    }
+    return escaped.toString();
+  }
+}

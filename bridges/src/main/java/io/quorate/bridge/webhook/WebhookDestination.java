@@ -1,0 +1,212 @@
+package io.quorate.bridge.webhook;
+
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination;
+import io.quorate.bridge.Parcel;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides when a message is posted, and what follows from the answer. */
+final class WebhookDestination implements Destination {
+  private static final Logger LOG = LoggerFactory.getLogger(WebhookDestination.class);
+
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
+
+  private static final class Job {
+    final Parcel parcel;
+    final long group;
+    int attempts;
+
+    /** Its request is under way, or it waits for its next attempt. */
+    boolean isBusy;
+
+    Job(Parcel parcel) {
+      Map<String, @Nullable Object> headers = parcel.properties().headers();
+      this.parcel = parcel;
+      this.group = headers == null ? 0 : PublishOptions.group(headers.get(PublishOptions.GROUP));
+      // A bridge that stops gives its messages back, which is no attempt.
+      this.attempts = Math.min(parcel.requeues(), parcel.message().getFailures());
+    }
+  }
+
+  private final Context context;
+  private final BridgeSpec spec;
+  private final Webhook webhook;
+
+  /** In the order of the queue. */
+  private final List<Job> jobs = new ArrayList<>();
+
+  private final List<Future<?>> timers = new ArrayList<>();
+  private @Nullable Listener listener;
+  private @Nullable Poster poster;
+  private boolean isClosed;
+
+  /** While there is one, a single request finds out whether the receiver is back. */
+  private @Nullable String outage;
+
+  private Duration pause = Duration.ZERO;
+  private boolean isPausing;
+  private int requests;
+
+  WebhookDestination(Context context, BridgeSpec spec, Webhook webhook) {
+    this.context = context;
+    this.spec = spec;
+    this.webhook = webhook;
+  }
+
+  @Override
+  public void open(Listener events) {
+    listener = events;
+    context.then(
+        Poster.open(context.network(), webhook),
+        opened -> {
+          poster = opened;
+          if (isClosed) {
+            opened.close();
+          } else {
+            events.onOpen();
+          }
+        },
+        events::onLost);
+  }
+
+  @Override
+  public String uri() {
+    return webhook.uri().toString();
+  }
+
+  @Override
+  public @Nullable String blockedReason() {
+    return outage;
+  }
+
+  @Override
+  public boolean offer(Parcel parcel) {
+    return jobs.add(new Job(parcel));
+  }
+
+  /** The messages of a group go one after the other. */
+  @Override
+  public void flush() {
+    Set<Long> groups = new HashSet<>();
+    for (Job job : jobs) {
+      boolean isFirst = job.group == 0 || groups.add(job.group);
+      if (isFirst && !job.isBusy && !isClosed && !isPausing && (outage == null || requests == 0)) {
+        send(job);
+      }
+    }
+  }
+
+  private void send(Job job) {
+    job.isBusy = true;
+    requests++;
+    Post post =
+        Post.of(job.parcel, webhook, spec.key().name(), context.broker().catalog().membership());
+    Objects.requireNonNull(poster)
+        .send(post)
+        .thenAccept(answer -> context.post(() -> onAnswer(job, answer)));
+  }
+
+  private void onAnswer(Job job, Answer answer) {
+    if (isClosed) {
+      return;
+    }
+    requests--;
+    job.isBusy = false;
+    if (answer.kind() == Answer.Kind.TAKEN || answer.kind() == Answer.Kind.FAILED) {
+      outage = isPausing ? outage : null;
+      pause = Duration.ZERO;
+    }
+    switch (answer.kind()) {
+      case TAKEN -> end(job).onTaken(job.parcel);
+      case FAILED -> onFailed(job, answer.reason());
+      case UNAVAILABLE -> onUnavailable(answer);
+      case GONE -> onGone(answer);
+    }
+    flush();
+  }
+
+  private Listener end(Job job) {
+    jobs.remove(job);
+    return Objects.requireNonNull(listener);
+  }
+
+  private void onFailed(Job job, String reason) {
+    Duration delay = webhook.pauseAfter(++job.attempts);
+    QueueSettings rules = rulesOf(job.parcel);
+    if (rules.deadLetterExchange() != null && job.attempts > webhook.retries().size()) {
+      end(job).onGivenUp(job.parcel, reason);
+    } else if (job.group == 0 && job.parcel.requeues() < rules.deliveryLimit() - 1) {
+      end(job).onPostponed(job.parcel, delay, reason);
+    } else {
+      // A requeue would let its group overtake it, or bring it to the queue's delivery limit.
+      job.isBusy = true;
+      later(delay, () -> job.isBusy = false);
+    }
+  }
+
+  private QueueSettings rulesOf(Parcel parcel) {
+    Catalog catalog = context.broker().catalog();
+    QueueDefinition queue = catalog.queue(Objects.requireNonNull(parcel.consumer()).queue().id());
+    return queue == null ? QueueSettings.NONE : catalog.settings(queue);
+  }
+
+  private void onUnavailable(Answer answer) {
+    outage = answer.reason();
+    if (!isPausing) {
+      isPausing = true;
+      Duration most = spec.options().maxReconnectDelay();
+      pause = pause.multipliedBy(2).compareTo(most) > 0 ? most : pause.multipliedBy(2);
+      pause = pause.compareTo(FIRST_PAUSE) < 0 ? FIRST_PAUSE : pause;
+      later(answer.pause().compareTo(pause) > 0 ? answer.pause() : pause, () -> isPausing = false);
+    }
+  }
+
+  /** If the catalog cannot be changed now, the next request leads here again. */
+  private void onGone(Answer answer) {
+    if (!isPausing) {
+      BridgeSpec.Key key = spec.key();
+      LOG.warn("{} is paused: {}", key.toString().replaceAll("\\p{Cntrl}", " "), answer.reason());
+      context.bridges().setPaused(key.vhost(), key.kind(), key.name(), true);
+    }
+    onUnavailable(new Answer(answer.kind(), answer.reason(), Duration.ofSeconds(10)));
+  }
+
+  private void later(Duration delay, Runnable task) {
+    timers.removeIf(Future::isDone);
+    timers.add(
+        context
+            .loop()
+            .schedule(
+                () -> {
+                  task.run();
+                  flush();
+                },
+                delay.toMillis(),
+                TimeUnit.MILLISECONDS));
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    timers.forEach(timer -> timer.cancel(false));
+    if (poster != null) {
+      poster.close();
+    }
+  }
+}
