@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * A client that npm fetches, in the versions that its {@code package-lock.json} names, and programs
  * that use it: {@code src/test/resources/NAME}. They run in {@code target/NAME}.
  */
-final class NpmClient {
+public final class NpmClient {
 
   private final Path directory;
 
@@ -27,7 +27,7 @@ final class NpmClient {
   }
 
   /** Installs a client unless that was done before; skips the test if it can't be had. */
-  static NpmClient install(String name) {
+  public static NpmClient install(String name) {
     return install(Repository.module().resolve("src/test/resources").resolve(name));
   }
 
@@ -78,7 +78,7 @@ final class NpmClient {
   }
 
   /** A program of this client. */
-  Command program(String file, String... arguments) {
+  public Command program(String file, String... arguments) {
     List<String> line = new ArrayList<>(List.of("node", file));
     line.addAll(List.of(arguments));
     return Command.of(line).withDirectory(directory);
