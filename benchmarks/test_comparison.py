@@ -158,6 +158,11 @@ class Options(unittest.TestCase):
         parsed = options.parse(["--key-cost"])
         self.assertEqual((parsed.brokers, parsed.has_java_client), (["before", "quorate"], False))
 
+    def test_streams_are_a_group(self):
+        parsed = options.parse(["--only", "streams,paced"])
+        self.assertEqual((len(parsed.only), parsed.only[:2], parsed.has_streams), (7, ["paced", "stream-small"], True))
+        self.assertFalse(options.parse([]).has_streams)
+
     def test_tls_excludes_what_only_the_generator_can_do(self):
         self.assertNotIn("reconnecting", options.parse(["--encrypted"]).only)
         with self.assertRaisesRegex(Failure, "has no TLS"):

@@ -75,6 +75,10 @@ class Broker(ABC):
     def restart(self, node):
         """Starts a killed node. Can return before the node has joined."""
 
+    def stream_port(self, node):
+        """The port for clients of the stream protocol."""
+        return self.port(node)
+
     def leader_of_new(self, queue):
         """The leader of a queue that was just declared through node 1."""
         return self.leader_of(queue)

@@ -16,6 +16,7 @@ class Context:
         self.first_load_s = options.first_load
         self.rest_s = options.rest
         self.backlog = options.backlog
+        self.stream_mib = options.stream_mib
         self.queues = options.queues
         self.connections = options.connections
         self._perf_test = perf_test
@@ -35,10 +36,13 @@ class Context:
 
     def nats_load(self, name, arguments, stream, seconds):
         """Runs NatsLoad with the equivalent of PerfTest's arguments."""
+        return self.java_load(name, LOAD, load_arguments(arguments, self.uris(True), stream, seconds), seconds + 60)
+
+    def java_load(self, name, source, words, limit_s):
+        """Runs a source file that prints lines as PerfTest does."""
         log = self.logs / f"{name}-{self.broker.name}-{self.round_number}.log"
-        words = load_arguments(arguments, self.uris(True), stream, seconds)
-        self.commands.append(" ".join(["java", LOAD.name, *(str(word) for word in words)]))
-        return self._perf_test.run(words, self.broker.pids(), log, seconds + 60, LOAD)
+        self.commands.append(" ".join(["java", source.name, *(str(word) for word in words)]))
+        return self._perf_test.run(words, self.broker.pids(), log, limit_s, source)
 
     def delete(self, queues, exchanges):
         """Ignores missing queues and exchanges, because a failed run can have none."""

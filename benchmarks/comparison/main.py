@@ -9,7 +9,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from . import everyday, generator, goals, machine, page, perftest, releases, summary, table
+from . import everyday, generator, goals, machine, page, perftest, releases, streams, summary, table
 from .amqp import AmqpError
 from .context import Context
 from .nats import Nats
@@ -18,7 +18,7 @@ from .perftest import BENCHMARKS, PerfTest
 from .processes import Failure, run_program
 from .quorate import EncryptedQuorate, Quorate
 from .rabbitmq import RabbitMq
-from .workloads import BALANCED, BULK, COLD, EVERYDAY, GENERATOR, WORKLOADS, LoadWork
+from .workloads import BALANCED, BULK, COLD, EVERYDAY, GENERATOR, STREAM_LOADS, WORKLOADS, LoadWork
 
 KINDS = {"rabbitmq": RabbitMq, "earlier": Quorate, "before": Quorate, "quorate": Quorate, "nats": Nats}
 ERRORS = (Failure, AmqpError, OSError, subprocess.SubprocessError)
@@ -52,7 +52,7 @@ def compare(options):
     state = machine.check_quiet(options.busy_ok)
     clients = ["benchmarks/load"] if program else []
     if options.has_java_client:
-        clients.append(f"RabbitMQ PerfTest 2.16.0 on Java {java_version}")
+        clients.append(f"RabbitMQ PerfTest 2.16.0{' or stream-client 1.13.1' if options.has_streams else ''} on Java {java_version}")
     started_s = time.monotonic()
     began = datetime.datetime.now().astimezone()
     output = options.output or BENCHMARKS / "target" / f"results-{began:%Y%m%d-%H%M%S}"
@@ -69,7 +69,7 @@ def compare(options):
         "state": state,
         "client": " and ".join(clients),
         "options": {name: getattr(options, name) for name in ("rounds", "window", "warm_up", "broker_warm_up", "first_load", "rest",
-                                                              "backlog", "queues", "connections", "quick")},
+                                                              "backlog", "queues", "connections", "stream_mib", "quick")},
         "versions": {},
         "runs": [],
     }
@@ -97,6 +97,7 @@ def _installed(options):
     """The brokers to measure. A missing broker is an error if the user named it, otherwise it is skipped with a message."""
     if "rabbitmq" in options.brokers:
         RabbitMq.locate(options.rabbitmq)
+        RabbitMq.has_streams = options.has_streams
     chosen = []
     for name in options.brokers:
         missing = KINDS[name].missing()
@@ -178,12 +179,15 @@ def _warm_ups(works, context, options):
     """The warm-ups, each by the name of the first workload that needs it."""
     warm = [work for work in works if work.warm_up != COLD]
     generated = [work for work in warm if work.warm_up == GENERATOR and context.generator]
-    others = [work for work in warm if work not in generated]
+    on_streams = [work for work in warm if work.warm_up == STREAM_LOADS]
+    others = [work for work in warm if work not in generated + on_streams]
     # In reverse, so that the loads that write much are long over when the measurement begins.
     loads = [work.warm_up_arguments or work.arguments for work in reversed(generated) if isinstance(work, LoadWork)]
     warm_ups = {}
     if generated:
         warm_ups[generated[0].name] = lambda: everyday.warm_up(context, list(dict.fromkeys(loads)) or [BULK], options.broker_warm_up)
+    if on_streams:
+        warm_ups[on_streams[0].name] = lambda: streams.warm_up(context, options.broker_warm_up)
     if others:
         warm_ups[others[0].name] = lambda: _warm_up_with_java_client(context, options)
     return warm_ups

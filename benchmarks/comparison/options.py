@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 from .processes import Failure
-from .workloads import EVERYDAY, GENERATOR_ONLY, PERF_TEST, WORKLOADS
+from .workloads import EVERYDAY, GENERATOR_ONLY, PERF_TEST, STREAM_LOADS, STREAMS, WORKLOADS
 
 BROKERS = ("rabbitmq", "quorate", "nats")
 
@@ -18,7 +18,7 @@ def parse(arguments):
     )
     add = parser.add_argument
     add("--list", action="store_true", help="list the workloads")
-    add("--only", metavar="NAME,...", help="run these workloads, or 'all'; default: the everyday workloads, which --list marks")
+    add("--only", metavar="NAME,...", help="run these workloads, 'streams' or 'all'; default: the everyday workloads, which --list marks")
     add("--brokers", metavar="NAME,...", help=f"from {', '.join(BROKERS)}; default: rabbitmq,quorate")
     add("--quick", action="store_true", help="one round with short windows and small counts, for a quick check")
     add("--rounds", type=_positive, metavar="N", help="number of rounds, in which the brokers alternate; default 3")
@@ -27,6 +27,7 @@ def parse(arguments):
     add("--broker-warm-up", type=_positive, metavar="SECONDS", help="load after each start of a broker; default 30 or 90")
     add("--rest", type=_positive, metavar="SECONDS", help="idle time of the workload after-load; default 60")
     add("--backlog", type=_positive, metavar="N", help="messages of the workload drain; default 400000")
+    add("--stream-mib", type=_positive, metavar="MIB", help="size of the stream of stream-replay; default 5120")
     add("--queues", type=_positive, metavar="N", help="queues of many-queues; default 1000")
     add("--connections", type=_positive, metavar="N", help="connections of many-connections; default 2000")
     add("--port-offset", type=_port_offset, metavar="N", default=12000, help="added to all ports, 0 to 49000; default 12000")
@@ -55,9 +56,9 @@ def _fill_in(options):
     options.only = _workloads(options)
     if options.earlier and "start" in options.only and "quorate" in options.brokers:
         options.brokers.insert(options.brokers.index("quorate"), "earlier")
-    options.has_java_client = (
-        options.encrypted or "nats" in options.brokers or any(w.warm_up == PERF_TEST for w in WORKLOADS if w.name in options.only)
-    )
+    warm_ups = {work.warm_up for work in WORKLOADS if work.name in options.only}
+    options.has_streams = STREAM_LOADS in warm_ups
+    options.has_java_client = options.encrypted or "nats" in options.brokers or PERF_TEST in warm_ups or options.has_streams
     _fill_in_amounts(options)
     options.rabbitmq = options.rabbitmq and options.rabbitmq.resolve()
     for name in ("dist", "before", "earlier"):
@@ -72,7 +73,9 @@ def _workloads(options):
     impossible = GENERATOR_ONLY if options.encrypted else ()
     if options.only in (None, "all"):
         return [work.name for work in (WORKLOADS if options.only else EVERYDAY) if work.name not in impossible]
-    names = _names("workload", options.only, [work.name for work in WORKLOADS])
+    group = ",".join(work.name for work in STREAMS)
+    given = ",".join(group if name.strip() == "streams" else name for name in options.only.split(","))
+    names = _names("workload", given, [work.name for work in WORKLOADS])
     for name in names:
         if name in impossible:
             raise Failure(f"{name} cannot run with --encrypted: its load generator has no TLS")
@@ -81,10 +84,11 @@ def _workloads(options):
 
 def _fill_in_amounts(options):
     amounts = {
-        "rounds": 3, "window": 5, "warm_up": 1, "broker_warm_up": 30, "rest": 60, "backlog": 400_000, "queues": 1000, "connections": 2000
+        "rounds": 3, "window": 5, "warm_up": 1, "broker_warm_up": 30, "rest": 60, "backlog": 400_000, "queues": 1000, "connections": 2000,
+        "stream_mib": 5120,
     }
     if options.quick:
-        amounts.update(rounds=1, window=4, warm_up=2, broker_warm_up=5, rest=12, backlog=60_000, queues=100, connections=300)
+        amounts.update(rounds=1, window=4, warm_up=2, broker_warm_up=5, rest=12, backlog=60_000, queues=100, connections=300, stream_mib=200)
     elif options.has_java_client:
         amounts.update(window=15, warm_up=5, broker_warm_up=90)
     for name, value in amounts.items():

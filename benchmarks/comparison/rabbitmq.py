@@ -34,6 +34,8 @@ class RabbitMq(Broker):
     name = "rabbitmq"
     title = "RabbitMQ"
     scripts = None
+    # The plugin is enabled only for a run with streams.
+    has_streams = False
 
     def __init__(self, directory, nodes, port_offset):
         super().__init__(directory, nodes, port_offset)
@@ -59,6 +61,9 @@ class RabbitMq(Broker):
     def port(self, node):
         return 5771 + node + self.port_offset
 
+    def stream_port(self, node):
+        return 5971 + node + self.port_offset
+
     def _distribution_port(self, node):
         return 5871 + node + self.port_offset
 
@@ -74,7 +79,7 @@ class RabbitMq(Broker):
             "HOME": str(home),
             # Ignores the package's settings in /etc/rabbitmq.
             "RABBITMQ_CONF_ENV_FILE": str(home / "rabbitmq-env.conf"),
-            "RABBITMQ_CONFIG_FILE": str(home / "rabbitmq.conf"),
+            "RABBITMQ_CONFIG_FILE": str(home / f"rabbitmq-{node}.conf"),
             "RABBITMQ_ADVANCED_CONFIG_FILE": str(home / "advanced.config"),
             "RABBITMQ_ENABLED_PLUGINS_FILE": str(home / "enabled_plugins"),
             "RABBITMQ_NODENAME": f"compare{node}@localhost",
@@ -96,7 +101,7 @@ class RabbitMq(Broker):
     def start(self):
         ports = [self._epmd_port()]
         for node in self.numbers():
-            ports += [self.port(node), self._distribution_port(node)]
+            ports += [self.port(node), self.stream_port(node), self._distribution_port(node)]
         require_free(ports, self.title)
         self._write_configuration()
         with open(self.directory / "epmd.log", "ab") as log:
@@ -127,10 +132,12 @@ class RabbitMq(Broker):
         if self.scripts == DEBIAN_SCRIPTS:  # RabbitMQ 4 has no such delay, nor these settings.
             lines += ["cluster_formation.randomized_startup_delay_range.min = 0"]
             lines += ["cluster_formation.randomized_startup_delay_range.max = 1"]
-        (self.directory / "rabbitmq.conf").write_text("\n".join(lines) + "\n")
+        for node in self.numbers():
+            streams = [f"stream.listeners.tcp.1 = 127.0.0.1:{self.stream_port(node)}", "stream.advertised_host = 127.0.0.1"]
+            (self.directory / f"rabbitmq-{node}.conf").write_text("\n".join(lines + (streams if self.has_streams else [])) + "\n")
         (self.directory / "rabbitmq-env.conf").write_text("")
         (self.directory / "advanced.config").write_text("[].\n")
-        (self.directory / "enabled_plugins").write_text("[].\n")
+        (self.directory / "enabled_plugins").write_text("[rabbitmq_stream].\n" if self.has_streams else "[].\n")
 
     def _launch(self, node):
         with open(self.directory / f"node-{node}.log", "ab") as log:
@@ -145,7 +152,7 @@ class RabbitMq(Broker):
     def _answers(self, node):
         if self.pid(node) is None:
             raise Failure(f"{self.title}: node {node} ended during its start; see {self.directory}/node-{node}.log")
-        return is_taken(self.port(node))
+        return is_taken(self.port(node)) and (not self.has_streams or is_taken(self.stream_port(node)))
 
     def restart(self, node):
         self._launch(node)

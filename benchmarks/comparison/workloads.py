@@ -1,12 +1,12 @@
 """The workloads by name, with their load, their compared figures and the targets of Quorate."""
 from dataclasses import dataclass, replace
 
-from . import amqp, backlog, everyday, failover, footprint
+from . import amqp, backlog, everyday, failover, footprint, streams
 from .everyday import BULK
 from .perftest import summarize
 
 # The warm-up that a broker gets before the first workload that asks for it.
-COLD, GENERATOR, PERF_TEST = "none", "generator", "PerfTest"
+COLD, GENERATOR, PERF_TEST, STREAM_LOADS = "none", "generator", "PerfTest", "streams"
 
 
 @dataclass(frozen=True)
@@ -206,7 +206,35 @@ EVERYDAY = [
         (Metric("idle_ms_per_s", "idle CPU, all nodes", "ms/s", target=1), node_memory(300), RSS), warm_up=GENERATOR,
     ),
 ]
-GENERATOR_ONLY = ("first-load", "reconnecting")
+
+# The group "streams".
+STREAMS = [
+    MeasuredWork(name, title, measure, metrics, warm_up=STREAM_LOADS)
+    for name, title, measure, metrics in (
+        ("stream-small", "1 stream, stream protocol, 1 + 1 clients, 10 B", streams.small, (rate(1.5), cpu(2), RSS)),
+        ("stream-amqp", "1 stream, AMQP 0-9-1, 1 + 1 clients, 1 KiB", streams.one_reader, (rate(1.5), cpu(), *LATENCIES, RSS)),
+        (
+            "stream-readers", "1 stream, AMQP 0-9-1, 1 publisher, 50 readers, 1 KiB; deliveries are counted", streams.fifty_readers,
+            (rate(2), cpu(), RSS),
+        ),
+        ("stream-kib", "1 stream, stream protocol, 1 + 1 clients, 1 KiB", streams.kib, (rate(0.6), cpu(), RSS)),
+        (
+            "stream-beside", "confirms of a queue with 200 msg/s, beside the load of stream-kib", streams.beside,
+            (replace(CONFIRM_P99, limit=100_000), CONFIRM_P50, replace(rate(), label="rate of the stream")),
+        ),
+        (
+            "stream-replay", "a stream of 1 KiB messages (--stream-mib), read from its first message", streams.replay,
+            (
+                replace(rate(0.8), label="stream protocol"),
+                Metric("amqp_rate", "AMQP 0-9-1", "msg/s", more_is_better=True, target=2),
+                Metric("heap_mib", "heap in use, largest node", "MiB"),
+                Metric("heap_growth_mib", "more heap than when empty, largest node", "MiB", limit=50),
+                RSS,
+            ),
+        ),
+    )
+]
+GENERATOR_ONLY = ("first-load", "reconnecting", *(work.name for work in STREAMS))
 
 WORKLOADS = [
     *EVERYDAY,
@@ -269,6 +297,7 @@ WORKLOADS = [
         ),
         brokers=("quorate",),
     ),
+    *STREAMS,
     PerfTestWork(
         "single", "one node, 1 queue (RabbitMQ: classic), 1 + 1 clients, 1 KiB, 200 unconfirmed, prefetch 200", BULK,
         (rate(), cpu(), *LATENCIES, RSS), nodes=1,

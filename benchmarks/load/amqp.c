@@ -311,7 +311,9 @@ void amqp_open(Connection *connection, uint16_t port, const char *queue) {
   connect_socket(connection, port);
   log_in(connection);
   open_channel(connection);
-  declare_queue(connection, queue);
+  if (queue != NULL) {
+    declare_queue(connection, queue);
+  }
 }
 
 void amqp_select_confirms(Connection *connection) {
@@ -321,7 +323,7 @@ void amqp_select_confirms(Connection *connection) {
   await(connection, CONFIRM_SELECT_OK);
 }
 
-void amqp_consume(Connection *connection, const char *queue, uint16_t prefetch) {
+void amqp_consume(Connection *connection, const char *queue, uint16_t prefetch, bool is_replay) {
   size_t start = begin_method(connection, CHANNEL, BASIC_QOS);
   put_number(connection, 0, 4); /* no limit of bytes */
   put_number(connection, prefetch, 2);
@@ -334,7 +336,13 @@ void amqp_consume(Connection *connection, const char *queue, uint16_t prefetch) 
   put_short_string(connection, queue);
   put_short_string(connection, ""); /* the broker chooses the consumer tag */
   put_number(connection, 0, 1);     /* no flags */
-  put_number(connection, 0, 4);     /* no arguments */
+  size_t arguments = begin_sized(connection);
+  if (is_replay) {
+    put_short_string(connection, "x-stream-offset");
+    put_number(connection, 'S', 1);
+    put_long_string(connection, "first", strlen("first"));
+  }
+  end_sized(connection, arguments);
   end_frame(connection, start);
   await(connection, BASIC_CONSUME_OK);
 }

@@ -33,10 +33,10 @@ typedef struct {
 
 _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* These wait for the broker's answer. amqp_open also declares the quorum queue, as applications do. */
+/* These wait for the broker's answer. amqp_open also declares the quorum queue, as applications do, unless it is NULL. */
 void amqp_open(Connection *connection, uint16_t port, const char *queue);
 void amqp_select_confirms(Connection *connection);
-void amqp_consume(Connection *connection, const char *queue, uint16_t prefetch);
+void amqp_consume(Connection *connection, const char *queue, uint16_t prefetch, bool is_replay);
 void amqp_await_confirm(Connection *connection);
 void amqp_close(Connection *connection);
 

@@ -1,5 +1,5 @@
 /* A load generator that takes little CPU time, so that a small machine measures the broker and not the client. It has one thread, one publisher
- * of persistent messages with confirms, and one consumer that acks each message.
+ * of persistent messages with confirms, and consumers that ack each message.
  *
  * It prints a line when the measured window begins, a line when it ends, and then the figures as JSON. */
 #define _GNU_SOURCE
@@ -17,8 +17,10 @@
 static const char USAGE[] =
     "usage: load -p PORT -u QUEUE -z SECONDS [OPTION...]\n"
     "  -w SECONDS  warm-up before the measured seconds; default 0\n"
-    "  -x 1        publishers\n"
-    "  -y 0|1      consumers; default 1\n"
+    "  -x 0|1      publishers; default 1\n"
+    "  -y N        consumers; default 1. Several are for a stream, and the publisher waits for them\n"
+    "  -e          the queue or stream exists\n"
+    "  -m N        read a stream from its first message, and end after N messages\n"
     "  -s BYTES    size of a body; default 1024\n"
     "  -c N        most unconfirmed messages; default 200\n"
     "  -q N        prefetch; default 200\n"
@@ -26,14 +28,16 @@ static const char USAGE[] =
     "  -n          a new connection for each message: connect, declare, publish, await the confirm, close";
 
 enum { SECOND_US = 1000000, MOST_IN_FLIGHT = 1 << 14, MOST_SAMPLES = 1 << 23, LONGEST_NAME = 255, PATIENCE_S = 30 };
+enum { MOST_CONSUMERS = 64, MOST_AHEAD = 2000 };
 
 typedef struct {
   uint16_t port, prefetch;
   const char *queue;
   double warm_up_s, window_s, rate;
-  bool has_consumer, is_reconnecting;
+  int consumers;
+  bool has_publisher, is_reconnecting, is_declared;
   size_t size;
-  uint64_t most_unconfirmed;
+  uint64_t most_unconfirmed, replayed;
 } Options;
 
 /* Counts all events, and keeps the latencies of the first MOST_SAMPLES. */
@@ -50,9 +54,10 @@ typedef struct {
   int64_t published_at[MOST_IN_FLIGHT];
 } Publisher;
 
-static Options options = {.prefetch = 200, .has_consumer = true, .size = 1024, .most_unconfirmed = 200};
+static Options options = {.prefetch = 200, .consumers = 1, .has_publisher = true, .size = 1024, .most_unconfirmed = 200};
 static Publisher publisher;
-static Connection consumer;
+static Connection consumers[MOST_CONSUMERS];
+static uint64_t received;
 static Latencies confirms, deliveries;
 static uint8_t body[LARGEST_BODY];
 static int64_t started_at;
@@ -90,12 +95,13 @@ static int64_t next_publish_at(void) {
 }
 
 static bool can_publish(void) {
-  return publisher.unconfirmed < options.most_unconfirmed &&
+  bool is_far_ahead = options.consumers > 1 && publisher.published > received / (uint64_t)options.consumers + MOST_AHEAD;
+  return options.has_publisher && !is_far_ahead && publisher.unconfirmed < options.most_unconfirmed &&
          publisher.published - publisher.confirmed_up_to < MOST_IN_FLIGHT && amqp_has_room(&publisher.connection, options.size);
 }
 
 static void open_publisher(void) {
-  amqp_open(&publisher.connection, options.port, options.queue);
+  amqp_open(&publisher.connection, options.port, options.is_declared ? NULL : options.queue);
   amqp_select_confirms(&publisher.connection);
 }
 
@@ -143,14 +149,15 @@ static void confirm(const Event *event, int64_t now) {
 
 /* ---- the consumer */
 
-static void consume(const Event *event, int64_t now) {
+static void consume(Connection *consumer, const Event *event, int64_t now) {
   int64_t published_at;
   if (event->kind == BODY_START && event->length >= sizeof published_at) {
     memcpy(&published_at, event->bytes, sizeof published_at);
     record(&deliveries, now - published_at);
   }
   if (event->is_body_end) {
-    amqp_ack_delivery(&consumer);
+    amqp_ack_delivery(consumer);
+    received++;
   }
 }
 
@@ -163,18 +170,21 @@ static void read_events(Connection *connection) {
     if (event.kind == CONFIRM) {
       confirm(&event, now);
     } else {
-      consume(&event, now);
+      consume(connection, &event, now);
     }
   }
 }
 
 static void run_until(int64_t deadline) {
-  enum { COUNT = 2 };
-  Connection *connections[COUNT] = {&publisher.connection, &consumer};
-  while (now_us() < deadline) {
+  int count = 1 + options.consumers;
+  Connection *connections[1 + MOST_CONSUMERS] = {&publisher.connection};
+  for (int i = 1; i < count; i++) {
+    connections[i] = &consumers[i - 1];
+  }
+  while (now_us() < deadline && (options.replayed == 0 || received < options.replayed)) {
     publish_due_messages();
-    struct pollfd polled[COUNT];
-    for (int i = 0; i < COUNT; i++) {
+    struct pollfd polled[1 + MOST_CONSUMERS];
+    for (int i = 0; i < count; i++) {
       /* A connection that is not open has the socket -1, which ppoll ignores, and nothing to send. */
       polled[i] = (struct pollfd){.fd = connections[i]->socket, .events = amqp_send(connections[i]) ? POLLIN : POLLIN | POLLOUT};
     }
@@ -184,8 +194,8 @@ static void run_until(int64_t deadline) {
     if (wait_us > 0) {
       timeout = (struct timespec){.tv_sec = wait_us / SECOND_US, .tv_nsec = wait_us % SECOND_US * 1000};
     }
-    ppoll(polled, COUNT, &timeout, NULL);
-    for (int i = 0; i < COUNT; i++) {
+    ppoll(polled, (nfds_t)count, &timeout, NULL);
+    for (int i = 0; i < count; i++) {
       if (polled[i].revents & (POLLIN | POLLHUP | POLLERR)) {
         read_events(connections[i]);
       }
@@ -210,14 +220,16 @@ static double parse_number(int option, double lowest, double highest) {
 
 static void parse_options(int count, char **words) {
   const double day_s = 86400;
-  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:n")) != -1;) {
+  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:ne")) != -1;) {
     switch (option) {
       case 'p': options.port = (uint16_t)parse_number(option, 1, UINT16_MAX); break;
       case 'u': options.queue = optarg; break;
       case 'z': options.window_s = parse_number(option, 0, day_s); break;
       case 'w': options.warm_up_s = parse_number(option, 0, day_s); break;
-      case 'x': parse_number(option, 1, 1); break;
-      case 'y': options.has_consumer = parse_number(option, 0, 1) > 0; break;
+      case 'x': options.has_publisher = parse_number(option, 0, 1) > 0; break;
+      case 'y': options.consumers = (int)parse_number(option, 0, MOST_CONSUMERS); break;
+      case 'e': options.is_declared = true; break;
+      case 'm': options.replayed = (uint64_t)parse_number(option, 1, 1e15); break;
       case 's': options.size = (size_t)parse_number(option, sizeof(int64_t), LARGEST_BODY); break;
       case 'c': options.most_unconfirmed = (uint64_t)parse_number(option, 1, MOST_IN_FLIGHT); break;
       case 'q': options.prefetch = (uint16_t)parse_number(option, 1, UINT16_MAX); break;
@@ -259,12 +271,12 @@ int main(int count, char **words) {
   for (size_t i = 0; i < options.size; i++) {
     body[i] = (uint8_t)random();
   }
-  publisher.connection.socket = consumer.socket = -1;
-  if (options.has_consumer) {
-    amqp_open(&consumer, options.port, options.queue);
-    amqp_consume(&consumer, options.queue, options.prefetch);
+  publisher.connection.socket = -1;
+  for (int i = 0; i < options.consumers; i++) {
+    amqp_open(&consumers[i], options.port, options.is_declared ? NULL : options.queue);
+    amqp_consume(&consumers[i], options.queue, options.prefetch, options.replayed > 0);
   }
-  if (!options.is_reconnecting) {
+  if (options.has_publisher && !options.is_reconnecting) {
     open_publisher();
   }
   started_at = now_us();

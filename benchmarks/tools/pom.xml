@@ -38,6 +38,12 @@
       <artifactId>amqp-client</artifactId>
       <version>1.7.0</version>
     </dependency>
+    <dependency>
+      <!-- For streams/StreamLoad.java. -->
+      <groupId>com.rabbitmq</groupId>
+      <artifactId>stream-client</artifactId>
+      <version>1.13.1</version>
+    </dependency>
   </dependencies>
 
   <build>
