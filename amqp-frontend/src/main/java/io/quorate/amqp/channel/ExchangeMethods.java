@@ -55,8 +55,11 @@ final class ExchangeMethods {
             method.autoDelete(),
             method.internal(),
             method.arguments());
+    CompletableFuture<Boolean> declared = operations().declareExchange(exchange);
+    // RabbitMQ's federation link falls back to a fanout only after the error of the specification.
+    boolean isOfLink = method.type().equals("x-federation-upstream");
     reply(
-        operations().declareExchange(exchange).exceptionallyCompose(ExchangeMethods::onChannel),
+        isOfLink ? declared : declared.exceptionallyCompose(ExchangeMethods::onChannel),
         method.noWait(),
         new ExchangeDeclareOk());
   }
