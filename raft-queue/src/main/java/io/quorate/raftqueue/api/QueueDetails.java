@@ -5,7 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a queue that only monitoring reads. Bytes are those of bodies and properties.
+ * The figures of a queue that only monitoring and bridges read. Bytes are those of bodies and
+ * properties.
  *
  * @param residentMessages those in the leader's memory; the others are paged out
  * @param memory what the resident messages take
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param quietMs since a message has entered the queue, was delivered or was acknowledged
  * @param events since the leader began to lead, by {@link MessageEvent#label}; without those that
  *     have not happened
+ * @param freeCredit how many messages the consumers of priority 0 or more could receive now
  * @param stream null unless it is one. Its records count as ready messages
  */
 public record QueueDetails(
@@ -26,6 +28,7 @@ public record QueueDetails(
     ByteString headProperties,
     long quietMs,
     Map<String, QueueStats.Traffic> events,
+    long freeCredit,
     @Nullable StreamStats stream) {
 
   /** Of a queue that is no stream. */
@@ -49,6 +52,7 @@ public record QueueDetails(
         headProperties,
         quietMs,
         events,
+        0,
         null);
   }
 

@@ -152,6 +152,7 @@ public final class QueueRequests {
         details.getHeadProperties(),
         details.getQuietMs(),
         events,
+        details.getFreeCredit(),
         details.hasStream() ? StreamRequests.stats(details.getStream()) : null);
   }
 

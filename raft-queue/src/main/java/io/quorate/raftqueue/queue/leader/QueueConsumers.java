@@ -68,9 +68,14 @@ final class QueueConsumers {
 
   /** How many messages the consumers could receive now. */
   long credit() {
+    return creditFrom(Long.MIN_VALUE);
+  }
+
+  /** As {@link #credit}, of the consumers with this priority or a higher one. */
+  long creditFrom(long priority) {
     long credit = 0;
     for (Consumer consumer : consumers) {
-      credit += consumer.canReceive() ? consumer.credit : 0;
+      credit += consumer.priority() >= priority && consumer.canReceive() ? consumer.credit : 0;
     }
     return credit;
   }

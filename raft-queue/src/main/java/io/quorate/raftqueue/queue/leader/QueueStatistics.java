@@ -143,7 +143,9 @@ final class QueueStatistics implements QueueLeader.Statistics {
   @Override
   public StatsReply inDetail() {
     QueueDetails.Builder details =
-        QueueDetails.newBuilder().setQuietMs((context.nanoTime() - activeNanos) / 1_000_000);
+        QueueDetails.newBuilder()
+            .setQuietMs((context.nanoTime() - activeNanos) / 1_000_000)
+            .setFreeCredit(queue.consumers().creditFrom(0));
     events.forEach((event, count) -> details.putEvents(event.label(), toMessage(count)));
     QueueState state = queue.state();
     if (state != null) {
