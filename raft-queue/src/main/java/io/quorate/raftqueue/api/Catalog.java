@@ -56,6 +56,11 @@ public interface Catalog {
   /** Runs {@code listener} after each entry, which may change nothing. It must not block. */
   void onChanged(Runnable listener);
 
+  /** The policy that an exchange has; null without one. */
+  default @Nullable PolicyDefinition policy(ExchangeDefinition exchange) {
+    return null;
+  }
+
   /** All virtual hosts, sorted by name. */
   List<VhostDefinition> vhosts();
 

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -46,17 +47,11 @@ public record PolicyDefinition(
           "target-group-size");
 
   /**
-   * Keys of RabbitMQ for federation and for the tuning of streams, which Quorate does not have.
-   * From level 2 on they are valid and have no effect, as those of {@link #WITHOUT_EFFECT}.
+   * Keys of RabbitMQ for the tuning of streams, which Quorate does not have. From level 2 on they
+   * are valid and have no effect, as those of {@link #WITHOUT_EFFECT}.
    */
   public static final Set<String> OF_MISSING_FEATURES =
-      Set.of(
-          "federation-upstream",
-          "federation-upstream-set",
-          "federation-upstream-pattern",
-          "initial-cluster-size",
-          "stream-filter-size-bytes",
-          "stream-max-segment-size-bytes");
+      Set.of("initial-cluster-size", "stream-filter-size-bytes", "stream-max-segment-size-bytes");
 
   /** As in RabbitMQ, a policy with one of these keys applies to no queue but a stream. */
   private static final Set<String> OF_STREAMS_ONLY =
@@ -78,6 +73,14 @@ public record PolicyDefinition(
           "ha-sync-mode",
           "target-group-size",
           HISTORY_STREAM);
+
+  public static final String UPSTREAM = "federation-upstream";
+  public static final String UPSTREAM_SET = "federation-upstream-set";
+  public static final String UPSTREAM_PATTERN = "federation-upstream-pattern";
+
+  /** The keys that name the upstreams of exchanges and queues, from level 2 on. */
+  public static final List<String> OF_FEDERATION =
+      List.of(UPSTREAM, UPSTREAM_SET, UPSTREAM_PATTERN);
 
   /** The order in which policies are tried. */
   public static final Comparator<PolicyDefinition> ORDER =

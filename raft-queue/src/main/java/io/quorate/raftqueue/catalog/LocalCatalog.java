@@ -258,6 +258,11 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
+  public @Nullable PolicyDefinition policy(ExchangeDefinition exchange) {
+    return state.policies().find(exchange);
+  }
+
+  @Override
   public @Nullable QueueDefinition queue(long id) {
     QueueDestination queue = this.<@Nullable QueueDestination>read(s -> s.queues().get(id));
     return queue == null ? null : queue.definition();

@@ -88,14 +88,18 @@ final class Policies {
         policy -> targets.contains(policy.appliesTo()) && policy.fits(type));
   }
 
+  /** The policy that an exchange has, or null. */
+  @Nullable PolicyDefinition find(ExchangeDefinition exchange) {
+    return find(
+        exchange.vhost(),
+        exchange.name(),
+        false,
+        one -> List.of("all", EXCHANGES).contains(one.appliesTo()));
+  }
+
   /** The alternate exchange that the policy of an exchange names, or null. */
   @Nullable String alternateExchange(ExchangeDefinition exchange) {
-    PolicyDefinition policy =
-        find(
-            exchange.vhost(),
-            exchange.name(),
-            false,
-            one -> List.of("all", EXCHANGES).contains(one.appliesTo()));
+    PolicyDefinition policy = find(exchange);
     return policy != null && policy.settings().get(ExchangeNode.ALTERNATE) instanceof String name
         ? name
         : null;

@@ -59,7 +59,8 @@ public final class QueueArguments {
           ? null
           : "expected the name of a stream, got " + TableValues.describe(value);
     }
-    if (PolicyDefinition.WITHOUT_EFFECT.contains(key)
+    if (PolicyDefinition.OF_FEDERATION.contains(key)
+        || PolicyDefinition.WITHOUT_EFFECT.contains(key)
         || PolicyDefinition.OF_MISSING_FEATURES.contains(key)) {
       return null;
     }

@@ -7,12 +7,14 @@ import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.ExchangeType;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -182,7 +184,30 @@ final class Validity {
         return invalid(policy, setting.getKey(), problem);
       }
     }
-    return null;
+    return checkFederation(policy);
+  }
+
+  private static @Nullable Refused checkFederation(PolicyDefinition policy) {
+    List<String> keys =
+        PolicyDefinition.OF_FEDERATION.stream().filter(policy.settings()::containsKey).toList();
+    if (keys.isEmpty()) {
+      return null;
+    }
+    String key = keys.get(0);
+    if (policy.operator()) {
+      return invalid(
+          policy, key, "not a limit, expected it in a policy that is no operator policy");
+    }
+    if (keys.size() > 1) {
+      return invalid(policy, key, "expected one key for federation, got " + keys);
+    }
+    Object value = policy.settings().get(key);
+    if (!(value instanceof String text)) {
+      return invalid(policy, key, "expected a text, got " + TableValues.describe(value));
+    }
+    String problem =
+        key.equals(PolicyDefinition.UPSTREAM_PATTERN) ? NamePattern.problem(text) : null;
+    return problem == null ? null : invalid(policy, key, problem);
   }
 
   private static Refused invalid(PolicyDefinition policy, String part, String problem) {
