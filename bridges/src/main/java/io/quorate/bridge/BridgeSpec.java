@@ -73,6 +73,18 @@ public record BridgeSpec(
       return Duration.ofMillis(Math.max(ms, Math.min(8 * ms, 60_000)));
     }
 
+    public Options numbered() {
+      return new Options(
+          prefetch,
+          reconnectDelay,
+          maxReconnectDelay,
+          true,
+          rejectsInvalid,
+          limit,
+          lifetime,
+          isPaused);
+    }
+
     public Options withMaxReconnectDelay(Duration other) {
       return new Options(
           prefetch, reconnectDelay, other, isNumbered, rejectsInvalid, limit, lifetime, isPaused);

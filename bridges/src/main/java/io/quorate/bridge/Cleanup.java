@@ -67,8 +67,11 @@ final class Cleanup {
         spec.source().isLocal() && spec.destination() instanceof To to
             ? to.uris()
             : spec.source().uris();
-    if (what == Source.Leftovers.ALL && hooks.cleansUp() && !uris.get(0).isLocal()) {
-      ofHooks = context.connections().run(BridgeUri.anyOf(uris), hooks::onRemoved);
+    if (what == Source.Leftovers.ALL && hooks.cleansUp()) {
+      ofHooks =
+          uris.get(0).isLocal()
+              ? hooks.onRemovedLocally()
+              : context.connections().run(BridgeUri.anyOf(uris), hooks::onRemoved);
     }
     context.then(CompletableFuture.allOf(ofSource, ofHooks), done -> {}, this::onFailed);
   }

@@ -72,6 +72,11 @@ public interface Hooks {
    */
   default void onRemoved(Connection connection) throws IOException {}
 
+  /** As {@link #onRemoved}, for a bridge without a remote end. */
+  default CompletableFuture<?> onRemovedLocally() {
+    return CompletableFuture.completedFuture(null);
+  }
+
   /**
    * The bridge has reached its limit, and has closed its ends. Called again if the future fails.
    *

@@ -89,6 +89,29 @@ public final class Parcel {
     message = withProperties(message, properties);
   }
 
+  /** For a destination that would refuse the sender's name, or must not trust it. */
+  public void removeUserId() {
+    BasicProperties own = properties();
+    if (own.userId() != null) {
+      setProperties(
+          new BasicProperties(
+              own.contentType(),
+              own.contentEncoding(),
+              own.headers(),
+              own.deliveryMode(),
+              own.priority(),
+              own.correlationId(),
+              own.replyTo(),
+              own.expiration(),
+              own.messageId(),
+              own.timestamp(),
+              own.type(),
+              null,
+              own.appId(),
+              own.clusterId()));
+    }
+  }
+
   /** Changes a copy of the headers. A message that is left without any has no table. */
   public void editHeaders(Consumer<Map<String, @Nullable Object>> edit) {
     message = withHeaders(message, edit);

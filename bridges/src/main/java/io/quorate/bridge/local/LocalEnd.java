@@ -92,6 +92,11 @@ public final class LocalEnd {
     return found;
   }
 
+  /** What an end with this URI and this owner may do now. Throws {@link RefusedException}. */
+  public static VhostOperations operations(Broker broker, BridgeUri uri, String owner) {
+    return new LocalEnd(broker, uri, owner).operations();
+  }
+
   /** For one call, on any thread. */
   VhostOperations operations() {
     return new VhostOperations(broker, newAccess(), vhost, null);

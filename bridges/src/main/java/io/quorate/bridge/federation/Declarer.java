@@ -1,0 +1,122 @@
+package io.quorate.bridge.federation;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.quorate.bridge.remote.Connections;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes the definitions of an upstream in another broker. Calls block. A refusal closes its
+ * channel, and the next call opens another. The virtual hosts of definitions are ignored.
+ */
+final class Declarer implements AutoCloseable {
+
+  private interface Request {
+    void send() throws IOException;
+  }
+
+  private final Connection connection;
+  private @Nullable Channel channel;
+
+  Declarer(Connection connection) {
+    this.connection = connection;
+  }
+
+  private Channel channel() throws IOException {
+    if (channel == null || !channel.isOpen()) {
+      channel = connection.openChannel().orElseThrow(() -> new IOException("no channel is left"));
+    }
+    return channel;
+  }
+
+  String clusterName() {
+    return String.valueOf(connection.getServerProperties().getOrDefault("cluster_name", ""));
+  }
+
+  /** RabbitMQ 3 closes the connection for an unknown type, and other bridges share it. */
+  boolean mayFilterHops() {
+    Map<String, Object> server = connection.getServerProperties();
+    return !server.containsKey("quorate_version")
+        && String.valueOf(server.get("version")).matches("([4-9]|\\d\\d)\\..*");
+  }
+
+  boolean hasExchange(String name) throws IOException {
+    return isFound(() -> channel().exchangeDeclarePassive(name));
+  }
+
+  boolean hasQueue(String name) throws IOException {
+    return isFound(() -> channel().queueDeclarePassive(name));
+  }
+
+  private static boolean isFound(Request request) throws IOException {
+    try {
+      request.send();
+      return true;
+    } catch (IOException e) {
+      if (Connections.replyCode(e) == AMQP.NOT_FOUND) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  void declare(ExchangeDefinition one) throws IOException {
+    channel()
+        .exchangeDeclare(
+            one.name(),
+            one.type(),
+            one.durable(),
+            one.autoDelete(),
+            one.internal(),
+            one.arguments());
+  }
+
+  void declare(NewQueue one) throws IOException {
+    channel()
+        .queueDeclare(
+            one.name(), one.durable(), one.exclusive(), one.autoDelete(), one.arguments());
+  }
+
+  void deleteExchange(String name) throws IOException {
+    channel().exchangeDelete(name);
+  }
+
+  void deleteQueue(String name) throws IOException {
+    channel().queueDelete(name);
+  }
+
+  /** One round trip for all: the reply to the last one confirms those before it. */
+  void bind(Collection<BindingDefinition> bindings) throws IOException {
+    Channel one = channel();
+    for (Iterator<BindingDefinition> all = bindings.iterator(); all.hasNext(); ) {
+      BindingDefinition next = all.next();
+      if (next.toQueue()) {
+        one.queueBind(next.destination(), next.source(), next.routingKey(), next.arguments());
+      } else if (all.hasNext()) {
+        one.exchangeBindNoWait(
+            next.destination(), next.source(), next.routingKey(), next.arguments());
+      } else {
+        one.exchangeBind(next.destination(), next.source(), next.routingKey(), next.arguments());
+      }
+    }
+  }
+
+  void unbind(BindingDefinition one) throws IOException {
+    channel().exchangeUnbind(one.destination(), one.source(), one.routingKey(), one.arguments());
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (channel != null) {
+      channel.abort();
+    }
+  }
+}

@@ -1,0 +1,207 @@
+package io.quorate.bridge.federation;
+
+import com.rabbitmq.client.Connection;
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Parcel;
+import io.quorate.bridge.PlainTables;
+import io.quorate.bridge.To;
+import io.quorate.bridge.federation.Trail.Place;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/** Brings the messages of an upstream exchange that the bindings of a federated one ask for. */
+record ExchangeLink(
+    Federation federation, Upstream upstream, ExchangeDefinition exchange, String cluster)
+    implements Hooks.Factory {
+
+  private static final String TYPE = "exchange";
+
+  /** Several local bindings can need the same one upstream. */
+  record Route(String key, Map<String, Object> arguments) {
+    static Route of(BindingDefinition binding) {
+      return new Route(binding.routingKey(), PlainTables.of(binding.arguments()));
+    }
+  }
+
+  String upstreamName() {
+    return Objects.requireNonNullElse(upstream.exchange(), exchange.name());
+  }
+
+  /** What is declared upstream if the exchange is missing there. */
+  ExchangeDefinition upstreamExchange() {
+    return new ExchangeDefinition(
+        upstream.vhost(),
+        upstreamName(),
+        exchange.type(),
+        exchange.durable(),
+        exchange.autoDelete(),
+        false,
+        exchange.arguments());
+  }
+
+  /** The bindings from the upstream exchange to an internal one that these local ones need. */
+  Map<Route, BindingDefinition> passOn(
+      List<BindingDefinition> local, String upstreamCluster, String through) {
+    Place there = new Place(upstreamCluster, upstream.vhost());
+    Map<Route, BindingDefinition> wanted = new HashMap<>();
+    for (BindingDefinition one : local) {
+      Map<String, Object> arguments =
+          Trail.passBinding(one.arguments(), here(), one.source(), there, upstream.maxHops());
+      if (arguments != null) {
+        BindingDefinition passed =
+            new BindingDefinition(
+                there.vhost(), upstreamName(), false, through, one.routingKey(), arguments);
+        wanted.put(Route.of(passed), passed);
+      }
+    }
+    return wanted;
+  }
+
+  Place here() {
+    return new Place(cluster, exchange.vhost());
+  }
+
+  /** As RabbitMQ names it, so a cluster that takes the place of one finds its messages. */
+  String bufferName() {
+    String name = "federation: " + upstreamName() + " -> " + cluster;
+    if (!upstream.vhost().equals(exchange.vhost())) {
+      return name + ":" + exchange.vhost() + ":" + exchange.name();
+    }
+    return upstreamName().equals(exchange.name()) ? name : name + ":" + exchange.name();
+  }
+
+  BridgeSpec toSpec() {
+    String vhost = exchange.vhost();
+    BridgeSpec.Options options = upstream.options();
+    Map<String, Object> arguments = upstream.bufferArguments();
+    return new BridgeSpec(
+        Federation.key(TYPE, vhost, exchange.name(), upstream, upstreamName()),
+        new From(
+            upstream.uris(),
+            upstream.user(),
+            bufferName(),
+            upstream.isLocal() ? arguments : null,
+            null,
+            Map.of(),
+            ""),
+        To.exchange(Federation.here(vhost), exchange.name()),
+        // A time to live does not apply to what a transit queue has taken from the buffer.
+        upstream.isLocal() || arguments.containsKey("x-message-ttl") ? options : options.numbered(),
+        this,
+        Federation.details(TYPE, vhost, exchange.name(), upstream, upstreamName()));
+  }
+
+  @Override
+  public Hooks create(Context context, BridgeSpec spec) {
+    return new Running(context);
+  }
+
+  private final class Running implements Hooks {
+    private final Context context;
+    private final Buffer buffer = new Buffer(ExchangeLink.this);
+    private final LocalBuffer localBuffer;
+    private volatile Place there = new Place(cluster, upstream.vhost());
+    private String uri = upstream.givenUris().get(0).toString();
+
+    Running(Context context) {
+      this.context = context;
+      this.localBuffer = new LocalBuffer(context, ExchangeLink.this);
+    }
+
+    private List<BindingDefinition> bindings() {
+      return federation.bindings.of(context.broker().catalog(), exchange.vhost(), exchange.name());
+    }
+
+    @Override
+    public void prepare(Connection connection) throws IOException {
+      if (Federation.lacksName(context.broker(), upstream)) {
+        throw new IOException(Federation.NEEDS_NAME);
+      }
+      try (Declarer declarer = new Declarer(connection)) {
+        there = new Place(declarer.clusterName(), upstream.vhost());
+        declarer.declare(
+            new NewQueue(
+                buffer.lockName(), false, true, false, Map.of(Upstream.PURPOSE, "federation")));
+        try {
+          buffer.create(declarer, bindings());
+        } finally {
+          if (connection.isOpen()) {
+            declarer.deleteQueue(buffer.lockName());
+          }
+        }
+      }
+    }
+
+    @Override
+    public boolean isWanted() {
+      if (upstream.isLocal()) {
+        localBuffer.follow();
+      }
+      return true;
+    }
+
+    @Override
+    public CompletableFuture<?> onRemovedLocally() {
+      return localBuffer.delete();
+    }
+
+    @Override
+    public boolean followsCatalog() {
+      return true;
+    }
+
+    @Override
+    public void onCatalogChanged(Connection connection) throws IOException {
+      try (Declarer declarer = new Declarer(connection)) {
+        buffer.update(declarer, bindings());
+      }
+    }
+
+    @Override
+    public boolean cleansUp() {
+      return upstream.cleansUp();
+    }
+
+    @Override
+    public void onRemoved(Connection connection) throws IOException {
+      try (Declarer declarer = new Declarer(connection)) {
+        buffer.delete(declarer);
+      }
+    }
+
+    @Override
+    public void onOpen(String sourceUri, String destinationUri) {
+      uri = upstream.shown(sourceUri);
+    }
+
+    @Override
+    public Map<String, String> details() {
+      String problem = localBuffer.problem();
+      return problem.isEmpty() ? Map.of("uri", uri) : Map.of("uri", uri, "error", problem);
+    }
+
+    @Override
+    public boolean rewrite(Parcel parcel) {
+      if (!Trail.mayEnter(parcel.properties().headers(), here(), upstream.maxHops())) {
+        return false;
+      }
+      if (!upstream.trustsUserId()) {
+        parcel.removeUserId();
+      }
+      parcel.editHeaders(
+          headers ->
+              Trail.passExchange(headers, uri, exchange.name(), parcel.isRedelivered(), there));
+      return true;
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.quorate.bridge.federation;
+
+import com.rabbitmq.client.Connection;
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Parcel;
+import io.quorate.bridge.To;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+
+/** Takes messages from an upstream queue while the consumers of a federated one wait for more. */
+record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue)
+    implements Hooks.Factory {
+
+  private static final String TYPE = "queue";
+
+  /** The consumers of the upstream come first. */
+  private static final Map<String, Object> CONSUMER = Map.of("x-priority", -1L);
+
+  private String upstreamName() {
+    return Objects.requireNonNullElse(upstream.queue(), queue.name());
+  }
+
+  BridgeSpec toSpec() {
+    String vhost = queue.vhost();
+    Map<String, String> details =
+        Federation.details(TYPE, vhost, queue.name(), upstream, upstreamName());
+    details.put("consumer_tag", upstream.consumerTag());
+    return new BridgeSpec(
+        Federation.key(TYPE, vhost, queue.name(), upstream, upstreamName()),
+        new From(
+            upstream.uris(),
+            upstream.user(),
+            upstreamName(),
+            upstream.isLocal() ? queue.arguments() : null,
+            null,
+            CONSUMER,
+            upstream.consumerTag()),
+        new To(Federation.here(vhost), "", null, null, queue.name(), null, false, true),
+        upstream.options(),
+        this,
+        details);
+  }
+
+  @Override
+  public Hooks create(Context context, BridgeSpec spec) {
+    return new Running(context);
+  }
+
+  private final class Running implements Hooks {
+    private final Context context;
+    private final Demand.Watch demand = federation.demand.watch(queue.ref());
+    private String uri = upstream.givenUris().get(0).toString();
+    private long taken;
+
+    Running(Context context) {
+      this.context = context;
+    }
+
+    @Override
+    public void prepare(Connection connection) throws IOException {
+      try (Declarer declarer = new Declarer(connection)) {
+        if (!declarer.hasQueue(upstreamName())) {
+          declarer.declare(
+              new NewQueue(
+                  upstreamName(), queue.durable(), false, queue.autoDelete(), queue.arguments()));
+        }
+      }
+    }
+
+    @Override
+    public boolean isWanted() {
+      return demand.isWanted();
+    }
+
+    @Override
+    public void onOpen(String sourceUri, String destinationUri) {
+      uri = upstream.shown(sourceUri);
+    }
+
+    @Override
+    public Map<String, String> details() {
+      return Map.of("uri", uri);
+    }
+
+    @Override
+    public boolean rewrite(Parcel parcel) {
+      // Within one tick a link could take thousands that a slow consumer will not need for hours.
+      if (++taken % Math.max(1, upstream.options().prefetch() / 2) == 0) {
+        demand.refresh(context);
+      }
+      if (!upstream.trustsUserId()) {
+        parcel.removeUserId();
+      }
+      String exchange = parcel.message().getExchange();
+      String key = parcel.message().getRoutingKey();
+      parcel.editHeaders(
+          headers ->
+              Trail.passQueue(headers, uri, queue.name(), parcel.isRedelivered(), exchange, key));
+      return true;
+    }
+
+    @Override
+    public void close() {
+      demand.close();
+    }
+  }
+}
