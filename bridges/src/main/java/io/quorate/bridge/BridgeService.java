@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.Migrations;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -190,6 +191,20 @@ public final class BridgeService implements Bridges, AutoCloseable {
 
   private static RefusedException missing(Key key) {
     return new RefusedException(Reason.NOT_FOUND, "no " + key);
+  }
+
+  @Override
+  public Migrations migrations() {
+    return plan().migration.requests(broker, this::context);
+  }
+
+  private Context context() {
+    startRunner();
+    Runner started = runner;
+    if (started == null) {
+      throw new RefusedException(Reason.UNAVAILABLE, "this node runs no bridges now");
+    }
+    return started.context();
   }
 
   // ---- across nodes

@@ -1,10 +1,13 @@
 package io.quorate.bridge;
 
+import io.quorate.bridge.federation.Federation;
+import io.quorate.bridge.migration.MigrationPlanner;
 import io.quorate.bridge.shovel.Shovels;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.admin.Bridges;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +22,9 @@ final class Plan {
 
   private static final Logger LOG = LoggerFactory.getLogger(Plan.class);
 
-  final List<Planner> planners = List.of(new Shovels(), new Transits());
+  final MigrationPlanner migration = new MigrationPlanner();
+  final List<Planner> planners =
+      List.of(new Shovels(), new Transits(), new Federation(), migration);
 
   /** What each planner gave last. A defect of one must not remove its bridges with their queues. */
   private final Map<Planner, List<BridgeSpec>> latest = new HashMap<>();
@@ -50,7 +55,8 @@ final class Plan {
     if (queue == null && spec.options().limit() == BridgeSpec.Options.UNLIMITED) {
       queue = spec.destination().localQueue(catalog);
     }
-    if (queue != null && queue.ref().replicated()) {
+    // A shovel outlives a queue in the memory of a node, and declares it again elsewhere.
+    if (queue != null && (queue.ref().replicated() || !spec.key().kind().equals(Bridges.SHOVEL))) {
       return queue.ref().shard();
     }
     List<Integer> shards = List.copyOf(catalog.membership().shards().keySet());

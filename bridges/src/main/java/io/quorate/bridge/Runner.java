@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -80,6 +81,10 @@ final class Runner implements AutoCloseable {
             this::replanSoon);
   }
 
+  Context context() {
+    return context;
+  }
+
   void start() {
     context.loop().scheduleWithFixedDelay(this::tick, 0, TICK_MS, TimeUnit.MILLISECONDS);
   }
@@ -122,7 +127,8 @@ final class Runner implements AutoCloseable {
         cluster.groups().stream()
             .filter(group -> Integer.valueOf(cluster.nodeId()).equals(group.leader()))
             .map(ClusterStatus.Group::id)
-            .collect(Collectors.toUnmodifiableSet());
+            .collect(Collectors.toCollection(HashSet::new));
+    led.add(context.broker().localShard());
     boolean isChanged = isStale.getAndSet(false) || !led.equals(ledGroups);
     ledGroups = led;
     if (!isChanged || isClosed) {

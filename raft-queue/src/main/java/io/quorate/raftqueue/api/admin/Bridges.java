@@ -50,6 +50,11 @@ public interface Bridges {
   /** All bridges of the cluster, by kind, virtual host and name. Waits at most 2 s for a node. */
   CompletableFuture<List<Status>> status();
 
+  /** The move from a running RabbitMQ. */
+  default Migrations migrations() {
+    throw new RefusedException(RefusedException.Reason.UNAVAILABLE, "this node runs no bridges");
+  }
+
   /** In lower case, these are the words of the HTTP API. */
   enum State {
     STARTING,

@@ -1,0 +1,160 @@
+package io.quorate.bridge.migration;
+
+import io.quorate.bridge.PlainTables;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.access.QueueDeclarations;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The definitions and figures of this cluster. */
+record QuorateSide(Broker broker) implements Side {
+
+  private static final int REPLY_SECONDS = 15;
+
+  /** Queues in one request for figures. */
+  private static final int PART = 500;
+
+  @Override
+  public String name() {
+    return "Quorate";
+  }
+
+  /** Without those that the broker keeps for itself. */
+  List<QueueDefinition> queues(List<String> vhosts) {
+    Set<String> chosen = Set.copyOf(vhosts);
+    return broker.catalog().queues().stream()
+        .filter(queue -> chosen.contains(queue.vhost()) && !queue.isInternal())
+        .filter(queue -> TransitQueue.source(queue.arguments()) == null)
+        .toList();
+  }
+
+  /** By virtual host, without those that do not exist. */
+  Map<String, Topology> read(List<String> vhosts) {
+    Catalog catalog = broker.catalog();
+    Map<String, Topology> all = new HashMap<>();
+    for (String vhost : vhosts) {
+      if (catalog.vhost(vhost) != null) {
+        all.put(vhost, routes(catalog, vhost));
+      }
+    }
+    for (QueueDefinition queue : queues(vhosts)) {
+      Topology topology = all.get(queue.vhost());
+      // The clients of a lost queue declare it again, perhaps in the other broker.
+      if (topology != null && !broker.isLost(queue.ref())) {
+        topology.queues().put(queue.name(), Topology.Queue.of(queue));
+      }
+    }
+    return all;
+  }
+
+  private static Topology routes(Catalog catalog, String vhost) {
+    Topology topology = new Topology();
+    for (BindingDefinition one : catalog.bindings(vhost)) {
+      if (!catalog.isInternal(one)) {
+        Map<String, Object> plain = PlainTables.of(one.arguments());
+        topology
+            .bindings()
+            .add(
+                new BindingDefinition(
+                    vhost,
+                    one.source(),
+                    one.toQueue(),
+                    one.destination(),
+                    one.routingKey(),
+                    plain));
+      }
+    }
+    for (ExchangeDefinition one : catalog.listedExchanges(vhost)) {
+      Map<String, Object> plain = PlainTables.of(one.arguments());
+      topology
+          .exchanges()
+          .put(
+              one.name(),
+              new ExchangeDefinition(
+                  vhost,
+                  one.name(),
+                  one.type(),
+                  one.durable(),
+                  one.autoDelete(),
+                  one.internal(),
+                  plain));
+    }
+    return topology;
+  }
+
+  /** By id, without the queues that were deleted meanwhile. */
+  Map<Long, QueueStats> stats(List<QueueDefinition> queues, int seconds) throws IOException {
+    Map<Integer, List<Long>> byShard =
+        queues.stream()
+            .map(QueueDefinition::ref)
+            .collect(
+                Collectors.groupingBy(
+                    QueueRef::shard, Collectors.mapping(QueueRef::id, Collectors.toList())));
+    Map<Long, QueueStats> all = new HashMap<>();
+    for (Map.Entry<Integer, List<Long>> shard : byShard.entrySet()) {
+      List<Long> ids = shard.getValue();
+      for (int from = 0; from < ids.size(); from += PART) {
+        List<Long> part = ids.subList(from, Math.min(ids.size(), from + PART));
+        all.putAll(Blocking.await(broker.stats(shard.getKey(), part), seconds));
+      }
+    }
+    return all;
+  }
+
+  @Override
+  public Counts counts(String vhost, String name) throws IOException {
+    QueueDefinition queue = broker.catalog().queue(vhost, name);
+    QueueStats stats =
+        queue == null ? null : stats(List.of(queue), REPLY_SECONDS).get(queue.ref().id());
+    return stats == null ? Counts.NONE : new Counts(stats.messages(), stats.consumers());
+  }
+
+  @Override
+  public void declare(String vhost, Topology.Queue queue) throws IOException {
+    QueueDeclarations declarations = new QueueDeclarations(broker);
+    QueueDeclarations.NewQueue wanted =
+        new QueueDeclarations.NewQueue(
+            queue.name(), queue.durable(), false, queue.autoDelete(), queue.arguments());
+    Blocking.await(declarations.declare(declarations.place(vhost, wanted, null)), REPLY_SECONDS);
+  }
+
+  @Override
+  public void declare(ExchangeDefinition exchange) throws IOException {
+    change(new CatalogChange.DeclareExchange(exchange));
+  }
+
+  @Override
+  public void deleteQueue(String vhost, String name) throws IOException {
+    QueueDefinition queue = broker.catalog().queue(vhost, name);
+    if (queue != null) {
+      Blocking.await(broker.delete(queue.ref(), DeleteCondition.NONE), REPLY_SECONDS);
+    }
+  }
+
+  @Override
+  public void bind(BindingDefinition binding) throws IOException {
+    change(binding.toBind());
+  }
+
+  @Override
+  public void unbind(BindingDefinition binding) throws IOException {
+    change(binding.toUnbind());
+  }
+
+  void change(CatalogChange change) throws IOException {
+    Blocking.await(broker.changeCatalog(change), REPLY_SECONDS);
+  }
+}

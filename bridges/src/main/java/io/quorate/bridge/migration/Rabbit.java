@@ -1,0 +1,37 @@
+package io.quorate.bridge.migration;
+
+import io.quorate.bridge.net.BridgeUri;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * How to reach the RabbitMQ of a migration.
+ *
+ * @param apis its management API, on each node that is to be tried
+ * @param brokers its AMQP ports
+ * @param mayImpersonate whether the user may publish messages with the user-id of others
+ */
+record Rabbit(
+    List<BridgeUri> apis,
+    List<BridgeUri> brokers,
+    String user,
+    String password,
+    boolean mayImpersonate) {
+
+  /** With the credentials. */
+  List<BridgeUri> urisOf(String vhost) {
+    String path = BridgeUri.local(vhost).path();
+    return brokers.stream()
+        .map(
+            one ->
+                new BridgeUri(
+                    one.scheme(), user, password, one.host(), one.port(), path, one.query()))
+        .toList();
+  }
+
+  /** Without the password. */
+  @Override
+  public String toString() {
+    return apis.stream().map(BridgeUri::toString).collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,269 @@
+package io.quorate.bridge.migration;
+
+import static io.quorate.bridge.migration.Management.path;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.PlainTables;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.admin.Migrations.Reading;
+import io.quorate.raftqueue.api.admin.Migrations.RemoteQueue;
+import io.vertx.core.http.HttpMethod;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** RabbitMQ's definitions and figures. For one thread. */
+final class RabbitSide implements Side, AutoCloseable {
+
+  /** The bridges of every Quorate begin the names of their connections so. */
+  private static final String OWN_CONNECTION = "quorate bridge";
+
+  private static final int MAX_CLIENTS = 20;
+  private static final Set<String> DOWN = Set.of("down", "stopped", "crashed");
+
+  private final Management api;
+  private final Probes probes;
+
+  /** Of the last reading. Arguments that differ only in the width of a number have several. */
+  private final Map<BindingDefinition, List<String>> bindingKeys = new HashMap<>();
+
+  /** The paths of the exchanges that the bridges have declared. */
+  private final List<String> ownExchanges = new ArrayList<>();
+
+  RabbitSide(Context context, Rabbit rabbit) {
+    this.api = new Management(context.network(), rabbit);
+    this.probes = new Probes(context, rabbit);
+  }
+
+  Management api() {
+    return api;
+  }
+
+  Probes probes() {
+    return probes;
+  }
+
+  @Override
+  public String name() {
+    return "RabbitMQ";
+  }
+
+  /** By virtual host. The bindings come first: one that is missing then has lost its end too. */
+  Map<String, Topology> read() throws IOException {
+    Map<String, Topology> all = new HashMap<>();
+    probes.closeIdle();
+    bindingKeys.clear();
+    ownExchanges.clear();
+    for (JsonNode item : api.get("/bindings")) {
+      BindingDefinition binding =
+          new BindingDefinition(
+              item.path("vhost").asText(),
+              item.path("source").asText(),
+              item.path("destination_type").asText().equals("queue"),
+              item.path("destination").asText(),
+              item.path("routing_key").asText(),
+              arguments(item));
+      if (!binding.source().isEmpty() && !binding.source().startsWith(Topology.OWN_PREFIX)) {
+        of(all, item).bindings().add(binding);
+        bindingKeys
+            .computeIfAbsent(binding, none -> new ArrayList<>())
+            .add(item.path("properties_key").asText());
+      }
+    }
+    for (JsonNode item : api.get("/exchanges?disable_stats=true")) {
+      ExchangeDefinition exchange = exchange(item);
+      if (exchange.name().startsWith(Topology.OWN_PREFIX)) {
+        ownExchanges.add(path("/exchanges/%s/%s", exchange.vhost(), exchange.name()));
+      } else {
+        of(all, item).exchanges().put(exchange.name(), exchange);
+      }
+    }
+    for (JsonNode item : api.get("/queues?disable_stats=true")) {
+      of(all, item).queues().put(item.path("name").asText(), queue(item));
+    }
+    return all;
+  }
+
+  private static Topology of(Map<String, Topology> all, JsonNode item) {
+    return all.computeIfAbsent(item.path("vhost").asText(), vhost -> new Topology());
+  }
+
+  private static ExchangeDefinition exchange(JsonNode item) {
+    return new ExchangeDefinition(
+        item.path("vhost").asText(),
+        item.path("name").asText(),
+        localType(item.path("type").asText()),
+        item.path("durable").asBoolean(),
+        item.path("auto_delete").asBoolean(),
+        item.path("internal").asBoolean(),
+        arguments(item));
+  }
+
+  /** A downstream of RabbitMQ declares such a fanout too, where the other type is unknown. */
+  static String localType(String type) {
+    return type.equals("x-federation-upstream") ? "fanout" : type;
+  }
+
+  static Topology.Queue queue(JsonNode item) {
+    Map<String, Object> arguments = arguments(item);
+    arguments.remove("x-queue-type", "undefined");
+    String type = item.path("type").asText();
+    if (type.equals("quorum") || type.equals("stream")) {
+      arguments.putIfAbsent("x-queue-type", type);
+    }
+    return new Topology.Queue(
+        item.path("name").asText(),
+        item.path("durable").asBoolean(),
+        item.path("exclusive").asBoolean(),
+        item.path("auto_delete").asBoolean(),
+        arguments,
+        DOWN.contains(item.path("state").asText()));
+  }
+
+  private static Map<String, Object> arguments(JsonNode item) {
+    JsonNode table = item.path("arguments");
+    return PlainTables.of(
+        table.isObject() ? Management.JSON.convertValue(table, Map.class) : Map.of());
+  }
+
+  /** The figures of these virtual hosts. */
+  Reading figures(List<String> vhosts) throws IOException {
+    Map<List<String>, Integer> consumers = consumers();
+    List<RemoteQueue> queues = new ArrayList<>();
+    for (JsonNode item : api.get("/queues?enable_queue_totals=true&columns=vhost,name,messages")) {
+      String vhost = item.path("vhost").asText();
+      String name = item.path("name").asText();
+      if (vhosts.contains(vhost)) {
+        int count = consumers.getOrDefault(List.of(vhost, name), 0);
+        queues.add(new RemoteQueue(vhost, name, item.path("messages").asLong(), count));
+      }
+    }
+    List<String> clients = clients();
+    return new Reading(
+        System.currentTimeMillis(),
+        clients.size(),
+        clients.stream().limit(MAX_CLIENTS).toList(),
+        queues);
+  }
+
+  private Map<List<String>, Integer> consumers() throws IOException {
+    Map<List<String>, Integer> counts = new HashMap<>();
+    JsonNode all;
+    try {
+      all = api.get("/consumers?columns=consumer_tag,queue.vhost,queue.name");
+    } catch (RefusedException withoutStatistics) {
+      return counts; // only the status shows them
+    }
+    for (JsonNode item : all) {
+      if (!item.path("consumer_tag").asText().equals(Crossing.CONSUMER_TAG)) {
+        JsonNode queue = item.path("queue");
+        counts.merge(
+            List.of(queue.path("vhost").asText(), queue.path("name").asText()), 1, Integer::sum);
+      }
+    }
+    return counts;
+  }
+
+  /** The connections of applications, shovels and federation links. */
+  List<String> clients() throws IOException {
+    List<String> clients = new ArrayList<>();
+    for (JsonNode item :
+        api.get("/connections?columns=name,user,client_properties.connection_name")) {
+      String label = item.path("client_properties").path("connection_name").asText("");
+      if (!label.startsWith(OWN_CONNECTION)) {
+        String address = item.path("name").asText().replaceFirst(" -> .*", "");
+        String client = item.path("user").asText() + "@" + address;
+        clients.add(label.isEmpty() ? client : client + " (" + label + ")");
+      }
+    }
+    return clients;
+  }
+
+  @Override
+  public Counts counts(String vhost, String queue) throws IOException {
+    return probes
+        .ask(vhost, List.of(queue))
+        .getOrDefault(queue, Optional.empty())
+        .orElse(Counts.NONE);
+  }
+
+  @Override
+  public void declare(String vhost, Topology.Queue queue) throws IOException {
+    api.send(
+        HttpMethod.PUT,
+        path("/queues/%s/%s", vhost, queue.name()),
+        Map.of(
+            "durable", queue.durable(),
+            "auto_delete", queue.autoDelete(),
+            "arguments", queue.arguments()));
+  }
+
+  @Override
+  public void declare(ExchangeDefinition exchange) throws IOException {
+    api.send(
+        HttpMethod.PUT,
+        path("/exchanges/%s/%s", exchange.vhost(), exchange.name()),
+        Map.of(
+            "type", exchange.type(),
+            "durable", exchange.durable(),
+            "auto_delete", exchange.autoDelete(),
+            "internal", exchange.internal(),
+            "arguments", exchange.arguments()));
+  }
+
+  @Override
+  public void deleteQueue(String vhost, String queue) throws IOException {
+    delete(path("/queues/%s/%s", vhost, queue));
+  }
+
+  /** Those that the last {@link #read} has found. */
+  void deleteOwnExchanges() throws IOException {
+    for (String exchange : ownExchanges) {
+      delete(exchange);
+    }
+  }
+
+  private void delete(String path) throws IOException {
+    try {
+      api.send(HttpMethod.DELETE, path, null);
+    } catch (RefusedException e) {
+      if (e.reason() != RefusedException.Reason.NOT_FOUND) {
+        throw e;
+      }
+    }
+  }
+
+  @Override
+  public void bind(BindingDefinition binding) throws IOException {
+    api.send(
+        HttpMethod.POST,
+        pathOf(binding),
+        Map.of("routing_key", binding.routingKey(), "arguments", binding.arguments()));
+  }
+
+  @Override
+  public void unbind(BindingDefinition binding) throws IOException {
+    for (String key : bindingKeys.getOrDefault(binding, List.of())) {
+      delete(pathOf(binding) + path("/%s", key));
+    }
+  }
+
+  private static String pathOf(BindingDefinition binding) {
+    return path(
+        "/bindings/%s/e/%s/%s/%s",
+        binding.vhost(), binding.source(), binding.toQueue() ? "q" : "e", binding.destination());
+  }
+
+  @Override
+  public void close() {
+    api.close();
+    probes.close();
+  }
+}

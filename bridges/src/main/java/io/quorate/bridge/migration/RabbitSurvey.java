@@ -1,0 +1,274 @@
+package io.quorate.bridge.migration;
+
+import static io.quorate.bridge.migration.MigrationRequests.refuse;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.rabbitmq.client.Connection;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.admin.Migrations;
+import io.quorate.raftqueue.api.admin.Migrations.Force;
+import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/**
+ * Checks that a migration from a RabbitMQ can work, and prepares its definitions for the import.
+ */
+record RabbitSurvey(Broker broker, Migration migration, String definitions, List<String> warnings)
+    implements Migrations.Survey {
+
+  private static final Set<String> HELD = Set.of(Bridges.SHOVEL, "federation-upstream");
+  private static final int CLOSE_MS = 1_000;
+
+  @Override
+  public CompletableFuture<Void> begin() {
+    return broker.changeCatalog(migration.toChange()).thenAccept(changed -> {});
+  }
+
+  /**
+   * Blocks. Throws {@link RefusedException} or {@link IOException} with a text for the operator.
+   */
+  static RabbitSurvey of(Context context, Migrations.Source source) throws IOException {
+    Broker broker = context.broker();
+    if (broker.catalog().membership().level() < Release.LEVEL_2) {
+      throw refuse("a migration needs feature level 2: upgrade all nodes of the cluster first");
+    }
+    Rabbit given = parse(source);
+    for (BridgeUri api : given.apis()) {
+      context.network().resolve(api); // also the addresses that are needed only after a failure
+    }
+    try (RabbitSide side = new RabbitSide(context, given)) {
+      List<String> tags = tags(side.api(), given);
+      Rabbit rabbit =
+          new Rabbit(
+              given.apis(),
+              given.brokers().isEmpty() ? brokers(side.api(), given.apis()) : given.brokers(),
+              given.user(),
+              given.password(),
+              tags.contains("impersonator"));
+      JsonNode file = side.api().get("/definitions");
+      List<String> vhosts = new ArrayList<>();
+      file.path("vhosts").forEach(vhost -> vhosts.add(vhost.path("name").asText()));
+      requirePermissions(file, rabbit.user(), vhosts);
+      tryBrokers(context, rabbit, vhosts);
+      Map<String, Topology> all = side.read();
+      List<List<String>> held = adapt(file, all);
+      return new RabbitSurvey(
+          broker,
+          next(broker, rabbit, vhosts, held),
+          file.toString(),
+          Obstacles.of(rabbit, all, held.size()));
+    }
+  }
+
+  private static Rabbit parse(Migrations.Source source) {
+    List<BridgeUri> apis = parse(source.urls(), true, "http://rabbit:15672");
+    if (apis.isEmpty()) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID, "no address: expected http://rabbit:15672");
+    }
+    BridgeUri first = apis.get(0);
+    String user = Objects.requireNonNullElse(first.user(), source.user());
+    String password = source.password();
+    if (password.isEmpty()) {
+      password = Objects.requireNonNullElse(first.password(), user.isEmpty() ? "guest" : "");
+    }
+    return new Rabbit(
+        apis,
+        parse(source.amqpUrls(), false, "amqp://rabbit:5672"),
+        user.isEmpty() ? "guest" : user,
+        password,
+        false);
+  }
+
+  private static List<BridgeUri> parse(List<String> urls, boolean isHttp, String example) {
+    List<BridgeUri> uris = new ArrayList<>();
+    for (String url : urls) {
+      try {
+        // The address bar of the management page ends with a fragment.
+        BridgeUri uri = BridgeUri.parse(url.replaceFirst("/#/[^@]*$", ""));
+        if (uri.isHttp() == isHttp && !uri.isLocal()) {
+          uris.add(uri);
+          continue;
+        }
+      } catch (IllegalArgumentException e) {
+        // refused below; the address is not repeated, since it can have a password
+      }
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid address: expected one such as %s, with special characters written as %%40 is for @"
+              .formatted(example));
+    }
+    return uris;
+  }
+
+  private static List<String> tags(Management api, Rabbit rabbit) throws IOException {
+    JsonNode user;
+    try {
+      user = api.get("/whoami");
+    } catch (RefusedException e) {
+      throw refuse(
+          e.reason() == Reason.ACCESS_REFUSED
+              ? "RabbitMQ refuses user '%s' (%s): expected an administrator, as in http://USER@%s"
+                  .formatted(rabbit.user(), e.getMessage(), rabbit.apis().get(0).host())
+              : "expected RabbitMQ's management API at %s, got %s"
+                  .formatted(rabbit, e.getMessage()));
+    }
+    JsonNode given = user.path("tags"); // a text before RabbitMQ 3.9
+    List<String> tags = new ArrayList<>();
+    Collections.addAll(tags, given.asText().split(",", -1));
+    given.forEach(tag -> tags.add(tag.asText()));
+    if (!tags.contains("administrator")) {
+      throw refuse(
+          "user '%s' cannot export RabbitMQ's definitions: expected the tag administrator"
+              .formatted(rabbit.user()));
+    }
+    return tags;
+  }
+
+  /** The hosts of the management API, with RabbitMQ's AMQP port. HTTPS leads to TLS. */
+  private static List<BridgeUri> brokers(Management api, List<BridgeUri> apis) throws IOException {
+    JsonNode listeners = api.get("/overview").path("listeners");
+    Set<BridgeUri> brokers = new LinkedHashSet<>();
+    for (BridgeUri one : apis) {
+      String protocol = one.isEncrypted() ? "amqp/ssl" : "amqp";
+      for (JsonNode listener : listeners) {
+        if (listener.path("protocol").asText().equals(protocol)) {
+          int port = listener.path("port").asInt();
+          String scheme = one.isEncrypted() ? "amqps" : "amqp";
+          brokers.add(new BridgeUri(scheme, null, null, one.host(), port, "", one.query()));
+          break;
+        }
+      }
+    }
+    if (brokers.isEmpty()) {
+      throw refuse("RabbitMQ has no AMQP port with the same encryption: name one with --amqp");
+    }
+    return List.copyOf(brokers);
+  }
+
+  /** A user that RabbitMQ does not store, such as one of LDAP, is only tried. */
+  private static void requirePermissions(JsonNode file, String user, List<String> vhosts) {
+    List<String> lacking = new ArrayList<>();
+    for (JsonNode stored : file.path("users")) {
+      if (stored.path("name").asText().equals(user)) {
+        lacking.addAll(vhosts);
+      }
+    }
+    for (JsonNode one : file.path("permissions")) {
+      if (one.path("user").asText().equals(user)
+          && List.of("configure", "write", "read").stream()
+              .allMatch(right -> one.path(right).asText().matches("\\^?\\.[*+]\\$?"))) {
+        lacking.remove(one.path("vhost").asText());
+      }
+    }
+    if (!lacking.isEmpty()) {
+      throw refuse(
+          ("user '%s' lacks permissions in RabbitMQ's virtual hosts %s; for each, run: rabbitmqctl"
+                  + " set_permissions -p '%s' '%s' '.*' '.*' '.*'")
+              .formatted(user, lacking, lacking.get(0), user));
+    }
+  }
+
+  private static void tryBrokers(Context context, Rabbit rabbit, List<String> vhosts)
+      throws IOException {
+    for (BridgeUri uri : rabbit.brokers()) {
+      context.network().resolve(uri);
+    }
+    if (vhosts.isEmpty()) {
+      throw refuse("RabbitMQ has no virtual host");
+    }
+    Connection connection;
+    try {
+      connection = new Probes(context, rabbit).connect(vhosts.get(0));
+    } catch (IOException e) {
+      throw refuse(e.getMessage() + "; --amqp names another address");
+    }
+    Map<String, Object> server = connection.getServerProperties();
+    connection.abort(CLOSE_MS);
+    if (server.containsKey("quorate_version")
+        && context.broker().clusterName().equals(String.valueOf(server.get("cluster_name")))) {
+      throw refuse(
+          "the broker at " + rabbit + " has the name of this cluster: expected another one");
+    }
+  }
+
+  /**
+   * Takes the temporary queues out of an export, since they exist only where their clients are, and
+   * pauses its shovels and upstreams, since RabbitMQ still runs them.
+   *
+   * @return the paused parameters
+   */
+  private static List<List<String>> adapt(JsonNode file, Map<String, Topology> all) {
+    remove(file, "queues", item -> !RabbitSide.queue(item).isShared());
+    remove(file, "exchanges", item -> item.path("name").asText().startsWith(Topology.OWN_PREFIX));
+    remove(
+        file,
+        "bindings",
+        item -> {
+          Topology topology = all.getOrDefault(item.path("vhost").asText(), new Topology());
+          Topology.Queue queue = topology.queues().get(item.path("destination").asText());
+          return item.path("source").asText().startsWith(Topology.OWN_PREFIX)
+              || (item.path("destination_type").asText().equals("queue")
+                  && (queue == null || !queue.isShared()));
+        });
+    for (JsonNode item : file.path("exchanges")) {
+      ((ObjectNode) item).put("type", RabbitSide.localType(item.path("type").asText()));
+    }
+    List<List<String>> held = new ArrayList<>();
+    for (JsonNode item : file.path("parameters")) {
+      String component = item.path("component").asText();
+      if (HELD.contains(component)) {
+        ((ObjectNode) item).put("paused", true);
+        held.add(List.of(item.path("vhost").asText(), component, item.path("name").asText()));
+      }
+    }
+    return held;
+  }
+
+  private static void remove(JsonNode file, String section, Predicate<JsonNode> isRemoved) {
+    for (Iterator<JsonNode> items = file.path(section).iterator(); items.hasNext(); ) {
+      if (isRemoved.test(items.next())) {
+        items.remove();
+      }
+    }
+  }
+
+  /** A migration that runs goes on with the new addresses, if one of them is an old one. */
+  private static Migration next(
+      Broker broker, Rabbit rabbit, List<String> vhosts, List<List<String>> held) {
+    Migration stored = Migration.in(broker.catalog());
+    long revision = stored == null ? ParameterDefinition.NEW : stored.revision();
+    long startedAtMs = System.currentTimeMillis();
+    Set<List<String>> allHeld = new LinkedHashSet<>(held);
+    if (stored != null && !stored.phase().isOver()) {
+      List<String> known = stored.rabbit().apis().stream().map(BridgeUri::toString).toList();
+      if (rabbit.apis().stream().noneMatch(api -> known.contains(api.toString()))) {
+        throw refuse(
+            "the migration from %s is %s: finish or abort it first"
+                .formatted(stored.rabbit(), stored.phase().label()));
+      }
+      startedAtMs = stored.startedAtMs();
+      allHeld.addAll(stored.held());
+    }
+    return new Migration(
+        rabbit, vhosts, List.copyOf(allHeld), Phase.RUNNING, Force.NONE, startedAtMs, revision);
+  }
+}

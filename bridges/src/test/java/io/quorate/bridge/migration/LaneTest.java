@@ -1,0 +1,134 @@
+package io.quorate.bridge.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.bridge.migration.Lane.Direction;
+import io.quorate.bridge.migration.Lane.Kind;
+import io.quorate.bridge.migration.Side.Counts;
+import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Simulates a queue in both brokers, in ticks of 200 ms. */
+class LaneTest {
+
+  private static final class Place {
+    long ready;
+    int consumers;
+    int published;
+    long received;
+    long consumed;
+
+    void add(long messages) {
+      ready += messages;
+      received += messages;
+    }
+
+    /** A consumer handles 100 messages in a tick. */
+    void consume() {
+      long taken = Math.min(ready, 100L * consumers);
+      ready -= taken;
+      consumed += taken;
+    }
+  }
+
+  private final Lane lane = new Lane();
+  private final Place here = new Place();
+  private final Place there = new Place();
+  private Kind kind = Kind.SHARED;
+  private Phase phase = Phase.RUNNING;
+  private long nowMs;
+  private int questions;
+
+  private void run(int seconds) {
+    for (int tick = 0; tick < 5 * seconds; tick++) {
+      nowMs += 200;
+      here.add(here.published);
+      there.add(there.published);
+      Direction way = lane.direction();
+      if (way != Direction.REST) {
+        Place from = way == Direction.PULL ? there : here;
+        long share = from.ready / (from.consumers + 1);
+        long moved = Math.min(2_000, Math.max(share, from.ready - 100L * from.consumers));
+        // The bridge asks for room after each message, and has a hundred on their way.
+        for (; moved > 0 && lane.hasRoom(); moved -= 100) {
+          long part = Math.min(100, moved);
+          from.ready -= part;
+          (way == Direction.PULL ? here : there).add(part);
+          lane.moved.addAndGet(part);
+        }
+      }
+      here.consume();
+      there.consume();
+      lane.observe(counts(here, way == Direction.PUSH), here.received, nowMs);
+      if (lane.dueMs(kind, phase, false, nowMs) <= nowMs) {
+        questions++;
+        lane.decide(kind, phase, counts(there, way == Direction.PULL), nowMs);
+      }
+    }
+  }
+
+  private static Counts counts(Place place, boolean hasBridge) {
+    return new Counts(place.ready, place.consumers + (hasBridge ? 1 : 0));
+  }
+
+  @Test
+  void everyConsumerGetsMessagesWithinThreeSecondsOfAnyMove() {
+    Random random = new Random(42);
+    for (int move = 0; move < 500; move++) {
+      here.consumers = random.nextInt(3);
+      there.consumers = 2 - here.consumers;
+      here.published = 40 * random.nextInt(3);
+      there.published = 80 - here.published;
+      long beforeHere = here.consumed;
+      long beforeThere = there.consumed;
+      run(3);
+      assertThat(here.consumed > beforeHere)
+          .as("move %d, here", move)
+          .isEqualTo(here.consumers > 0);
+      assertThat(there.consumed > beforeThere).as("move %d", move).isEqualTo(there.consumers > 0);
+      assertThat(here.ready + there.ready).as("move %d", move).isLessThan(500);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20000, 0", "0, 20000"})
+  void bothSidesWorkOffABacklog(long readyHere, long readyThere) {
+    here.add(readyHere);
+    there.add(readyThere);
+    here.consumers = 1;
+    there.consumers = 1;
+    run(25); // one consumer alone needs 40 s
+    assertThat(here.ready + there.ready).isZero();
+    assertThat(lane.moved.get()).as("little goes back and forth").isLessThan(20_000);
+  }
+
+  @Test
+  void withoutConsumersNothingMovesUntilTheEnd() {
+    run(5);
+    assertThat(questions).as("an empty queue costs RabbitMQ nothing").isZero();
+    here.add(10);
+    there.add(20);
+    run(5);
+    assertThat(lane.moved.get()).isZero();
+    phase = Phase.ABORTING;
+    run(5);
+    assertThat(there.ready).isEqualTo(30);
+    phase = Phase.FINISHING;
+    run(5);
+    assertThat(here.ready).isEqualTo(30);
+    assertThat(lane.direction()).isEqualTo(Direction.REST);
+  }
+
+  @Test
+  void theMessagesOfASingleActiveConsumerAreNotSpread() {
+    kind = Kind.ORDERED;
+    here.consumers = 1;
+    there.consumers = 1;
+    here.published = 500;
+    run(10);
+    assertThat(there.received).isZero();
+  }
+}

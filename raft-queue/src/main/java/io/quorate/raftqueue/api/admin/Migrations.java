@@ -1,0 +1,119 @@
+package io.quorate.raftqueue.api.admin;
+
+import io.quorate.raftqueue.api.RefusedException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The move from a running RabbitMQ, for administration. A cluster has one migration at a time.
+ * Thread-safe; nothing here blocks. Futures fail with {@link RefusedException}.
+ */
+public interface Migrations {
+
+  /**
+   * The component of the parameter that stores the migration, and the kind of its bridges. Users
+   * cannot set or read it.
+   */
+  String COMPONENT = "migration";
+
+  /** Reads RabbitMQ and tries its AMQP port. Changes nothing. */
+  CompletableFuture<Survey> survey(Source source);
+
+  /** The present migration, or the last one. Null if there never was one. */
+  @Nullable State state();
+
+  /**
+   * Begins to end the migration. A finish is refused while RabbitMQ has clients, unless forced.
+   *
+   * @param phase {@link Phase#FINISHING} or {@link Phase#ABORTING}
+   */
+  CompletableFuture<Void> end(Phase phase, Force force);
+
+  /** What this node does for the migration. */
+  Report report();
+
+  /**
+   * Where RabbitMQ is.
+   *
+   * @param urls of the management API, one for each node that is to be tried
+   * @param amqpUrls empty for the same hosts, with the port that RabbitMQ names
+   */
+  record Source(List<String> urls, List<String> amqpUrls, String user, String password) {
+    @Override
+    public String toString() {
+      return String.join(", ", urls);
+    }
+  }
+
+  /** What a migration would take over. */
+  interface Survey {
+
+    /** The file to import: RabbitMQ's export, without the queues that end with their clients. */
+    String definitions();
+
+    /** What cannot cross between the brokers. */
+    List<String> warnings();
+
+    /** Starts the migration, or continues it with these addresses. Call it after the import. */
+    CompletableFuture<Void> begin();
+  }
+
+  enum Phase {
+    RUNNING,
+    FINISHING,
+    ABORTING,
+    FINISHED,
+    ABORTED;
+
+    public boolean isOver() {
+      return this == FINISHED || this == ABORTED;
+    }
+
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** What the end of a migration does not wait for. */
+  enum Force {
+    NONE,
+    /** Clients of the broker that is given up. */
+    CLIENTS,
+    /** Its messages too: they stay where they are. For a broker that will not come back. */
+    MESSAGES
+  }
+
+  /**
+   * What the catalog stores of a migration.
+   *
+   * @param source the addresses of the management API, without secrets
+   */
+  record State(String source, Phase phase, long startedAtMs, List<String> vhosts) {}
+
+  /**
+   * The part of one node.
+   *
+   * @param reading only the node that leads the catalog has one
+   * @param crossings of the queues that this node leads
+   */
+  record Report(@Nullable Reading reading, List<Crossing> crossings, List<String> problems) {}
+
+  /**
+   * The figures of RabbitMQ. It renews them every five seconds.
+   *
+   * @param clients the first of the connections that do not belong to the migration
+   */
+  record Reading(long atMs, int connections, List<String> clients, List<RemoteQueue> queues) {}
+
+  record RemoteQueue(String vhost, String name, long messages, int consumers) {}
+
+  /**
+   * The bridge of a queue.
+   *
+   * @param direction {@code pull}, {@code push} or {@code rest}
+   * @param moved messages since this node began to lead the queue
+   */
+  record Crossing(String vhost, String name, String direction, long moved) {}
+}
