@@ -197,7 +197,7 @@ final class DefinitionsCommand extends CommandGroup {
     }
   }
 
-  private static void print(ImportReport report, PrintWriter out) {
+  static void print(ImportReport report, PrintWriter out) {
     new Table<>(report.getCountsList())
         .left("KIND", ImportCounts::getKind)
         .right("CREATED", ImportCounts::getCreated)
@@ -211,7 +211,7 @@ final class DefinitionsCommand extends CommandGroup {
     out.println(report.getApplied() ? "Imported." : "Nothing has changed: this is only a plan.");
   }
 
-  private static void print(String title, List<String> texts, PrintWriter out) {
+  static void print(String title, List<String> texts, PrintWriter out) {
     if (!texts.isEmpty()) {
       out.println();
       out.println(title);

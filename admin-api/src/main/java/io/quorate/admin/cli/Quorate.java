@@ -84,6 +84,7 @@ public final class Quorate implements Runnable {
           UserCommand.class,
           VhostCommand.class,
           DefinitionsCommand.class,
+          MigrateCommand.class,
           CompletionCommand.class);
 
   /** Output formats. */
@@ -207,7 +208,7 @@ public final class Quorate implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "missing command: expected cluster, node, shard, queue, stream, exchange, binding, connection,"
-            + " channel, consumer, message, top, policy, bridge, user, vhost or definitions");
+            + " channel, consumer, message, top, policy, bridge, user, vhost, definitions or migrate");
   }
 
   /** Makes an idempotent call. */

@@ -94,6 +94,7 @@ public final class AdminServer implements AutoCloseable {
             new BridgeServiceImpl(replies, services),
             new AccessServiceImpl(replies, services),
             new DefinitionsServiceImpl(services),
+            new MigrationServiceImpl(replies, services),
             new MessageServiceImpl(replies, services),
             new ShardServiceImpl(replies, services),
             new QueueServiceImpl(replies, services),

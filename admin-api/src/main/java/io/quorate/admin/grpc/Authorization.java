@@ -82,6 +82,9 @@ final class Authorization implements ServerInterceptor {
           Map.entry("BridgeService/MoveMessages", Right.POLICYMAKER),
           Map.entry("DefinitionsService/ExportDefinitions", Right.ADMINISTRATOR),
           Map.entry("DefinitionsService/ImportDefinitions", Right.ADMINISTRATOR),
+          Map.entry("MigrationService/StartMigration", Right.ADMINISTRATOR),
+          Map.entry("MigrationService/GetMigration", Right.MONITORING),
+          Map.entry("MigrationService/EndMigration", Right.ADMINISTRATOR),
           Map.entry("AccessService/ListUsers", Right.ADMINISTRATOR),
           Map.entry("AccessService/PutUser", Right.ADMINISTRATOR),
           Map.entry("AccessService/DeleteUser", Right.ADMINISTRATOR),
@@ -114,6 +117,7 @@ final class Authorization implements ServerInterceptor {
       return method.startsWith("AccessService/")
           || method.startsWith("PolicyService/")
           || method.startsWith("BridgeService/")
+          || method.startsWith("MigrationService/")
           || method.startsWith("DefinitionsService/");
     }
   }

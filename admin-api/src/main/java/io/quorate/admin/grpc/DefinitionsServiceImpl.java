@@ -203,7 +203,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
     }
   }
 
-  private static io.quorate.admin.v1.ImportReport toMessage(ImportReport report) {
+  static io.quorate.admin.v1.ImportReport toMessage(ImportReport report) {
     io.quorate.admin.v1.ImportReport.Builder message =
         io.quorate.admin.v1.ImportReport.newBuilder()
             .setApplied(report.isApplied())

@@ -128,7 +128,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
         .thenApply(report -> isPlan ? Reply.ok(describe(report)) : applied(report));
   }
 
-  private static ImportReportView describe(ImportReport report) {
+  static ImportReportView describe(ImportReport report) {
     Map<String, Counts> counts = new LinkedHashMap<>();
     report
         .counts()

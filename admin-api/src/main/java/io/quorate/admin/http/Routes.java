@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.quorate.admin.http.Endpoint.Action;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.tls.ServerTls;
@@ -58,6 +59,7 @@ final class Routes {
             new UserResource(services),
             new PermissionResource(services),
             new DefinitionsResource(services),
+            new MigrationResource(new MigrationControl(services)),
             new PolicyResource(services, false),
             new PolicyResource(services, true),
             sessions,

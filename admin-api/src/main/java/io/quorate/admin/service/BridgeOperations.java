@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.admin.Migrations;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -38,6 +39,14 @@ public final class BridgeOperations {
     this.broker = broker;
     this.bridges = bridges;
     this.changes = changes;
+  }
+
+  Migrations migrations() {
+    return bridges.migrations();
+  }
+
+  CompletableFuture<List<Bridges.Status>> statusOfAll() {
+    return bridges.status();
   }
 
   // ---- parameters

@@ -50,6 +50,8 @@ public final class LocalReports {
                 new Reporter<>(
                     NodeReports.STREAM_CONSUMERS,
                     details -> ofConnections(StreamClients::consumersOf)),
+                new Reporter<>(
+                    MigrationControl.REPORT, details -> new MigrationControl(services).report()),
                 new Reporter<>(NodeReports.CLOSE, this::close)));
   }
 

@@ -9,6 +9,7 @@ import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExchangeServiceGrpc;
 import io.quorate.admin.v1.MessageServiceGrpc;
+import io.quorate.admin.v1.MigrationServiceGrpc;
 import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.ShardServiceGrpc;
@@ -27,6 +28,7 @@ class AuthorizationTest {
                     ClientServiceGrpc.getServiceDescriptor(),
                     ClusterServiceGrpc.getServiceDescriptor(),
                     DefinitionsServiceGrpc.getServiceDescriptor(),
+                    MigrationServiceGrpc.getServiceDescriptor(),
                     ExchangeServiceGrpc.getServiceDescriptor(),
                     MessageServiceGrpc.getServiceDescriptor(),
                     PolicyServiceGrpc.getServiceDescriptor(),

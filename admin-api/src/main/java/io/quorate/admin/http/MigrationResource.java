@@ -1,0 +1,80 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.ADMINISTRATOR;
+import static io.quorate.admin.service.Right.MONITORING;
+
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.http.DefinitionsResource.ImportReportView;
+import io.quorate.admin.service.MigrationControl;
+import io.quorate.admin.service.MigrationView;
+import io.quorate.raftqueue.api.admin.Migrations;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The move from a running RabbitMQ. */
+record MigrationResource(MigrationControl control) implements Routes.Resource {
+
+  /**
+   * @param report the migration has started if this is applied
+   * @param warnings what cannot cross between the brokers
+   */
+  record MigrationStartView(ImportReportView report, List<String> warnings) {}
+
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .get("/migration", MONITORING, "the progress of the move from RabbitMQ")
+        .oneLater(MigrationView.class, call -> control.status(call.statsMs()));
+    routes
+        .put("/migration", ADMINISTRATOR, "starts the move from RabbitMQ, or plans it")
+        .body(
+            "url string",
+            "amqp_url string?",
+            "user string?",
+            "password string?",
+            "plan boolean?",
+            "skip_refused boolean?")
+        .oneLater(MigrationStartView.class, this::start);
+    routes
+        .post("/migration/finish", ADMINISTRATOR, "pulls the rest of the messages from RabbitMQ")
+        .body("force boolean?", "now boolean?")
+        .oneLater(MigrationView.class, call -> end(call, false));
+    routes
+        .post("/migration/abort", ADMINISTRATOR, "pushes all messages back to RabbitMQ")
+        .body("force boolean?", "now boolean?")
+        .oneLater(MigrationView.class, call -> end(call, true));
+  }
+
+  private CompletableFuture<MigrationStartView> start(Call call) {
+    JsonItem body = call.body();
+    boolean isPlan = body.flag("plan", false);
+    Migrations.Source source =
+        new Migrations.Source(
+            addresses(body.text("url")),
+            addresses(body.text("amqp_url", "")),
+            body.text("user", ""),
+            body.text("password", ""));
+    return control
+        .start(source, isPlan, body.flag("skip_refused", false))
+        .thenApply(
+            started -> {
+              if (!isPlan && !started.report().isApplied()) {
+                throw HttpError.badRequest(
+                    "nothing was started; refused: "
+                        + String.join("; ", started.report().refused()));
+              }
+              return new MigrationStartView(
+                  DefinitionsResource.describe(started.report()), started.warnings());
+            });
+  }
+
+  /** Several have spaces between them. */
+  private static List<String> addresses(String text) {
+    return text.isBlank() ? List.of() : List.of(text.strip().split("\\s+"));
+  }
+
+  private CompletableFuture<MigrationView> end(Call call, boolean isAbort) {
+    JsonItem body = call.body();
+    return control.end(isAbort, body.flag("force", false), body.flag("now", false), call.statsMs());
+  }
+}
