@@ -99,7 +99,7 @@ public final class RabbitMq implements AutoCloseable {
               .formatted(broker.amqpPort, broker.httpPort));
       Files.writeString(
           home.resolve("plugins"),
-          "[rabbitmq_management,rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_federation].\n");
+          "[rabbitmq_management,rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_shovel_management,rabbitmq_federation,rabbitmq_federation_management].\n");
       broker.run("epmd", "-address", "127.0.0.1", "-port", Integer.toString(broker.epmdPort));
       broker.run(Files.exists(DEBIAN) ? DEBIAN.toString() : "rabbitmq-server");
       Await.until("RabbitMQ replies", Duration.ofSeconds(90), broker::isServing);
