@@ -140,7 +140,7 @@ final class Run {
   }
 
   private boolean hasJustForwarded() {
-    return transfer != null && transfer.forwarded() > 0 && transfer.idleMs() < 1_000;
+    return transfer != null && transfer.forwarded > 0 && transfer.idleMs() < 1_000;
   }
 
   boolean isStopping() {
@@ -186,9 +186,9 @@ final class Run {
             state,
             sinceMs,
             reason,
-            transfer.forwarded(),
-            transfer.pending(),
-            transfer.remaining(),
+            transfer.forwarded,
+            transfer.held(),
+            transfer.remaining,
             transfer.idleMs(),
             transfer.isExactlyOnce(),
             details);

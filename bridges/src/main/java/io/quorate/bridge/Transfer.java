@@ -26,13 +26,6 @@ final class Transfer {
   /** How long a planned stop waits for answers. */
   static final long STOP_MS = 5_000;
 
-  /** Most failures of a working bridge are failovers, which take less than the usual delay. */
-  private static final long FIRST_RETRY_MS = 200;
-
-  private static final long STABLE_MS = 60_000;
-  private static final long MIN_PAUSE_MS = 20;
-  private static final long MAX_PAUSE_MS = 1_000;
-
   /** Counted messages can expire, or go to other consumers. */
   private static final long RECOUNT_MS = 5_000;
 
@@ -51,6 +44,7 @@ final class Transfer {
   private final LongSupplier clockMs;
   private final Runnable wake;
   private final long startMs;
+  private final Backoff backoff;
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
   private @Nullable Input input;
@@ -74,14 +68,10 @@ final class Transfer {
   private int suspects;
 
   private long deliveries;
-  private long forwarded;
-  private long remaining;
+  long forwarded;
+  long remaining;
   private boolean isRecounting;
   private long progressMs;
-  private int failures;
-  private long retryAtMs;
-  private long pauseMs;
-  private long resumeAtMs;
   private String failure = "";
   private String refusal = "";
   private @Nullable End end;
@@ -106,8 +96,7 @@ final class Transfer {
     this.wake = wake;
     this.startMs = clockMs.getAsLong();
     this.progressMs = startMs;
-    this.retryAtMs = startMs;
-    this.resumeAtMs = startMs;
+    this.backoff = new Backoff(options, startMs);
     this.remaining = Math.max(Options.UNLIMITED, options.limit());
   }
 
@@ -139,10 +128,10 @@ final class Transfer {
     if (end == null && (remaining == 0 || (lifetime > 0 && now - startMs >= lifetime))) {
       end(End.FINISHED);
     }
-    if (end == null && now >= retryAtMs) {
+    if (end == null && now >= backoff.retryAtMs) {
       open();
     }
-    if (now >= resumeAtMs && end != End.FAILED) {
+    if (now >= backoff.resumeAtMs && end != End.FAILED) {
       send();
     }
     ack();
@@ -151,7 +140,8 @@ final class Transfer {
       from.source.demand(end == null && remaining != held() && hooks.isWanted(), room());
       recountIfIdle(from, now);
     }
-    End why = end;
+    // A successor would move as many messages again.
+    End why = end == End.STOPPED && remaining == 0 ? End.FINISHED : end;
     if (why != null && (now >= endAtMs || hasDrained())) {
       isClosed = true;
       closeSource();
@@ -162,7 +152,7 @@ final class Transfer {
 
   /** In milliseconds, if a step is due that no event will ask for; else -1. */
   long pauseLeftMs() {
-    return waiting.isEmpty() ? -1 : Math.max(-1, resumeAtMs - clockMs.getAsLong());
+    return waiting.isEmpty() ? -1 : Math.max(-1, backoff.resumeAtMs - clockMs.getAsLong());
   }
 
   private void open() {
@@ -208,7 +198,7 @@ final class Transfer {
     }
   }
 
-  private int held() {
+  int held() {
     return waiting.size() + sent.size();
   }
 
@@ -282,14 +272,8 @@ final class Transfer {
   }
 
   private void retryLater(String reason) {
-    long now = clockMs.getAsLong();
-    if (now - retryAtMs >= STABLE_MS) {
-      failures = 0;
-    }
+    backoff.onFailure(clockMs.getAsLong());
     long delay = options.reconnectDelay().toMillis();
-    long doubled = delay << Math.min(Math.max(0, failures - 1), Short.SIZE);
-    long most = failures++ == 0 ? FIRST_RETRY_MS : options.maxReconnectDelay().toMillis();
-    retryAtMs = now + Math.min(doubled, most);
     if (end == null) {
       failure = delay == 0 ? reason + "; no further attempt, since reconnect-delay is 0" : reason;
     }
@@ -328,18 +312,6 @@ final class Transfer {
 
   String reason() {
     return failure.isEmpty() ? blockedReason() : failure;
-  }
-
-  long forwarded() {
-    return forwarded;
-  }
-
-  long pending() {
-    return held();
-  }
-
-  long remaining() {
-    return remaining;
   }
 
   long idleMs() {
@@ -430,8 +402,7 @@ final class Transfer {
       if (this == output && sent.remove(parcel)) {
         taken.add(parcel);
         forwarded++;
-        failures = 0;
-        pauseMs = 0;
+        backoff.onTaken();
         refusal = "";
         if (suspects > 0) {
           suspects--;
@@ -444,13 +415,9 @@ final class Transfer {
 
     @Override
     public void onLater(Parcel parcel, String reason) {
-      long now = clockMs.getAsLong();
       if (this == output && takeBack(parcel)) {
         refusal = reason;
-        if (now >= resumeAtMs) {
-          pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, 2 * pauseMs));
-          resumeAtMs = now + pauseMs;
-        }
+        backoff.onRefusal(clockMs.getAsLong());
         window = Math.max(1, Math.min(window, sent.size()));
         wake.run();
       }

@@ -319,6 +319,20 @@ class ShovelTest {
     awaitNoQueue(route, "shovel: " + name + " ");
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"LOCAL", "PUSH"})
+  void aStreamIsReadOnFromWhereItsShovelStopped(Route route) throws Exception {
+    declare(route, Map.of("x-queue-type", "stream"), null);
+    publish(0, 3_000);
+    put(route, queues() + ",'src-consumer-args':{'x-stream-offset':'first'}");
+    await("all", () -> target.messageCount(to) == 3_000);
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitState("paused", "");
+    publish(3_000, 10);
+    api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
+    assertThat(receive(target, to, 3_010)).isEqualTo(numbers(3_010));
+  }
+
   @Test
   void anInvalidMessageStopsTheShovelOrIsRejected() throws Exception {
     declare(Route.PUSH, Map.of("x-dead-letter-exchange", "amq.direct"), null);

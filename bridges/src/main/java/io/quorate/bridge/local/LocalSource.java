@@ -11,6 +11,8 @@ import io.quorate.bridge.Source;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.StreamFeed;
+import io.quorate.frontend.core.StreamOptions;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.BindingDefinition;
@@ -41,7 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Consumes a queue of this cluster, or its transit queue. */
+/** Consumes a queue or a stream of this cluster, or a transit queue. */
 public final class LocalSource implements Source {
 
   /** A bridge keeps its messages for as long as its destination is full. */
@@ -57,6 +59,7 @@ public final class LocalSource implements Source {
   private @Nullable Listener listener;
   private @Nullable QueueDefinition queue;
   private @Nullable Reader reader;
+  private @Nullable StreamFeed feed;
   private boolean isExactlyOnce;
   private boolean isClosed;
   private long checkedVersion = -1;
@@ -87,7 +90,9 @@ public final class LocalSource implements Source {
         stats -> {
           QueueDefinition chosen = found.join();
           queue = chosen;
-          isExactlyOnce = protection == Protection.COMMITS || !chosen.name().equals(from.queue());
+          isExactlyOnce =
+              (protection == Protection.COMMITS && !chosen.isStream())
+                  || !chosen.name().equals(from.queue());
           events.onOpen(stats.ready(), stats.unacked());
         },
         events::onLost);
@@ -221,11 +226,9 @@ public final class LocalSource implements Source {
       long priority =
           from.consumerArguments().get("x-priority") instanceof Number n ? n.longValue() : 0;
       long bytes = context.windowBytes().getAsLong();
+      var options = new ConsumerOptions(false, false, priority, 0, bytes, false, TIMEOUT_MS);
       context.then(
-          broker.consume(
-              of.ref(),
-              new ConsumerOptions(false, false, priority, 0, bytes, false, TIMEOUT_MS),
-              this),
+          completedFuture(options).thenCompose(this::consume),
           result -> {
             handle = result;
             accepted.complete(result);
@@ -235,6 +238,16 @@ public final class LocalSource implements Source {
             accepted.cancel(false);
             listener().onLost(reason);
           });
+    }
+
+    private CompletableFuture<ConsumerHandle> consume(ConsumerOptions options) {
+      if (!of.isStream()) {
+        return broker.consume(of.ref(), options, this);
+      }
+      String name = spec.key().kind() + ": " + spec.key().name();
+      feed =
+          new StreamFeed(broker, context::post, of, options, from.consumerArguments(), name, this);
+      return feed.start();
     }
 
     /** Grants in portions, unless the queue has no credit left. */
@@ -273,11 +286,20 @@ public final class LocalSource implements Source {
       MessageCounts.OfVhost counts = counts();
       for (Delivery one : deliveries) {
         Parcel parcel =
-            new Parcel(one.getPosition(), one.getMessage(), one.getRedelivered(), handle);
+            new Parcel(
+                one.getPosition(),
+                one.getMessage(),
+                one.getRedelivered(),
+                of.isStream() ? null : handle);
         parcel.setRequeues(one.getDeliveryCount());
-        unreleased.add(parcel);
+        if (!of.isStream()) { // a stream repeats what is not acked by itself
+          unreleased.add(parcel);
+        }
         if (!isClosed) {
           parcel.setMessage(transformation.apply(one.getMessage()));
+          if (of.isStream()) { // as a consumer of AMQP 0-9-1 gets it
+            parcel.editHeaders(headers -> headers.put(StreamOptions.OFFSET, one.getPosition()));
+          }
           counts.onDelivered(false, false, one.getRedelivered());
           listener().onDelivery(parcel);
         }
@@ -295,6 +317,10 @@ public final class LocalSource implements Source {
   @Override
   public void ack(List<Parcel> parcels) {
     counts().add(MessageEvent.ACK, parcels.size());
+    if (feed != null) {
+      ackInStream(feed, parcels);
+      return;
+    }
     release(
         parcels,
         (queue, consumer, positions, done) -> broker.ack(queue, consumer, positions, true, done));
@@ -302,11 +328,23 @@ public final class LocalSource implements Source {
 
   @Override
   public void reject(Parcel parcel) {
-    release(List.of(parcel), broker::reject);
+    if (feed != null) {
+      ackInStream(feed, List.of(parcel)); // it has no dead letters
+    } else {
+      release(List.of(parcel), broker::reject);
+    }
   }
 
   @Override
   public void postpone(Parcel parcel, Duration delay) {
+    StreamFeed stream = feed;
+    if (stream != null) {
+      forgetInStream(List.of(parcel));
+      context
+          .loop()
+          .schedule(() -> stream.requeue(parcel.tag()), delay.toMillis(), TimeUnit.MILLISECONDS);
+      return;
+    }
     Feedback feedback = Broker.FAILED.toBuilder().setDelayMs(delay.toMillis()).build();
     release(
         List.of(parcel),
@@ -338,6 +376,19 @@ public final class LocalSource implements Source {
                 kind);
           }
         });
+  }
+
+  private void ackInStream(StreamFeed stream, List<Parcel> parcels) {
+    forgetInStream(parcels);
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    released = released.thenCompose(before -> done);
+    stream.ack(parcels.stream().mapToLong(Parcel::tag).toArray(), outcome -> done.complete(null));
+  }
+
+  private void forgetInStream(List<Parcel> parcels) {
+    if (reader != null && reader.handle != null) {
+      reader.handle.grant(0, parcels.stream().mapToLong(Parcel::bytes).sum());
+    }
   }
 
   private void send(ConsumerHandle consumer, List<Parcel> parcels, Kind kind) {
