@@ -67,6 +67,8 @@ public final class Workload implements AutoCloseable {
   /** Clients that empty the queues in the end. */
   private final List<Client> consumers = new ArrayList<>();
 
+  private final List<Detour> detours = new ArrayList<>();
+
   Workload(Cluster cluster, HistoryWriter history, long seed, double ratePerSecond) {
     this.cluster = cluster;
     this.history = history;
@@ -173,6 +175,18 @@ public final class Workload implements AutoCloseable {
     return subscriber;
   }
 
+  /** Starts a second cluster, and adds the clients whose messages pass through it. */
+  void addDetour() throws IOException {
+    Detour detour = new Detour(cluster, seeds.nextLong());
+    try {
+      detour.addClients(this);
+    } catch (IOException | RuntimeException | AssertionError e) {
+      detour.close();
+      throw e;
+    }
+    detours.add(detour);
+  }
+
   /** Defines something at a node; tries again if a slow machine needs it. */
   void define(int node, Definition definition) throws IOException {
     Client.Identity setup = new Client.Identity(cluster, history, "setup", List.of(node), 0);
@@ -239,6 +253,7 @@ public final class Workload implements AutoCloseable {
     users.forEach(Client::start);
     processors.forEach(Client::start);
     consumers.forEach(Client::start);
+    detours.forEach(Detour::start);
   }
 
   /**
@@ -254,6 +269,7 @@ public final class Workload implements AutoCloseable {
       proof.awaitProcessed(input.getKey(), input.getValue());
     }
     stop(processors);
+    detours.forEach(Detour::drain);
     int first = cluster.nodes().get(0);
     for (Map.Entry<String, Map<String, Object>> queue : queues.entrySet()) {
       define( // a client may have deleted it
@@ -287,5 +303,6 @@ public final class Workload implements AutoCloseable {
     users.forEach(Client::abort);
     processors.forEach(Client::abort);
     consumers.forEach(Client::abort);
+    detours.forEach(Detour::close);
   }
 }

@@ -498,6 +498,13 @@ public enum Workloads {
     void addClients(Workload workload) throws IOException {
       StreamWorkloads.addPipelineClients(workload);
     }
+  },
+
+  BRIDGE("shovels within the cluster, and through a second one that is killed too", Set.of()) {
+    @Override
+    void addClients(Workload workload) throws IOException {
+      workload.addDetour();
+    }
   };
 
   private final String description;
