@@ -116,18 +116,18 @@ class BridgeAdministrationTest {
     fill("dead", 10);
     fill("alive", 0);
 
-    quorate.succeed("queue move dead alive --limit 4");
+    quorate.succeed("queue move-messages dead alive --limit 4");
     assertThat(channel.messageCount("alive")).isEqualTo(4);
     await("queues/%2F/dead", "\"messages_ready\":6");
-    quorate.succeed("queue move dead alive --limit 1000");
+    quorate.succeed("queue move-messages dead alive --limit 1000");
     assertThat(channel.messageCount("alive")).isEqualTo(10);
-    quorate.succeed("queue move dead alive"); // an empty queue
+    quorate.succeed("queue move-messages dead alive"); // an empty queue
     api.succeed("POST", "quorate/v1/queues/%2F/alive/move", "{'to': 'dead'}");
     await("queues/%2F/dead", "\"messages\":10");
     await("parameters/shovel/%2F/Move%20from%20alive", "parameter_not_found");
 
-    assertThat(quorate.fail("queue move dead typo")).contains("no queue 'typo'");
-    assertThat(quorate.fail("queue move dead dead")).contains("expected another queue");
+    assertThat(quorate.fail("queue move-messages dead typo")).contains("no queue 'typo'");
+    assertThat(quorate.fail("queue move-messages dead dead")).contains("expected another queue");
     assertThat(policymaker.send("POST", "quorate/v1/queues/%2F/dead/move", "{'to':'alive'}").body())
         .contains("read access to queue 'dead'");
   }

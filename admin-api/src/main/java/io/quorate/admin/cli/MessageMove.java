@@ -9,7 +9,9 @@ import io.quorate.admin.v1.MoveMessagesResponse;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** {@code quorate queue move}: starts the shovel, and waits until it has deleted itself. */
+/**
+ * {@code quorate queue move-messages}: starts the shovel, and waits until it has deleted itself.
+ */
 final class MessageMove {
 
   private static final int POLL_MS = 200;

@@ -284,14 +284,14 @@ final class QueueCommand extends CommandGroup {
   }
 
   @Command(
-      name = "move",
+      name = "move-messages",
       description = {
         "Move the ready messages of a queue to another one, and wait until they are there.",
         "",
         "A shovel moves them, so none is lost or doubled, and it goes on if the command is ended."
       },
-      footer = "  quorate queue move orders.dead orders --limit 100")
-  void move(
+      footer = "  quorate queue move-messages orders.dead orders --limit 100")
+  void moveMessages(
       @Parameters(paramLabel = "FROM", description = "The queue that has them.") String from,
       @Parameters(paramLabel = "TO", description = "The queue that gets them.") String to,
       @Mixin VhostOption vhost,
