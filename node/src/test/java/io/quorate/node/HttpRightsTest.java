@@ -52,13 +52,20 @@ class HttpRightsTest {
       return path.contains("{vhost}");
     }
 
+    boolean isOfConnection() {
+      return path.endsWith("{connection}");
+    }
+
     boolean isChange() {
       return !method.equals("GET");
     }
 
     /** For a path such as {@code queues/%2F/thing}. */
     String url() {
-      return path.replace("{vhost}", "%2F")
+      return path.replace("super-streams/{vhost}/{name}", "super-streams/{vhost}/parts")
+          .replace("{queue}/tracking", "log/tracking")
+          .replace("streams/{vhost}/{queue}", "streams/{vhost}/log")
+          .replace("{vhost}", "%2F")
           .replace("{kind}", "q")
           .replace("{port}", "5672")
           .replace("{protocol}", "amqp")
@@ -99,6 +106,8 @@ class HttpRightsTest {
           Map.entry("DELETE /queues/{vhost}/{queue}/contents", List.of("read")),
           Map.entry("POST /queues/{vhost}/{queue}/get", List.of("read")),
           Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/messages", List.of("read")),
+          Map.entry("PUT /stream/super-streams/{vhost}/{name}", PERMISSIONS),
+          Map.entry("DELETE /stream/super-streams/{vhost}/{name}", PERMISSIONS),
           Map.entry("PUT /exchanges/{vhost}/{exchange}", List.of("configure")),
           Map.entry("DELETE /exchanges/{vhost}/{exchange}", List.of("configure")),
           Map.entry("POST /exchanges/{vhost}/{exchange}/publish", List.of("write")),
@@ -107,6 +116,8 @@ class HttpRightsTest {
           Map.entry(
               "DELETE /bindings/{vhost}/e/{source}/{kind}/{destination}/{key}",
               List.of("write", "read")));
+
+  private static final String PARTITIONS = "{\"partitions\":1}";
 
   @TempDir static Path directory;
 
@@ -230,7 +241,8 @@ class HttpRightsTest {
     for (Operation operation : operations()) {
       if (operation.isOfVhost() && operation.tag().equals("management")) {
         List<String> needed = NEEDED.getOrDefault(operation.toString(), List.of());
-        assertThat(operation.isChange() && needed.isEmpty())
+        // A user closes its own connections: that needs no permission for a queue.
+        assertThat(operation.isChange() && needed.isEmpty() && !operation.isOfConnection())
             .as("%s needs no permission", operation)
             .isFalse();
         for (String tag : List.of("management", "administrator")) {
@@ -255,6 +267,7 @@ class HttpRightsTest {
   private static void createThings() throws Exception {
     succeed("PUT", "queues/%2F/thing", "{}");
     succeed("PUT", "exchanges/%2F/thing", "{}");
+    succeed("PUT", "stream/super-streams/%2F/parts", PARTITIONS);
     succeed("POST", "bindings/%2F/e/thing/q/thing", "{\"routing_key\":\"thing\"}");
   }
 
@@ -273,6 +286,15 @@ class HttpRightsTest {
         "PUT",
         "operator-policies/%2F/thing",
         "{\"pattern\":\"x\",\"definition\":{\"expires\":9999}}");
+    succeed("PUT", "queues/%2F/log", "{\"type\":\"stream\"}");
+    succeed(
+        "PUT",
+        "parameters/shovel/%2F/thing",
+        "{'value':{'src-uri':'amqp://','src-queue':'from','dest-uri':'amqp://','dest-queue':'to'}}"
+            .replace('\'', '"'));
+    while (!succeed("GET", "shovels", "").contains("running")) {
+      Thread.sleep(50);
+    }
     int documented = 0;
     int refused = 0; // connections and nodes have other names
     for (Operation operation : operations()) {
@@ -287,6 +309,7 @@ class HttpRightsTest {
     assertThat(documented).isGreaterThan(50);
     assertThat(refused).isLessThan(10);
     deleteThings();
+    succeed("DELETE", "parameters/shovel/%2F/thing", "");
     succeed("DELETE", "users/thing", "");
   }
 
@@ -368,7 +391,7 @@ class HttpRightsTest {
                 return; // each check has other details
               }
               assertThat(type).as("%s: %s", operation, field).isNotNull();
-              assertThat(isOf(type.get("type").getAsString(), value))
+              assertThat(types(type).stream().anyMatch(one -> isOf(one, value)))
                   .as("%s: %s has %s, expected %s", operation, field, value, type)
                   .isTrue();
             });
@@ -379,6 +402,14 @@ class HttpRightsTest {
     return PAGE.getAsJsonObject("components")
         .getAsJsonObject(kind)
         .getAsJsonObject(reference.get("$ref").getAsString().replaceAll(".*/", ""));
+  }
+
+  /** A field has one type, or a list of them. */
+  private static List<String> types(JsonObject field) {
+    JsonElement type = field.get("type");
+    return type instanceof JsonArray all
+        ? all.asList().stream().map(JsonElement::getAsString).toList()
+        : List.of(type.getAsString());
   }
 
   private static boolean isOf(String type, JsonElement value) {
@@ -415,6 +446,8 @@ class HttpRightsTest {
   private static String body(Operation operation) {
     if (!operation.json().has("requestBody")) {
       return "";
+    } else if (operation.path().contains("super-streams")) {
+      return PARTITIONS; // or binding keys, so the page requires neither
     }
     JsonObject schema =
         operation
@@ -426,8 +459,7 @@ class HttpRightsTest {
     JsonObject body = new JsonObject();
     for (JsonElement field : schema.getAsJsonArray("required")) {
       String name = field.getAsString();
-      String type =
-          schema.getAsJsonObject("properties").getAsJsonObject(name).get("type").getAsString();
+      String type = types(schema.getAsJsonObject("properties").getAsJsonObject(name)).get(0);
       body.add(
           name,
           JsonParser.parseString(

@@ -5,11 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URLEncoder;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -201,6 +207,64 @@ class StreamAdministrationTest {
     assertThat(drain("urgent")).containsExactly(1L, 3L, 0L, 2L);
     assertThat(quorate.fail("stream replay history none --from first")).contains("no queue 'none'");
     assertThat(quorate.fail("stream replay again urgent --from 0")).contains("expected stream");
+  }
+
+  @Test
+  void clientsOfTheStreamProtocolAreListedWithTheirPresentLag() throws Exception {
+    publish("native", 0, 1, 0);
+    try (Socket client = new Socket("127.0.0.1", nodes.node(1).amqpPort())) {
+      ask(client, 17, 1, 0); // peer properties
+      ask(client, 18, 2); // mechanisms
+      ask(client, 19, 3, "PLAIN", 12, "\0guest\0guest".getBytes(UTF_8));
+      ask(client, 20, 1 << 20, 0); // reads the node's tune
+      ask(client, 21, 4, "/");
+      ask(client, 1, 5, new byte[] {7}, "writer", "native");
+      ask(client, 7, 6, new byte[] {9}, "native", new byte[] {0, 1, 0, 1}, 0); // first, one credit
+      assertThat(client.getInputStream().read()).as("its only chunk begins").isNotNegative();
+      publish("native", 1, 4, 0);
+
+      assertThat(api.succeed("GET", "stream/consumers/%2F", ""))
+          .contains("\"subscription_id\":9", "\"offset\":0", "\"offset_lag\":4", "\"credits\":0");
+      assertThat(api.succeed("GET", "stream/publishers/%2F/native", ""))
+          .contains("\"publisher_id\":7", "\"reference\":\"writer\"");
+      assertThat(api.succeed("GET", "consumers/%2F?queue=native", ""))
+          .contains("stream.subid-9", "\"x-stream-offset-now\":1");
+      String names = api.succeed("GET", "stream/connections?columns=name", "");
+      assertThat(names).containsOnlyOnce("name").contains(":" + client.getLocalPort());
+      String one =
+          "stream/connections/%2F/"
+              + URLEncoder.encode(
+                      JsonParser.parseString(names)
+                          .getAsJsonArray()
+                          .get(0)
+                          .getAsJsonObject()
+                          .get("name")
+                          .getAsString(),
+                      UTF_8)
+                  .replace("+", "%20");
+      assertThat(api.succeed("GET", one + "/publishers", "")).contains("writer");
+      assertThat(api.status("DELETE", one)).isEqualTo(204);
+      assertThat(api.status("GET", "stream/connections/%2F/none/consumers")).isEqualTo(404);
+    }
+  }
+
+  /** Sends a frame of the stream protocol, with numbers, texts and bytes, and reads one. */
+  private static void ask(Socket client, int key, Object... fields) throws IOException {
+    ByteBuffer frame = ByteBuffer.allocate(256).putInt(0).putShort((short) key).putShort((short) 1);
+    for (Object field : fields) {
+      if (field instanceof String text) {
+        frame.putShort((short) text.length()).put(text.getBytes(UTF_8));
+      } else if (field instanceof byte[] bytes) {
+        frame.put(bytes);
+      } else {
+        frame.putInt((Integer) field);
+      }
+    }
+    client
+        .getOutputStream()
+        .write(frame.putInt(0, frame.position() - 4).array(), 0, frame.position());
+    DataInputStream in = new DataInputStream(client.getInputStream());
+    in.skipNBytes(in.readInt());
   }
 
   @Test

@@ -6,6 +6,7 @@ import static io.quorate.admin.service.Right.POLICYMAKER;
 import static io.quorate.raftqueue.api.admin.Bridges.FEDERATION;
 import static io.quorate.raftqueue.api.admin.Bridges.SHOVEL;
 
+import com.google.gson.JsonPrimitive;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Services;
@@ -49,8 +50,8 @@ record BridgeResource(Services services) implements Routes.Resource {
       @Nullable String destExchangeKey,
       long forwarded,
       long pending,
-      Object remaining,
-      Object remainingUnacked,
+      JsonPrimitive remaining,
+      JsonPrimitive remainingUnacked,
       boolean exactlyOnce) {}
 
   record FederationLinkView(
@@ -80,7 +81,7 @@ record BridgeResource(Services services) implements Routes.Resource {
 
   record MoveView(String shovel) {}
 
-  private static final String UNLIMITED = "unlimited";
+  private static final JsonPrimitive UNLIMITED = new JsonPrimitive("unlimited");
 
   /** RabbitMQ writes the hour without a leading zero. */
   private static final DateTimeFormatter TIME =
@@ -190,8 +191,10 @@ record BridgeResource(Services services) implements Routes.Resource {
         details.get("dest_exchange_key"),
         status.forwarded(),
         status.pending(),
-        status.remaining() < 0 ? UNLIMITED : (Object) status.remaining(),
-        status.remaining() < 0 ? UNLIMITED : (Object) (status.remaining() + status.pending()),
+        status.remaining() < 0 ? UNLIMITED : new JsonPrimitive(status.remaining()),
+        status.remaining() < 0
+            ? UNLIMITED
+            : new JsonPrimitive(status.remaining() + status.pending()),
         status.isExactlyOnce());
   }
 

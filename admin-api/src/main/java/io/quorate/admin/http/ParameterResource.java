@@ -58,7 +58,7 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
             one,
             POLICYMAKER,
             "sets a parameter; limits and operator policies need an administrator")
-        .body("value object")
+        .body("value object|array")
         .created(this::put);
     routes.delete(one, POLICYMAKER, "deletes a parameter").done(this::delete);
     routes

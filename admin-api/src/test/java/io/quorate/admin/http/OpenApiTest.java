@@ -223,6 +223,8 @@ class OpenApiTest {
       case "boolean", "Boolean" -> "boolean";
       case "List", "Set" -> "array";
       case "Rate" -> "rate";
+      case "JsonPrimitive" -> "integer|string";
+      case "Object" -> "object|array";
       default -> "object";
     };
   }
@@ -244,7 +246,7 @@ class OpenApiTest {
                   Json.object("rate", Json.object("type", "number")),
                   "required",
                   List.of("rate"))
-              : Json.object("type", type));
+              : Json.object("type", type.contains("|") ? List.of(type.split("\\|")) : type));
       if (!isOptional) {
         required.add(parts[0]);
       }
