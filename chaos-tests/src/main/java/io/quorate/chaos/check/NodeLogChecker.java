@@ -32,7 +32,7 @@ final class NodeLogChecker extends Checker {
       Pattern.compile(
           "\\S+ \\S+ ERROR (Node|RatisGroup|OpenSegment|SegmentedRaftLog\\w*|SnapshotStore"
               + "|SnapshotInstallationHandler|PageDirectory|DiskPages|PageRepairer"
-              + "|PageWriter): .*");
+              + "|PageWriter|SegmentCopier): .*");
 
   /** The next starts of a node find what the fault has left. */
   private static final long AFTERMATH = 60 * Times.SECOND;

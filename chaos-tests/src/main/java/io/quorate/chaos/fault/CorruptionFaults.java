@@ -86,20 +86,23 @@ final class CorruptionFaults {
     damage(fault, node, data -> NodeFiles.replace(data, copy));
   }
 
-  /** Paged messages are checked when they are read, so the node runs meanwhile. */
-  static void flipPages(InjectedFault fault) {
+  /**
+   * As {@link #flip}. Pages and segments are checked when they are read, so the node runs
+   * meanwhile.
+   */
+  static void flipWhileRunning(InjectedFault fault, String name) {
     Cluster cluster = fault.cluster();
     int node =
         fault.shuffledNodes().stream()
-            .filter(one -> !NodeFiles.find(cluster.data(one), NodeFiles.PAGE).isEmpty())
+            .filter(one -> !NodeFiles.find(cluster.data(one), name).isEmpty())
             .findFirst()
-            .orElseThrow(() -> new FaultNotApplicable("no node has paged messages"));
+            .orElseThrow(() -> new FaultNotApplicable("no node has a file " + name));
     fault.begin(node);
     fault.onHeal(() -> cluster.start(node)); // if it has ended
     try {
-      flipIn(fault, cluster.data(node), NodeFiles.PAGE);
+      flipIn(fault, cluster.data(node), name);
     } catch (IOException e) {
-      throw new FaultNotApplicable("the page file is gone: " + e.getMessage());
+      throw new FaultNotApplicable("the file is gone: " + e.getMessage());
     }
     fault.hold();
   }

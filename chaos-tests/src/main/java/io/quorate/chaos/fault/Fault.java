@@ -100,7 +100,11 @@ public enum Fault {
   CORRUPT_PAGES(
       CORRUPTION,
       "bits of a node's paged messages flip while it runs",
-      CorruptionFaults::flipPages),
+      fault -> CorruptionFaults.flipWhileRunning(fault, NodeFiles.PAGE)),
+  CORRUPT_SEGMENTS(
+      CORRUPTION,
+      "bits of a node's segments of streams flip while it runs",
+      fault -> CorruptionFaults.flipWhileRunning(fault, NodeFiles.SEGMENT)),
   CORRUPT_OLD_COPY(
       CORRUPTION,
       "a node comes back with an older copy of all that it had stored",

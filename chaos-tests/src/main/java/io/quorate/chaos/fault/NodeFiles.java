@@ -18,6 +18,7 @@ final class NodeFiles {
   static final String VOTE = "current/" + StoredVote.FILE;
   static final String SNAPSHOT = "sm/snapshot[^/]*(?<!\\.md5)";
   static final String PAGE = "[^/]*\\.page";
+  static final String SEGMENT = "streams/\\d+/\\d+/\\d+";
 
   /** A part of a snapshot that the node has not received completely. */
   static final String RECEIVED = "tmp/snapshot-.*";
