@@ -6,6 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -50,6 +52,22 @@ final class StreamChecker extends Checker {
     }
     history.phases(Event.STREAM_STUCK).forEach(stuck -> findings.violation(stuck.target()));
     findings.require("reads");
+    requireEachClient(history, findings);
+  }
+
+  /** A run must not pass for a protocol whose client has never worked. */
+  private static void requireEachClient(History history, Findings findings) {
+    Set<String> silent = new TreeSet<>();
+    history.forEach(one -> silent.add(one.process()), Kind.PUBLISH);
+    history.all(Kind.PUBLISH).stream()
+        .filter(Operation::ok)
+        .forEach(one -> silent.remove(one.process()));
+    // processors take turns, so some may have had none
+    silent.removeAll(
+        history.all(Kind.PROCESS).stream().map(Operation::process).collect(Collectors.toSet()));
+    if (!silent.isEmpty()) {
+      findings.doubt("no confirm for " + silent);
+    }
   }
 
   private static void checkRead(StreamContent stream, Operation read, Findings findings) {

@@ -13,8 +13,8 @@ import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
 import org.eclipse.paho.client.mqttv3.MqttException;
 
 /**
- * Publishes with QoS 2 to subscribers, in turn. Paho publishes what was not answered again on the
- * next connection, so each message is one operation.
+ * Publishes with QoS 2 to topics, in turn. Paho publishes what was not answered again on the next
+ * connection, so each message is one operation.
  */
 final class MqttPublisher extends MqttSession {
 
@@ -22,8 +22,11 @@ final class MqttPublisher extends MqttSession {
   private static final int BODY_BYTES = 200;
   private static final long LONGEST_END_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** A topic, and the queue or stream that gets its messages. */
+  record Topic(String name, String queue) {}
+
   private final double ratePerSecond;
-  private final List<MqttSubscriber> subscribers;
+  private final List<Topic> topics;
   private final int number = history().nextPublisher();
   private final AtomicInteger inFlight = new AtomicInteger();
   private int counter;
@@ -31,10 +34,10 @@ final class MqttPublisher extends MqttSession {
   /** When it was to end; 0 before. */
   private long endNanos;
 
-  MqttPublisher(Identity identity, double ratePerSecond, List<MqttSubscriber> subscribers) {
+  MqttPublisher(Identity identity, double ratePerSecond, List<Topic> topics) {
     super(identity);
     this.ratePerSecond = ratePerSecond;
-    this.subscribers = subscribers;
+    this.topics = topics;
   }
 
   @Override
@@ -46,15 +49,15 @@ final class MqttPublisher extends MqttSession {
   }
 
   private void publish() throws MqttException {
-    MqttSubscriber subscriber = subscribers.get(counter % subscribers.size());
+    Topic topic = topics.get(counter % topics.size());
     Message message = new Message(number, counter++);
     byte[] body = Body.of(message, BODY_BYTES);
     Event publish =
-        begin(Kind.PUBLISH, subscriber.queue()).value(new Value(message, Body.checksum(body)));
+        begin(Kind.PUBLISH, topic.queue()).value(new Value(message, Body.checksum(body)));
     history().record(publish);
     inFlight.incrementAndGet();
     try {
-      client.publish(subscriber.identity().name(), body, 2, false, publish, null);
+      client.publish(topic.name(), body, 2, false, publish, null);
     } catch (MqttException e) { // it does not keep the message
       inFlight.decrementAndGet();
       history().record(publish.then(EventType.FAIL));

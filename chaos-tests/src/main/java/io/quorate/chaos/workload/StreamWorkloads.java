@@ -2,6 +2,7 @@ package io.quorate.chaos.workload;
 
 import static io.quorate.chaos.workload.Workload.acking;
 
+import io.quorate.chaos.history.Event;
 import io.quorate.chaos.workload.PublishPlan.Timer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,9 +21,25 @@ final class StreamWorkloads {
     streams.add(workload.declareStream("short", workload.nodes().get(0), RETAINED_BYTES));
     List<String> queues = workload.declareQueues("beside");
     double rate = workload.ratePerNode();
+    List<MqttPublisher.Topic> topics = new ArrayList<>();
+    for (String stream : streams) {
+      workload.define(
+          workload.nodes().get(0), channel -> channel.raw().queueBind(stream, "amq.topic", stream));
+      topics.add(new MqttPublisher.Topic(stream, stream));
+      int node = workload.nodes().get(topics.size() % workload.nodes().size());
+      workload.addUser(
+          "native", node, identity -> new NativeStreamClient(identity, stream, rate / 8));
+      workload.addUser(
+          "amqp10", node, identity -> new Amqp10StreamClient(identity, stream, rate / 20));
+    }
+    workload.record(Event.unrecorded("acked")); // the broker keeps MQTT's packet ids in messages
+    workload.addUser(
+        "mqtt",
+        workload.nodes().get(0),
+        identity -> new MqttPublisher(identity, rate / 10, topics));
     for (int node : workload.nodes()) {
-      workload.publish(node, rate / 4, streams);
-      workload.publish(node, PublishPlan.toQueues(streams, rate / 4).numbered(Timer.NONE));
+      workload.publish(node, rate / 8, streams);
+      workload.publish(node, PublishPlan.toQueues(streams, rate / 8).numbered(Timer.NONE));
       for (String stream : streams) {
         workload.addConsumer("reader", node, identity -> new StreamReader(identity, stream));
       }

@@ -289,8 +289,11 @@ public enum Workloads {
     @Override
     void addClients(Workload workload) throws IOException {
       workload.record(Event.unrecorded("acked")); // the broker keeps packet ids in messages
-      List<MqttSubscriber> subscribers =
-          workload.nodes().stream().map(workload::subscribe).toList();
+      List<MqttPublisher.Topic> topics =
+          workload.nodes().stream()
+              .map(workload::subscribe)
+              .map(one -> new MqttPublisher.Topic(one.identity().name(), one.queue()))
+              .toList();
       List<String> queues = workload.declareQueues("beside");
       for (int node : workload.nodes()) {
         // clients of AMQP stay with a node that is cut off, so they show that it confirms nothing
@@ -299,7 +302,7 @@ public enum Workloads {
         workload.addUser(
             "publisher",
             node,
-            identity -> new MqttPublisher(identity, workload.ratePerNode() / 10, subscribers));
+            identity -> new MqttPublisher(identity, workload.ratePerNode() / 10, topics));
       }
     }
   },
@@ -483,7 +486,7 @@ public enum Workloads {
   },
 
   STREAM(
-      "streams, one with a limit; readers at every node, which go on, back, or to the end",
+      "streams, one with a limit; all protocols; readers that go on, back, or to the end",
       EnumSet.of(Kind.SUBSCRIBE, Kind.READ)) {
     @Override
     void addClients(Workload workload) throws IOException {

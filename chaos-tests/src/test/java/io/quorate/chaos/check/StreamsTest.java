@@ -104,6 +104,12 @@ class StreamsTest {
   }
 
   @Test
+  void needsAConfirmForEachPublisher() {
+    assertThat(withEnd(stream().publish(0, 0).publishUnconfirmed(1, 0), 0, 0).verdict())
+        .isEqualTo(Verdict.UNKNOWN);
+  }
+
+  @Test
   void needsTheEnd() {
     TestHistory history = stream().publish(0, 0).subscribe(1, 0).read(1, 0, 0, 0);
     assertThat(history.judgedBy(new StreamChecker()).verdict()).isEqualTo(Verdict.UNKNOWN);
