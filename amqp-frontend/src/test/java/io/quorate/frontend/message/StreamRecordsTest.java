@@ -12,10 +12,12 @@ import io.quorate.raftqueue.api.BlockBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
@@ -118,6 +120,53 @@ class StreamRecordsTest {
       List<String> read = read(batch(compression, 2, two.size(), cut).concat(entry("end")), 0);
       assertThat(read.get(read.size() - 2)).startsWith("11 ");
       assertThat(read).last().isEqualTo("12 end");
+    }
+  }
+
+  /** A record that one protocol could not deliver would stop its readers for ever. */
+  @Test
+  void any_record_can_be_delivered_by_both_protocols() {
+    Map<String, Object> headers =
+        Map.of(
+            "x-death", List.of(Map.of("queue", "q", "count", 1L, "time", new Date(0))),
+            "x-table", Map.of("list", List.of(1, 2.5, "text", new byte[2])),
+            "CC", List.of("copy"),
+            "plain", true);
+    BasicProperties properties =
+        BasicProperties.builder()
+            .headers(headers)
+            .contentType("text/plain")
+            .messageId("urn:uuid:" + new UUID(1, 2))
+            .userId("guest")
+            .replyTo("replies")
+            .expiration("5")
+            .priority(1)
+            .timestamp(7L)
+            .type("order")
+            .build();
+    ByteArrayWriter out = new ByteArrayWriter();
+    StreamEntries.write(
+        out,
+        Message.newBuilder()
+            .setProperties(ByteString.copyFrom(ContentHeader.encode(properties)))
+            .build());
+    Random random = new Random(2);
+    for (int round = 0; round < 30_000; round++) {
+      byte[] entry = out.toByteArray();
+      for (int left = 1 + round % 2; left > 0; left--) {
+        entry[4 + random.nextInt(entry.length - 4)] = (byte) random.nextInt();
+      }
+      StreamRecords records = records(ByteString.copyFrom(entry));
+      assertThat(records.next()).isTrue();
+      Message message = records.message();
+      ByteString basic =
+          PropertyEncoder.withStreamOffset(BasicFormat.convert(message).getProperties(), 10);
+      assertThat(ContentHeader.of(0, basic.toByteArray()).properties().headers())
+          .containsEntry(StreamEntries.OFFSET, 10L);
+      ByteArrayWriter again = new ByteArrayWriter();
+      StreamEntries.write(again, StreamEntries.withOffset(message, 10));
+      ByteString delivered = ByteString.copyFrom(again.toByteArray()).substring(4);
+      assertThat(Amqp10Message.read(delivered).annotation(StreamEntries.OFFSET)).isEqualTo(10L);
     }
   }
 
