@@ -31,7 +31,7 @@ final class FieldTables {
   /** Deeper than this a table is refused: clients nest a handful, the reader's stack is finite. */
   static final int MAX_DEPTH = 64;
 
-  private static final long MAX_SECONDS = Long.MAX_VALUE / 1000;
+  static final long MAX_SECONDS = Long.MAX_VALUE / 1000;
 
   private final WireReader in;
   private int depth;

@@ -127,7 +127,8 @@ public final class FieldWriter {
       number(out, (Number) value);
     } else if (value instanceof Date) {
       out.putByte('T');
-      out.putLong(Math.floorDiv(((Date) value).getTime(), 1000L));
+      long seconds = Math.floorDiv(((Date) value).getTime(), 1000L);
+      out.putLong(Math.max(-FieldTables.MAX_SECONDS, seconds)); // no reader takes an earlier one
     } else if (value instanceof Map) {
       out.putByte('F');
       table(out, (Map<?, ?>) value, depth + 1);
