@@ -21,6 +21,7 @@ import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PublisherBudget;
@@ -85,6 +86,7 @@ final class StubbedConnection {
                 switch (method.getName()) {
                   case "vhost" -> new VhostDefinition("/", Map.of());
                   case "user" -> USER;
+                  case "membership" -> Membership.NONE;
                   case "accessVersion" -> 1L;
                   default -> ofCatalog.invoke(proxy, method, arguments);
                 });
