@@ -32,8 +32,9 @@ public interface Streams {
   CompletableFuture<StreamCursor> resolve(QueueRef stream, StreamStart start);
 
   /**
-   * Reads whole blocks, from any replica. A cursor before the first record continues there. To end
-   * a read that waits, cancel the future that this method has returned.
+   * Reads blocks from any replica; only a part of a large one if memory is short. A cursor before
+   * the first record continues there. To end a read that waits, cancel the future that this method
+   * has returned.
    */
   CompletableFuture<StreamRead> read(
       QueueRef stream, StreamCursor cursor, StreamRead.Options options);

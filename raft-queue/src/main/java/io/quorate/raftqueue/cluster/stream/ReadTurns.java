@@ -14,18 +14,15 @@ import java.util.function.IntFunction;
 /**
  * Bounds the memory of a node's reads from files and from other nodes. Few run at a time for each
  * replica. A result counts until its reader comes back with its cursor, or for some seconds: a
- * reader that is stalled for longer drops its blocks. Reads become smaller as the budget fills, and
- * then wait in turn. Thread-safe.
+ * reader that is stalled for longer drops its blocks. Each read gets an equal share, and waits in
+ * turn if the budget is used up all the same. Thread-safe.
  */
 final class ReadTurns {
   /** Also bounds what waits before the confirms on a link. */
   static final int READS_PER_NODE = 3;
 
   private static final int HELD_TICKS = 3;
-  private static final int MIN_READ_BYTES = 16 << 10;
-
-  /** A read gets at most this part of what is free. */
-  private static final int SHARE_DIVISOR = 32;
+  private static final int MIN_READ_BYTES = 4 << 10;
 
   private record Held(long bytes, long tick) {}
 
@@ -77,7 +74,7 @@ final class ReadTurns {
 
   private void run(Line line, Turn turn) {
     turn.read()
-        .apply((int) Math.max(MIN_READ_BYTES, (maxBytes - heldBytes) / SHARE_DIVISOR))
+        .apply(share())
         .whenComplete(
             (read, failure) -> {
               synchronized (this) {
@@ -95,6 +92,15 @@ final class ReadTurns {
                 turn.result().completeExceptionally(failure);
               }
             });
+  }
+
+  /** Half of it, since {@link BlockCutter} lets twice as much pass. */
+  private synchronized int share() {
+    long readers = held.size();
+    for (Line line : lines.values()) {
+      readers += line.waiting.size() + line.running;
+    }
+    return (int) Math.min(Query.MAX_BYTES, Math.max(MIN_READ_BYTES, maxBytes / readers / 2));
   }
 
   static long bytes(StreamRead read) {

@@ -174,10 +174,13 @@ public final class StreamReads {
           .take(
               source,
               bytes ->
-                  result.isDone()
-                      ? CompletableFuture.completedFuture(read)
-                      : node.readAt(source, stream.shard(), query.with(Purpose.FETCH, bytes)))
+                  result.isDone() ? CompletableFuture.completedFuture(read) : fetch(source, bytes))
           .whenComplete((fetched, failed) -> onRead(source, fetched, failed));
+    }
+
+    private CompletableFuture<StreamRead> fetch(int source, int bytes) {
+      return node.readAt(source, stream.shard(), query.with(Purpose.FETCH, bytes))
+          .thenApply(read -> BlockCutter.cut(read, query.cursor().offset(), bytes));
     }
 
     private boolean hasAdvanced(StreamRead read) {

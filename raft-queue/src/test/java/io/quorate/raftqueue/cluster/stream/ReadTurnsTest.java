@@ -9,8 +9,10 @@ import io.quorate.raftqueue.api.BlockBuilder;
 import io.quorate.raftqueue.api.StreamCursor;
 import io.quorate.raftqueue.api.StreamRead;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -41,7 +43,7 @@ class ReadTurnsTest {
               }));
     }
     assertThat(allowed).hasSize(8).isSortedAccordingTo((one, other) -> other - one);
-    assertThat(allowed.get(7)).isLessThan(allowed.get(0) / 4);
+    assertThat(allowed.get(7)).isLessThan(allowed.get(0));
 
     turns.release(StreamCursor.atOffset(1)); // of another reader
     assertThat(reads.get(8)).isNotDone();
@@ -53,6 +55,57 @@ class ReadTurnsTest {
       turns.tick();
     }
     assertThat(reads).allMatch(CompletableFuture::isDone);
+  }
+
+  /** Each has a record of a kibibyte in a block of a mebibyte, and never comes back. */
+  @Test
+  void fiveHundredStalledReadersKeepNobodyWaiting() {
+    BlockBuilder builder = new BlockBuilder(Block.Kind.MESSAGES, 0, 0);
+    for (int i = 0; i < 1_000; i++) {
+      builder.add(Message.newBuilder().setBody(ByteString.copyFrom(new byte[1_000])).build());
+    }
+    StreamRead whole =
+        new StreamRead(List.of(builder.build()), StreamCursor.atOffset(1_000), 0, 1_000);
+    CompletableFuture<StreamRead> disk = new CompletableFuture<>();
+    ArrayDeque<Runnable> started = new ArrayDeque<>();
+    ReadTurns small = new ReadTurns(26 << 20, started::add);
+    List<CompletableFuture<StreamRead>> reads = new ArrayList<>();
+    for (int i = 0; i < 500; i++) {
+      reads.add(small.take(1, bytes -> disk.thenApply(read -> BlockCutter.cut(read, 7, bytes))));
+    }
+    disk.complete(whole);
+    while (!started.isEmpty()) {
+      started.remove().run();
+    }
+    assertThat(reads).allMatch(CompletableFuture::isDone);
+  }
+
+  @Test
+  void thePartsOfABlockHaveEachRecordOnce() {
+    for (int seed = 0; seed < 200; seed++) {
+      Random random = new Random(seed);
+      BlockBuilder builder = new BlockBuilder(Block.Kind.MESSAGES, 100, 5);
+      for (int i = random.nextInt(40); i >= 0; i--) {
+        builder.add(
+            Message.newBuilder().setRoutingKey(i + "x".repeat(random.nextInt(200))).build());
+      }
+      Block block = builder.build();
+      long end = block.nextOffset();
+      StreamRead whole =
+          new StreamRead(List.of(block), new StreamCursor(end, 0, 777 + block.length()), 100, end);
+      long from = random.nextLong(100, end);
+      List<Message> got = new ArrayList<>();
+      for (long offset = from; offset < end; ) {
+        StreamRead read = BlockCutter.cut(whole, offset, random.nextInt(600));
+        Block part = read.blocks().get(0);
+        got.addAll(part.messages().subList((int) (offset - part.firstOffset()), part.records()));
+        offset = read.next().offset();
+        assertThat(offset).isEqualTo(part.nextOffset());
+        assertThat(part.timeMs()).isEqualTo(5);
+        assertThat(read.next().hint()).isEqualTo(offset == end ? whole.next().hint() : 777);
+      }
+      assertThat(got).isEqualTo(block.messages().subList((int) from - 100, block.records()));
+    }
   }
 
   @Test
