@@ -41,9 +41,8 @@ public class BridgeRate {
 
   public static void main(String[] ports) throws Exception {
     NodeLogging.configure("error", "", "");
-    Map<String, String> settings = Map.of("bridge.allow", "127.0.0.1");
-    try (QuorateBroker first = QuorateBroker.start(settings);
-        QuorateBroker second = QuorateBroker.start(settings)) {
+    try (QuorateBroker first = start("first");
+        QuorateBroker second = start("second")) {
       Broker from = Broker.of(first.amqpUri(), first.apiUri());
       Broker to = Broker.of(second.amqpUri(), second.apiUri());
       Broker rabbitMq =
@@ -68,12 +67,19 @@ public class BridgeRate {
         }
       }
       double direct = median(RATES.get("publisher"));
+      double theirs = rabbitMq == null ? Double.NaN : median(RATES.get("RabbitMQ's shovel"));
+      System.out.println("messages a second; ratio to the publisher; ratio to RabbitMQ's shovel");
       RATES.forEach(
           (name, rates) ->
               System.out.printf(
-                  "%-32s %8.0f/s %5.2f%n", name, median(rates), median(rates) / direct));
+                  "%-32s %8.0f/s %5.2f %5.2f%n",
+                  name, median(rates), median(rates) / direct, median(rates) / theirs));
     }
     System.exit(0);
+  }
+
+  private static QuorateBroker start(String name) {
+    return QuorateBroker.start(Map.of("cluster.name", name, "bridge.allow", "127.0.0.1"));
   }
 
   private static void note(String name, double rate) {
