@@ -254,6 +254,9 @@ public final class RemoteSource extends RemoteEnd implements Source {
               .setBody(UnsafeByteOperations.unsafeWrap(body))
               .build();
       Parcel parcel = new Parcel(envelope.getDeliveryTag(), message, envelope.isRedeliver(), null);
+      if (parcel.isRedelivered() && isExactlyOnce()) { // what the transit queue has counted
+        parcel.editHeaders(headers -> headers.remove("x-delivery-count"));
+      }
       unacked.add(parcel.tag());
       prefetch.largestBytes = Math.max(prefetch.largestBytes, parcel.bytes());
       addBytes(parcel.bytes());
