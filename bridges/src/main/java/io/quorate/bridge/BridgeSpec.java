@@ -32,7 +32,7 @@ public record BridgeSpec(
    * @param reconnectDelay zero: a failure ends the bridge
    * @param maxReconnectDelay the delay doubles up to it
    * @param isNumbered whether a transit queue may number the messages, so that a Quorate at the
-   *     other end takes each once. It takes up to 2,000 messages from the source in advance
+   *     other end takes each once. It takes up to 8,000 messages from the source in advance
    * @param rejectsInvalid whether a message that the destination can never take is rejected;
    *     otherwise it ends the bridge
    * @param limit the bridge finishes after so many messages, {@link #UNLIMITED} or {@link

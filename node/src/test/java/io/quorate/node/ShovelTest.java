@@ -311,10 +311,10 @@ class ShovelTest {
         route,
         "'src-exchange':'%s','src-exchange-key':'#','dest-exchange':'%s'".formatted(from, to));
     awaitState("running", "");
-    for (int i = 0; i < 6_000; i++) {
+    for (int i = 0; i < 24_000; i++) {
       source.basicPublish(from, i % 2 == 0 ? "even" : "odd", null, ("" + i / 2).getBytes(UTF_8));
     }
-    assertThat(receive(target, to, 3_000)).isEqualTo(numbers(3_000));
+    assertThat(receive(target, to, 12_000)).isEqualTo(numbers(12_000));
     api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
     awaitNoQueue(route, "shovel: " + name + " ");
   }

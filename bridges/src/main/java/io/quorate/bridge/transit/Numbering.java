@@ -11,14 +11,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Numbering {
 
+  /**
+   * The messages take turns among so many producers. Each then spans less than 2,000 numbers, so a
+   * queue that gets every second one has room for its ranges.
+   */
+  private static final int LANES = 5;
+
+  /** A destination that takes nothing draws only so many messages from their queue. */
+  private static final int FIRST_WINDOW = 2_000;
+
   private final String producer;
-  private long next = 1;
+  private long next = LANES;
 
   /** All messages below it have left the transit queue, so the destination may forget them. */
-  private long floor = 1;
+  private long floor = LANES;
 
   /** All messages below it are in the transit queue, have left it, or will never be there. */
-  private long settled = 1;
+  private long settled = LANES;
 
   public Numbering(String producer) {
     this.producer = producer;
@@ -26,11 +35,17 @@ public final class Numbering {
 
   /** How many numbers it can give now. */
   public long room() {
-    return floor + TransitQueue.WINDOW - next;
+    return Math.min(TransitQueue.WINDOW, FIRST_WINDOW + floor - LANES) - outstanding();
+  }
+
+  /** Numbers whose messages may still be in the queue. */
+  long outstanding() {
+    return next - floor;
   }
 
   public PublishOptions.Number next() {
-    return new PublishOptions.Number(producer, 0, next++, floor);
+    long number = next++;
+    return new PublishOptions.Number(producer + number % LANES, 0, number / LANES, floor / LANES);
   }
 
   /** No commit is under way. */
@@ -51,8 +66,8 @@ public final class Numbering {
       long settledBefore, boolean isEmpty, PublishOptions.@Nullable Number oldest) {
     if (isEmpty) {
       floor = Math.max(floor, settledBefore);
-    } else if (oldest != null && oldest.producer().equals(producer)) {
-      floor = Math.max(floor, oldest.sequence());
+    } else if (oldest != null && oldest.producer().startsWith(producer)) {
+      floor = Math.max(floor, oldest.sequence() * LANES); // at most its number
     }
   }
 }

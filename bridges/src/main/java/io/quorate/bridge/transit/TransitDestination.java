@@ -12,7 +12,6 @@ import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.TransitQueue;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class TransitDestination implements Destination {
 
   private static final PeekOptions OLDEST = new PeekOptions(PeekOptions.FRONT, false, 1, 0);
-  private static final long MIN_POLL_MICROS = 500;
+  private static final int POLL_FROM = 500;
+  private static final long MIN_POLL_MICROS = 1_000;
   private static final long MAX_POLL_MICROS = 200_000;
 
   private final Context context;
@@ -101,7 +101,7 @@ final class TransitDestination implements Destination {
 
   /** Only the queue knows what its consumer has acked, which can be in another cluster. */
   private void poll() {
-    if (isPolling || isClosed || numbering.room() > TransitQueue.WINDOW * 3 / 4) {
+    if (isPolling || isClosed || numbering.outstanding() < POLL_FROM) {
       return;
     }
     isPolling = true;
@@ -142,7 +142,7 @@ final class TransitDestination implements Destination {
             },
             pollMicros,
             TimeUnit.MICROSECONDS);
-    pollMicros = Math.min(MAX_POLL_MICROS, pollMicros + pollMicros / 2);
+    pollMicros = Math.min(MAX_POLL_MICROS, pollMicros + pollMicros / 4);
   }
 
   @Override

@@ -13,11 +13,8 @@ public final class TransitQueue {
   /** The argument that names the queue from which its messages come. */
   public static final String OF = "x-transit-of";
 
-  /**
-   * How far the numbers of its messages may be apart. A destination that gets every second message
-   * then has 1,000 ranges to remember, which is its limit.
-   */
-  public static final int WINDOW = 2_000;
+  /** How many messages it gets in advance: enough for each step of their way to be busy. */
+  public static final int WINDOW = 8_000;
 
   /** Leaves room for the messages of an earlier leader. */
   private static final long MAX_LENGTH = 2L * WINDOW;
