@@ -33,12 +33,10 @@ interface Link {
   error?: string
 }
 
-const State = ({ state, reason }: { state: string; reason?: string }) => (
-  <>
-    <span class={state === 'running' || state === 'paused' ? '' : 'warning'}>{state}</span>
-    {reason && <small class="reason">{reason}</small>}
-  </>
-)
+const State = ({ state }: { state: string }) => <span class={state === 'running' || state === 'paused' ? '' : 'warning'}>{state}</span>
+
+/** The first column has the most room, also on a narrow screen. */
+const Name = ({ name, reason }: { name: string; reason?: string }) => <>{name}{reason && <small class="reason">{reason}</small>}</>
 
 /** An address without a host is this cluster. */
 const End = ({ name, uri = '' }: { name?: string; uri?: string }) => (
@@ -119,11 +117,11 @@ function Shovels({ mayEdit }: { mayEdit: boolean }) {
         keyOf={(one) => one.vhost + '\n' + one.name}
         empty="None. A shovel takes messages from one queue or exchange to another, also in another broker."
         columns={[
-          { name: 'Name', cell: nameOf },
+          { name: 'Name', cell: (one) => <Name name={nameOf(one)} reason={one.reason} /> },
           { name: 'From', wide: true, cell: (one) => <End name={one.src_queue ?? one.src_exchange} uri={one.src_uri} /> },
           { name: 'To', wide: true, cell: (one) => <End name={one.dest_queue ?? one.dest_exchange} uri={one.dest_uri} /> },
           { name: 'Forwarded', number: true, wide: true, cell: (one) => count(one.forwarded ?? 0) },
-          { name: 'State', cell: (one) => <State state={one.blocked_status ?? one.state} reason={one.reason} /> },
+          { name: 'State', cell: (one) => <State state={one.blocked_status ?? one.state} /> },
           ...(mayEdit ? [{ name: '', cell: actions }] : []),
         ]}
       />
@@ -148,9 +146,9 @@ function Links() {
         keyOf={(one) => one.vhost + '\n' + one.id}
         empty="No links. A policy with federation-upstream links exchanges or queues to another broker."
         columns={[
-          { name: 'Here', cell: (one) => `${one.type} ${nameOf({ vhost: one.vhost, name: one.exchange ?? one.queue ?? '' })}` },
-          { name: 'Upstream', cell: (one) => <End name={one.upstream} uri={one.uri} /> },
-          { name: 'State', cell: (one) => <State state={one.status} reason={one.error} /> },
+          { name: 'Here', cell: (one) => <Name name={`${one.type} ${nameOf({ vhost: one.vhost, name: one.exchange ?? one.queue ?? '' })}`} reason={one.error} /> },
+          { name: 'Upstream', wide: true, cell: (one) => <End name={one.upstream} uri={one.uri} /> },
+          { name: 'State', cell: (one) => <State state={one.status} /> },
         ]}
       />
     </Section>
@@ -161,7 +159,7 @@ export function Bridges({ me }: { me: Me }) {
   return (
     <>
       <header><h1>Bridges</h1></header>
-      {hasTag(me, 'administrator') && <Migration />}
+      {hasTag(me, 'monitoring') && <Migration />}
       <Shovels mayEdit={hasTag(me, 'policymaker')} />
       <Links />
     </>

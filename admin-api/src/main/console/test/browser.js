@@ -204,13 +204,23 @@ await button('Move 1 message').click()
 await page.getByRole('link', { name: 'moved.to' }).click()
 await page.getByText('1 message waits').waitFor()
 await api('PUT', 'parameters/shovel/%2F/far', { value: { 'src-uri': 'amqp://', 'src-queue': 'moved.from', 'dest-uri': `amqp://app:secret@${new URL(address).host}` } })
+await api('PUT', 'parameters/federation-upstream/%2F/east', { value: { uri: `amqp://app:secret@${new URL(address).host}` } })
+await api('PUT', 'exchanges/%2F/moved.events', { type: 'topic' })
+await api('PUT', 'policies/%2F/linked', { pattern: '^moved', 'apply-to': 'exchanges', definition: { 'federation-upstream': 'east' } })
+// A real migration needs RabbitMQ. The fields are those of Migration in docs/openapi.json.
+const side = (messages) => ({ messages, consumers: 1, connections: 2 })
+const moving = { vhost: '/', name: 'moved.to', direction: 'pull', moved: 1200, rabbitmq: side(300), quorate: side(5) }
+const migration = { source: 'http://rabbit:15672', phase: 'running', started_at: Date.now(), read_at: Date.now(), problems: [], rabbitmq: side(300), quorate: side(5), queues: [moving], clients: ['app@10.0.0.9:40000'] }
+await page.route('**/api/migration', (route) => route.fulfill({ json: migration }))
 await open('Bridges')
+await page.getByRole('row', { name: 'moved.to to here 1,200 300 / 1 5 / 1' }).waitFor()
+await page.getByRole('row', { name: 'exchange moved.events' }).waitFor()
 await button('New shovel').click()
 await page.getByLabel('Name', { exact: true }).fill('back')
 await page.getByLabel('Settings').fill('src-uri = amqp://\nsrc-queue = moved.to\ndest-uri = amqp://\ndest-queue = moved.from')
 await button('Save').click()
 await page.getByRole('row', { name: 'back moved.to moved.from 1 running' }).waitFor()
-await page.getByText('bridge.allow').waitFor()
+await page.getByRole('table', { name: 'Shovels' }).getByText('bridge.allow').waitFor()
 await button('Pause back').click()
 await button('Resume back').waitFor()
 await check('bridges')
@@ -220,7 +230,11 @@ await button('Restart back').click()
 await button('Delete … back').click()
 await button('Delete').click()
 await button('Pause back').waitFor({ state: 'detached' })
-await api('DELETE', 'parameters/shovel/%2F/far')
+await page.unroute('**/api/migration')
+await page.getByRole('heading', { name: 'Migration' }).waitFor({ state: 'detached' })
+for (const one of ['parameters/shovel/%2F/far', 'policies/%2F/linked', 'parameters/federation-upstream/%2F/east', 'exchanges/%2F/moved.events']) {
+  await api('DELETE', one)
+}
 await Promise.all(['moved.from', 'moved.to'].map((name) => api('DELETE', `queues/%2F/${name}`)))
 
 // ---- the others

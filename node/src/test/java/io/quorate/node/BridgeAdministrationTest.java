@@ -227,4 +227,29 @@ class BridgeAdministrationTest {
         .doesNotContain(SECRET);
     api.succeed("DELETE", "parameters/shovel/fresh/good", "");
   }
+
+  @Test
+  void aLinkThatCannotConnectIsDown() throws Exception {
+    quorate.succeed("bridge set east --kind federation-upstream uri=" + remote);
+    api.succeed(
+        "PUT", "parameters/federation-upstream-set/%2F/far", "{'value': [{'upstream': 'east'}]}");
+    api.succeed("PUT", "exchanges/%2F/shared", "{'type': 'topic'}");
+    quorate.succeed("policy set link ^shared federation-upstream-set=far --apply-to exchanges");
+
+    String down = await("federation-links/state/down", "bridge.allow");
+
+    assertThat(down)
+        .contains("\"status\":\"error\"", "\"upstream\":\"east\"", "\"type\":\"exchange\"")
+        .contains("\"upstream_exchange\":\"shared\"")
+        .doesNotContain(SECRET);
+    String id = down.replaceFirst(".*\"id\":\"([^\"]+)\".*", "$1");
+    assertThat(api.status("DELETE", "federation-links/vhost/%2F/" + id + "/any/restart"))
+        .isEqualTo(204);
+    quorate.succeed("bridge restart east --kind federation-upstream");
+    quorate.succeed("bridge pause east --kind federation-upstream");
+    await("federation-links/%2F", "\"status\":\"paused\"");
+    assertThat(quorate.succeed("bridge list")).contains("federation-upstream east paused");
+    quorate.succeed("bridge delete east --kind federation-upstream");
+    await("federation-links", "[]");
+  }
 }

@@ -67,7 +67,7 @@ class ConsoleIT {
       result =
           NpmClient.install(SOURCES)
               .program("test/browser.js", cluster.apiUri(2))
-              .withTimeout(Duration.ofMinutes(3))
+              .withTimeout(Duration.ofMinutes(5))
               .runSuccessfully();
       assertThat(first.isOpen() || second.isOpen()).as("a task closes them").isFalse();
     } finally {
