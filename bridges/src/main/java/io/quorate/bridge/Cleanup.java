@@ -35,15 +35,39 @@ final class Cleanup {
 
   /** This node's catalog may be behind, and the bridge may have been defined again. */
   void start() {
-    if (leftovers() != null) {
-      context.then(context.broker().refreshCatalog(), refreshed -> remove(), this::onFailed);
+    if (leftovers(false) != null) {
+      context.then(
+          context.broker().refreshCatalog(), refreshed -> compareBrokers(), this::onFailed);
     }
   }
 
-  private Source.@Nullable Leftovers leftovers() {
+  /** A new address, as for TLS, often leads to the same broker, whose queue has the backlog. */
+  private void compareBrokers() {
+    BridgeSpec next = successor.get();
+    if (next == null || !next.source().differsInAddress(spec.source())) {
+      remove(false);
+      return;
+    }
+    context.then(
+        brokerName(spec).thenCombine(brokerName(next), String::equals),
+        this::remove,
+        this::onFailed);
+  }
+
+  private CompletableFuture<String> brokerName(BridgeSpec of) {
+    return context
+        .connections()
+        .call(
+            BridgeUri.anyOf(of.source().uris()),
+            connection -> String.valueOf(connection.getServerProperties().get("cluster_name")));
+  }
+
+  private Source.@Nullable Leftovers leftovers(boolean isSameBroker) {
     BridgeSpec next = successor.get();
     From source = spec.source();
-    if (next != null && next.source().isSameQueue(source)) {
+    if (next != null
+        && (next.source().isSameQueue(source)
+            || (isSameBroker && next.source().differsInAddress(source)))) {
       return source.binding() == null || Objects.equals(source.binding(), next.source().binding())
           ? null
           : Source.Leftovers.BINDING;
@@ -53,8 +77,8 @@ final class Cleanup {
         : null;
   }
 
-  private void remove() {
-    Source.Leftovers what = leftovers();
+  private void remove(boolean isSameBroker) {
+    Source.Leftovers what = leftovers(isSameBroker);
     if (what == null) {
       return;
     }

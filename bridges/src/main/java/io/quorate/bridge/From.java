@@ -36,6 +36,15 @@ public record From(
     return uris.get(0).isLocal();
   }
 
+  /** Whether both name the same queue if their different addresses lead to one broker. */
+  boolean differsInAddress(From other) {
+    return !isLocal()
+        && !other.isLocal()
+        && queue.equals(other.queue)
+        && uris.get(0).vhost().equals(other.uris.get(0).vhost())
+        && !isSameQueue(other);
+  }
+
   /** Whether both name the same queue, perhaps with other credentials. */
   public boolean isSameQueue(From other) {
     return queue.equals(other.queue)

@@ -334,6 +334,32 @@ class ShovelTest {
   }
 
   @Test
+  void anotherAddressOfTheSameSourceKeepsTheBacklog() throws Exception {
+    declare(Route.PULL, null, null);
+    source.exchangeDeclare(from, "fanout");
+    String keys =
+        "'src-uri':'%s','src-exchange':'"
+            + from
+            + "','dest-uri':'amqp://','dest-queue':'"
+            + to
+            + "'";
+    put(keys.formatted(uri(true)));
+    awaitState("running", "");
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitState("paused", "");
+    for (int i = 0; i < 100; i++) {
+      source.basicPublish(from, "", null, Integer.toString(i).getBytes(UTF_8));
+    }
+    source.waitForConfirmsOrDie(60_000);
+
+    put(keys.formatted(uri(true).replace("127.0.0.1", "localhost")));
+    awaitState("paused", "localhost");
+    api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
+
+    assertThat(receive(target, to, 100)).isEqualTo(numbers(100));
+  }
+
+  @Test
   void anInvalidMessageStopsTheShovelOrIsRejected() throws Exception {
     declare(Route.PUSH, Map.of("x-dead-letter-exchange", "amq.direct"), null);
     String dead = source.queueDeclare().getQueue();
