@@ -38,13 +38,16 @@ public final class Transits implements Planner {
   /** At most four bytes each, which leaves room for the suffixes in 255 bytes. */
   private static final int MAX_NAME_CHARACTERS = 56;
 
-  /** It begins like the source, so that a user's permissions for that mostly cover it. */
+  /**
+   * It begins like the source, so that a user's permissions for that mostly cover it. The name of
+   * the cluster tells apart those that pull; an own queue must be found again after a renaming.
+   */
   public static String name(Broker broker, BridgeSpec spec) {
     String source = spec.source().queue();
     byte[] whose =
         String.join(
                 "\n",
-                broker.clusterName(),
+                spec.source().isLocal() ? "" : broker.clusterName(),
                 spec.key().kind(),
                 spec.key().vhost(),
                 spec.key().name(),
