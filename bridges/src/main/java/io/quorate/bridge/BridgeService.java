@@ -164,7 +164,20 @@ public final class BridgeService implements Bridges, AutoCloseable {
           "invalid %s: a secret was hidden in this value; write it again".formatted(parameter));
     }
     planner.check(broker, parameter, user);
+    if (user != null && !user.tags().contains(UserDefinition.ADMINISTRATOR)) {
+      requireNoNewPasswordFile(parameter, existing);
+    }
     return parameter;
+  }
+
+  /** The broker at the other end gets the file, which could be any secret or a private key. */
+  private static void requireNoNewPasswordFile(
+      ParameterDefinition parameter, @Nullable ParameterDefinition existing) {
+    if (!Secrets.withPasswordFile(existing == null ? Map.of() : existing.value())
+        .containsAll(Secrets.withPasswordFile(parameter.value()))) {
+      throw new RefusedException(
+          Reason.ACCESS_REFUSED, "only an administrator may name a password_file in a URI");
+    }
   }
 
   private static RefusedException invalid(String text) {

@@ -1,10 +1,12 @@
 package io.quorate.bridge;
 
 import io.quorate.bridge.net.BridgeUri;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Hides the secrets in the value of a parameter, of whatever component. */
@@ -54,6 +56,22 @@ final class Secrets {
       }
     }
     return restored;
+  }
+
+  /** The URIs of a value that send the text of a file as their password. */
+  static Set<BridgeUri> withPasswordFile(Object value) {
+    Set<BridgeUri> found = new HashSet<>();
+    if (value instanceof Map<?, ?> map) {
+      map.forEach(
+          (key, inner) -> {
+            if (String.valueOf(key).endsWith("uri") && inner != null) {
+              List<?> texts = inner instanceof List<?> list ? list : List.of(inner);
+              texts.forEach(text -> found.add(BridgeUri.parse(String.valueOf(text))));
+            }
+          });
+    }
+    found.removeIf(uri -> uri.isHttp() || !uri.options().containsKey("password_file"));
+    return found;
   }
 
   static boolean hasPlaceholder(Object value) {

@@ -9,6 +9,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import io.quorate.raftqueue.api.TransitQueue;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -433,6 +434,59 @@ class ShovelTest {
     String address = uri.replace("HOST", "127.0.0.1:" + there.node(1).amqpPort());
     put("'src-uri':'amqp://','dest-uri':'amqp://%s',%s".formatted(address, queues()));
     awaitState(state, reason);
+  }
+
+  private ApiCalls policymaker(String pattern) throws Exception {
+    addUser(api, name, "policymaker", pattern);
+    return new ApiCalls(api.address(), name + ":" + PASSWORD);
+  }
+
+  @Test
+  void onlyAnAdministratorChoosesWhereAFileIsSent() throws Exception {
+    ApiCalls user = policymaker(".*");
+    String path = "parameters/shovel/%2F/" + name;
+    String value =
+        "{'value':{'src-uri':'amqp://','dest-uri':'amqp://mover@%s:%d?password_file=login',%s}}";
+    int port = there.node(1).amqpPort();
+    String first = value.formatted("127.0.0.1", port, queues());
+
+    assertThat(user.send("PUT", path, first).body()).contains("only an administrator");
+    api.succeed("PUT", path, first);
+    user.succeed("PUT", path, first);
+    assertThat(user.send("PUT", path, value.formatted("localhost", port, queues())).body())
+        .contains("only an administrator");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '"',
+      value = {
+        "'x-dead-letter-exchange':'amq.topic'; write access to exchange",
+        "'x-transit-of':'private','x-max-length':4000,'x-overflow':'reject-publish'; read access to"
+            + " queue"
+      })
+  void theQueueOfAnExchangeGetsNoArgumentsBeyondTheRightsOfItsUser(String arguments, String reason)
+      throws Exception {
+    String value =
+        "{'value':{'src-uri':'amqp://','src-exchange':'amq.fanout','src-queue-args':{%s},"
+            + "'dest-uri':'amqp://','dest-exchange':'amq.direct'}}";
+    policymaker("^amq.(fanout|direct)$")
+        .succeed("PUT", "parameters/shovel/%2F/" + name, value.formatted(arguments));
+    awaitState("terminated", reason);
+  }
+
+  @Test
+  void aTransitQueueLetsNoReaderWriteToItsSource() throws Exception {
+    declare(Route.LOCAL, null, null);
+    source.queueDeclare(name + "-own", true, false, false, TransitQueue.arguments(from));
+    ApiCalls user = policymaker(".*");
+    api.succeed(
+        "PUT", "permissions/%2F/" + name, "{'configure':'-own$','write':'-own$','read':'.*'}");
+
+    assertThat(user.send("POST", "bindings/%2F/e/amq.fanout/q/" + name + "-own", "{}").body())
+        .contains("write access to queue")
+        .contains(from);
   }
 
   @Test

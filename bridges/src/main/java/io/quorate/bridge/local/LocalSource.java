@@ -124,6 +124,7 @@ public final class LocalSource implements Source {
       end.access().readQueue(from.queue());
     } else {
       end.access().subscribe(binding.exchange(), binding.routingKey());
+      end.access().declareOwnQueue(Objects.requireNonNullElse(from.queueArguments(), Map.of()));
     }
   }
 

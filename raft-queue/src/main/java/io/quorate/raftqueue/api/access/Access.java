@@ -123,15 +123,27 @@ public final class Access {
       // It would be exempt from policies and limits.
       throw refused("declaration of the broker's own queue '" + queue + "'");
     }
-    String source = TransitQueue.source(arguments);
-    if (source != null) {
-      requireQueue(Right.READ, source);
-    }
+    requireTransitSource(arguments);
     if (arguments.get("x-dead-letter-exchange") instanceof String deadLetters
         && (existing == null
             || !deadLetters.equals(existing.arguments().get("x-dead-letter-exchange")))) {
       requireQueue(Right.READ, queue);
       requireExchange(Right.WRITE, deadLetters);
+    }
+  }
+
+  /** For a queue that the broker declares for the user: only its arguments need rights. */
+  public void declareOwnQueue(Map<String, ?> arguments) {
+    requireTransitSource(arguments);
+    if (arguments.get("x-dead-letter-exchange") instanceof String deadLetters) {
+      requireExchange(Right.WRITE, deadLetters);
+    }
+  }
+
+  private void requireTransitSource(Map<String, ?> arguments) {
+    String source = TransitQueue.source(arguments);
+    if (source != null) {
+      requireQueue(Right.READ, source);
     }
   }
 
@@ -146,6 +158,7 @@ public final class Access {
 
   public void bindQueue(String queue, String exchange, String routingKey) {
     requireQueue(Right.WRITE, queue);
+    requireQueue(Right.WRITE, sourceOf(queue)); // a transit queue returns its messages there
     subscribe(exchange, routingKey);
   }
 
