@@ -23,6 +23,7 @@ public final class Parcel {
   private Message message;
   private boolean isAcked;
   private int requeues;
+  private long queueId;
 
   /** Its place among the deliveries of its {@link Transfer}. */
   long order;
@@ -55,6 +56,15 @@ public final class Parcel {
 
   public void setRequeues(int count) {
     requeues = count;
+  }
+
+  /** Of the local queue or stream that has delivered it. */
+  public long queueId() {
+    return queueId;
+  }
+
+  public void setQueueId(long id) {
+    queueId = id;
   }
 
   public @Nullable ConsumerHandle consumer() {

@@ -190,6 +190,20 @@ class WebhookTest {
   }
 
   @Test
+  void postsTheRecordsOfAStreamAndRetriesThem() throws Exception {
+    receive((request, exchange) -> requestsOf(request.body).size() < 2 ? 500 : 200);
+    hook(
+        Map.of("x-queue-type", "stream"),
+        "'src-consumer-args':{'x-stream-offset':'first'},'dest-retry':[0.05]");
+    publish(new BasicProperties(), "a", "b");
+    awaitForwarded(2);
+
+    assertThat(requests).hasSize(4);
+    assertThat(requests.stream().map(one -> one.headers.getFirst("webhook-id")).distinct())
+        .hasSize(2);
+  }
+
+  @Test
   void retriesAfterEachDelayAndThenMakesADeadLetter() throws Exception {
     receive(
         (request, exchange) -> {

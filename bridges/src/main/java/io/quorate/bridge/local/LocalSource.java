@@ -293,6 +293,7 @@ public final class LocalSource implements Source {
                 one.getRedelivered(),
                 of.isStream() ? null : handle);
         parcel.setRequeues(one.getDeliveryCount());
+        parcel.setQueueId(of.ref().id());
         if (!of.isStream()) { // a stream repeats what is not acked by itself
           unreleased.add(parcel);
         }
@@ -338,14 +339,6 @@ public final class LocalSource implements Source {
 
   @Override
   public void postpone(Parcel parcel, Duration delay) {
-    StreamFeed stream = feed;
-    if (stream != null) {
-      forgetInStream(List.of(parcel));
-      context
-          .loop()
-          .schedule(() -> stream.requeue(parcel.tag()), delay.toMillis(), TimeUnit.MILLISECONDS);
-      return;
-    }
     Feedback feedback = Broker.FAILED.toBuilder().setDelayMs(delay.toMillis()).build();
     release(
         List.of(parcel),

@@ -5,12 +5,10 @@ import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.bridge.Parcel;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueRef;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -45,11 +43,11 @@ record Post(String id, Map<String, String> headers, ByteString body) {
    * and after {@code cluster.lost}, which removes nodes a moment later.
    */
   private static String id(Parcel parcel, Membership cluster, ByteString body) {
-    QueueRef queue = Objects.requireNonNull(parcel.consumer(), "the source is local").queue();
     int removed = cluster.nodes().size() - cluster.present().size();
     String origin =
         "%s %d %d %d %d"
-            .formatted(cluster.clusterId(), removed, queue.id(), parcel.tag(), body.hashCode());
+            .formatted(
+                cluster.clusterId(), removed, parcel.queueId(), parcel.tag(), body.hashCode());
     return "msg_" + UUID.nameUUIDFromBytes(origin.getBytes(StandardCharsets.UTF_8));
   }
 

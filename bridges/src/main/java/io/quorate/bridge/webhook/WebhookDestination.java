@@ -151,10 +151,13 @@ final class WebhookDestination implements Destination {
     QueueSettings rules = rulesOf(job.parcel);
     if (rules.deadLetterExchange() != null && job.attempts > webhook.retries().size()) {
       end(job).onGivenUp(job.parcel, reason);
-    } else if (job.group == 0 && job.parcel.requeues() < rules.deliveryLimit() - 1) {
+    } else if (job.group == 0
+        && job.parcel.consumer() != null
+        && job.parcel.requeues() < rules.deliveryLimit() - 1) {
       end(job).onPostponed(job.parcel, delay, reason);
     } else {
       // A requeue would let its group overtake it, or bring it to the queue's delivery limit.
+      // A stream would not count the attempt.
       job.isBusy = true;
       later(delay, () -> job.isBusy = false);
     }
@@ -162,7 +165,7 @@ final class WebhookDestination implements Destination {
 
   private QueueSettings rulesOf(Parcel parcel) {
     Catalog catalog = context.broker().catalog();
-    QueueDefinition queue = catalog.queue(Objects.requireNonNull(parcel.consumer()).queue().id());
+    QueueDefinition queue = catalog.queue(parcel.queueId());
     return queue == null ? QueueSettings.NONE : catalog.settings(queue);
   }
 
