@@ -463,7 +463,9 @@ class ShovelTest {
       quoteCharacter = '"',
       value = {
         "'x-dead-letter-exchange':'amq.topic'; write access to exchange",
-        "'x-transit-of':'private','x-max-length':4000,'x-overflow':'reject-publish'; read access to"
+        "'x-transit-of':'private','x-max-length':"
+            + 2 * TransitQueue.WINDOW
+            + ",'x-overflow':'reject-publish'; read access to"
             + " queue"
       })
   void theQueueOfAnExchangeGetsNoArgumentsBeyondTheRightsOfItsUser(String arguments, String reason)
