@@ -227,6 +227,7 @@ final class ChunkSender {
   }
 
   /** Other input goes on meanwhile. The answer counts for nothing after {@link #stop}. */
+  @SuppressWarnings("ReferenceEquality") // this very request
   private <T> void await(CompletableFuture<T> answer, Consumer<T> then, Runnable again) {
     pending = answer;
     connection
@@ -234,7 +235,7 @@ final class ChunkSender {
         .post(
             answer,
             (value, error) -> {
-              if (!answer.equals(pending)) {
+              if (answer != pending) {
                 return;
               }
               pending = null;

@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.GroupMember;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Permissions;
@@ -57,6 +58,9 @@ final class StubbedStreamBroker {
   /** Readers and members that have not left. */
   int consumers;
 
+  /** Of any name and password: a token. */
+  Login login = new Login(USER, Login.NEVER - 1);
+
   int stepsDown;
   long appends;
 
@@ -70,6 +74,7 @@ final class StubbedStreamBroker {
               switch (method.getName()) {
                 case "vhost" -> arguments[0].equals("/") ? VHOST : null;
                 case "user" -> USER;
+                case "membership" -> Membership.NONE;
                 case "accessVersion" -> 1L;
                 case "queue" -> arguments.length == 1 || arguments[1].equals("s") ? STREAM : null;
                 case "exchange" -> arguments[1].equals("x") ? EXCHANGE : null;
@@ -128,7 +133,7 @@ final class StubbedStreamBroker {
                 case "messageCounts" -> counts;
                 case "isWritable" -> true;
                 case "placeQueue", "localShard" -> 0;
-                case "authenticate" -> completedFuture(new Login(USER, Login.NEVER));
+                case "authenticate" -> completedFuture(login);
                 case "refreshCatalog" -> completedFuture(null);
                 case "consume" -> accept(reader);
                 case "changeCatalog", "delete" ->

@@ -5,8 +5,14 @@ import static io.quorate.streams.Frames.frame;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.GroupMember;
+import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,6 +88,20 @@ class SubscriberTest {
       assertThat(client.tick()).isEmpty();
     }
     assertThat(offsets(client.send(frame(9, 1, ONE, (short) 9)))).containsExactly(2L, 3L);
+  }
+
+  @Test
+  void a_new_token_without_the_right_ends_the_subscription() {
+    NamePattern none = NamePattern.of("^$");
+    Permissions writing = new Permissions(none, NamePattern.ALL, none, Map.of());
+    broker.login =
+        new Login(
+            new UserDefinition("user", null, Set.of(), Map.of("/", writing), Map.of(), 1),
+            Login.NEVER - 2);
+    List<ByteBuffer> frames = client.send(frame(19, 1, 7, "PLAIN", Frames.plainLogin("", "new")));
+    assertThat(keys(frames)).containsExactly((short) 0x8013, (short) 16);
+    assertThat(frames.get(0).getShort(8)).as("accepted").isEqualTo((short) 1);
+    assertThat(broker.consumers).isZero();
   }
 
   @Test

@@ -10,6 +10,8 @@ import com.rabbitmq.client.DefaultSaslConfig;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
 import io.quorate.raftqueue.api.system.FreePort;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -19,6 +21,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -31,7 +34,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.SocketFactory;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
@@ -144,6 +149,52 @@ class TlsTest {
       mqtt.getOutputStream().write(RabbitMqServiceTest.mqttConnect());
       assertThat(mqtt.getInputStream().readNBytes(4)).containsExactly(0x20, 2, 0, 0);
     }
+  }
+
+  @Test
+  void streamClientsAreToldTheNameAndThePortThatTheyReached() throws Exception {
+    int plainPort = FreePort.reserve();
+    int tlsPort = FreePort.reserve();
+    node.close();
+    startNode(
+        Map.of(
+            "QUORATE_AMQP_PLAIN", "false",
+            "QUORATE_STREAM_PORT", "" + plainPort,
+            "QUORATE_STREAM_TLS_PORT", "" + tlsPort));
+    try (SSLSocket socket =
+        (SSLSocket) context(guest).getSocketFactory().createSocket("127.0.0.1", tlsPort)) {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setServerNames(List.of(new SNIHostName("streams.example")));
+      socket.setSSLParameters(parameters);
+      assertThat(openStreams(socket, "EXTERNAL", "")).contains("streams.example", "" + tlsPort);
+    }
+    try (Socket socket = new Socket("127.0.0.1", plainPort)) {
+      assertThat(openStreams(socket, "PLAIN", "\0guest\0guest"))
+          .contains("127.0.0.1", "" + plainPort);
+    }
+    try (Socket amqp = new Socket("127.0.0.1", plainPort)) {
+      amqp.getOutputStream().write(new byte[] {'A', 'M', 'Q', 'P', 0, 0, 9, 1});
+      assertThat(amqp.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  /** Sends PeerProperties, SaslAuthenticate and Open. Returns the response to Open as text. */
+  private static String openStreams(Socket socket, String mechanism, String login)
+      throws IOException {
+    socket.setSoTimeout(60_000);
+    DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+    out.write(HexFormat.of().parseHex("0000000c001100010000000100000000"));
+    out.writeInt(14 + mechanism.length() + login.length());
+    out.write(HexFormat.of().parseHex("0013000100000002"));
+    out.writeUTF(mechanism);
+    out.writeInt(login.length());
+    out.writeBytes(login);
+    out.write(HexFormat.of().parseHex("0000000b001500010000000300012f"));
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    for (int i = 0; i < 3; i++) { // two responses, and Tune
+      in.skipNBytes(in.readInt());
+    }
+    return new String(in.readNBytes(in.readInt()), StandardCharsets.ISO_8859_1);
   }
 
   private Path file(String name) {
