@@ -505,7 +505,8 @@ final class StreamLogAppender extends LogAppenderBase
     if (requested > matched) {
       return getNextIndexForInconsistency(first, requested);
     }
-    if (!lostEntriesLogged) {
+    // A follower also refuses entries that it has committed, and then asks for a later one.
+    if (!lostEntriesLogged && (first < 0 || requested <= first)) {
       lostEntriesLogged = true;
       LOG.warn(
           "{}: the follower lost acknowledged entries {} to {}, sending them again",
