@@ -19,6 +19,7 @@ import io.quorate.raftqueue.api.StreamFilter;
 import io.quorate.raftqueue.api.StreamRead;
 import io.quorate.raftqueue.api.Streams;
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -476,6 +477,28 @@ class StreamFilesTest {
     int joined = cluster.join();
     awaitCurrent(joined);
     assertSameFiles(joined, 1);
+  }
+
+  @Test
+  void aStandbyCopiesTheStreamAndHasItAfterItsPromotion() throws Exception {
+    start(nodes(1).encrypted());
+    publish(1, SEGMENT + 10, LARGE);
+    awaitPurgedLogs(1);
+    int standby = cluster.joinAsStandby("127.0.0.1", FreePort.reserve());
+    assertSameFiles(standby, 1);
+    publish(1, 10, 100);
+    assertSameFiles(standby, 1);
+    MembershipTest.awaitRest(cluster, 1);
+    await(
+        () ->
+            cluster.member(standby).groups.size() == 3
+                && cluster.member(standby).groups.values().stream()
+                    .allMatch(group -> group.listeners().contains(standby)));
+
+    List.of(1, standby).forEach(cluster::stop);
+    cluster.lose(1);
+    cluster.start(standby);
+    assertHasAll(standby, 0);
   }
 
   @Test
