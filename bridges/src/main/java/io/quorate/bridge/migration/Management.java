@@ -157,7 +157,14 @@ final class Management implements AutoCloseable {
       if (api.isEncrypted()) {
         options.setSsl(true).setVerifyHost(true).setSslEngineOptions(new Keys(network.tls(api)));
       }
-      client = network.vertx().createHttpClient(options);
+      client =
+          network
+              .vertx()
+              .httpClientBuilder()
+              .with(options)
+              // A request reports its failure, and that of an idle connection is no error.
+              .withConnectHandler(connection -> connection.exceptionHandler(e -> {}))
+              .build();
       clients.put(api, client);
     }
     return client;

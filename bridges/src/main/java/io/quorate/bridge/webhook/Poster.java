@@ -66,7 +66,13 @@ final class Poster {
               ClientTls.trust(network.file("dest-cacertfile", webhook.authorities()))));
     }
     this.client =
-        vertx.createHttpClient(options, new PoolOptions().setHttp1MaxSize(Webhook.MAX_WINDOW));
+        vertx
+            .httpClientBuilder()
+            .with(options)
+            .with(new PoolOptions().setHttp1MaxSize(Webhook.MAX_WINDOW))
+            // A request reports its failure, and that of an idle connection is no error.
+            .withConnectHandler(connection -> connection.exceptionHandler(e -> {}))
+            .build();
   }
 
   private static Signer signer(Network network, Webhook webhook) throws IOException {
