@@ -183,7 +183,9 @@ class DocumentsTest {
   private static String problem(List<String> words) {
     StringWriter out = new StringWriter();
     Quorate.run(
-        Stream.concat(words.stream(), Stream.of("--watch=0")).toArray(String[]::new),
+        Stream.concat(
+                words.stream().filter(word -> !word.equals("--watch")), Stream.of("--watch=0"))
+            .toArray(String[]::new),
         new PrintWriter(out),
         new PrintWriter(out),
         Map.of());
