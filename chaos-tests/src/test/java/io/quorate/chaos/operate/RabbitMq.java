@@ -101,13 +101,32 @@ public final class RabbitMq implements AutoCloseable {
           home.resolve("plugins"),
           "[rabbitmq_management,rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_shovel_management,rabbitmq_federation,rabbitmq_federation_management].\n");
       broker.run("epmd", "-address", "127.0.0.1", "-port", Integer.toString(broker.epmdPort));
-      broker.run(Files.exists(DEBIAN) ? DEBIAN.toString() : "rabbitmq-server");
-      Await.until("RabbitMQ replies", Duration.ofSeconds(90), broker::isServing);
+      broker.runServer();
       return broker;
     } catch (IOException | RuntimeException | AssertionError e) {
       broker.close();
       throw e;
     }
+  }
+
+  private void runServer() throws IOException {
+    run(Files.exists(DEBIAN) ? DEBIAN.toString() : "rabbitmq-server");
+    Await.until("RabbitMQ replies", Duration.ofSeconds(240), this::isServing);
+  }
+
+  /** Ends the broker with SIGKILL, and starts it with the same data and ports. */
+  void killAndRestart() throws IOException {
+    Process server = processes.pop();
+    List<ProcessHandle> all =
+        Stream.concat(Stream.of(server.toHandle()), server.descendants()).toList();
+    all.forEach(ProcessHandle::destroyForcibly);
+    server.onExit().join();
+    // An orphan that nobody reaps still counts as alive, but it has no command any more.
+    Await.until(
+        "RabbitMQ has ended",
+        Duration.ofSeconds(60),
+        () -> all.stream().allMatch(process -> process.info().command().isEmpty()));
+    runServer();
   }
 
   private void run(String... command) throws IOException {
