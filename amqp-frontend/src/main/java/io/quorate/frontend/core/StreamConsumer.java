@@ -27,6 +27,9 @@ final class StreamConsumer implements ConsumerHandle {
   /** A selector may pass over many records: then the thread's other connections have their turn. */
   private static final int RECORDS_IN_A_TURN = 1_024;
 
+  /** What counts as one more of them. */
+  private static final int UNPACKED_BYTES_OF_A_RECORD = 1 << 10;
+
   // A slow consumer holds what it has read, so the size of a read follows its credit.
   private static final int MIN_READ_BYTES = 64 << 10;
   private static final int MAX_READ_BYTES = 1 << 20;
@@ -218,13 +221,14 @@ final class StreamConsumer implements ConsumerHandle {
   private List<Delivery> take() {
     List<Delivery> deliveries = new ArrayList<>();
     StreamRecords record;
-    int left = RECORDS_IN_A_TURN;
+    long left = RECORDS_IN_A_TURN;
     while (hasRoom() && (record = reader.next(progress.wanted())) != null) {
       boolean isRedelivered = record.offset() < progress.next();
       if (progress.reach(record.offset())) {
         offer(record, isRedelivered, deliveries);
       }
-      if (--left == 0) {
+      left -= 1 + record.unpackedBytes() / UNPACKED_BYTES_OF_A_RECORD;
+      if (left <= 0) {
         requestTurn();
         break;
       }

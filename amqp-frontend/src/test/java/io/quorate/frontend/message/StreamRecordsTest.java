@@ -3,6 +3,7 @@ package io.quorate.frontend.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.frontend.wire.ByteArrayWriter;
@@ -10,8 +11,10 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Block;
 import io.quorate.raftqueue.api.BlockBuilder;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
@@ -80,6 +83,22 @@ class StreamRecordsTest {
             .concat(entry("d"));
     assertThat(read(data, 0)).containsExactly("10 a", "11 b", "12 c", "13 b", "14 c", "15 d");
     assertThat(read(data, 14)).containsExactly("14 c", "15 d");
+  }
+
+  /** Each consumer would hold a copy, a thousand times as large as what it has read. */
+  @Test
+  void a_large_sub_batch_is_not_unpacked_as_a_whole() throws Exception {
+    ByteString one = sized(ByteString.copyFrom(new byte[15_000]));
+    ByteString all = ByteString.copyFrom(Collections.nCopies(1_000, one)).concat(entry("last"));
+    ByteString data = batch(GZIP, 1_001, all.size(), gzip(all));
+    assertThat(read(data, 1_010)).containsExactly("1010 last");
+
+    StreamRecords records = records(data);
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    assertThat(records.next()).isTrue();
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(1 << 20);
+    assertThat(records.offset()).isEqualTo(10);
   }
 
   @Test
