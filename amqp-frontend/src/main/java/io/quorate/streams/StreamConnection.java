@@ -181,6 +181,9 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
     if (!endpoint.isOpen() && !handshake.allows(command)) {
       throw FrameException.unknown("%s is not expected at this step of the handshake", command);
     }
+    if (command != Command.PUBLISH && command != Command.CREDIT) {
+      publishers.flush();
+    }
     switch (command) {
       case PUBLISH -> publishers.publish(in, version);
       case CREDIT -> subscriptions.onCredit(in.uint8(), in.uint16());
@@ -191,7 +194,6 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
         // the socket has noted it
       }
       default -> {
-        publishers.flush();
         Request request = new Request(this, command, in.int32());
         try {
           onRequest(request, in);

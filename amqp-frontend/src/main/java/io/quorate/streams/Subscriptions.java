@@ -32,6 +32,10 @@ final class Subscriptions {
 
   private static final int MAX_READ_BYTES = 1 << 20;
 
+  // A subscription keeps its properties, and sends its filter to other nodes with each read.
+  private static final int MAX_PROPERTIES = 1_024;
+  private static final int MAX_PROPERTY_BYTES = 64 << 10;
+
   /** The type of an offset specification that leaves the choice to the subscription. */
   private static final int NO_START = 0;
 
@@ -57,7 +61,7 @@ final class Subscriptions {
     String streamName = in.text();
     StreamStart start = Offsets.readStart(in);
     int credit = in.uint16();
-    Map<String, String> properties = in.properties();
+    Map<String, String> properties = readProperties(in);
     CompletableFuture<QueueDefinition> found = connection.readableStream(streamName);
     String name = StreamConnection.requireName(properties.getOrDefault("name", ""));
     boolean isInGroup = "true".equals(properties.get("single-active-consumer"));
@@ -85,6 +89,19 @@ final class Subscriptions {
               },
               () -> remove(subscriber));
         });
+  }
+
+  private static Map<String, String> readProperties(FieldReader in) {
+    if (in.remaining() <= MAX_PROPERTY_BYTES) {
+      Map<String, String> properties = in.properties();
+      if (properties.size() <= MAX_PROPERTIES) {
+        return properties;
+      }
+    }
+    throw new RefusedException(
+        RefusedException.Reason.PRECONDITION_FAILED,
+        "too many properties and filter values: expected at most %d, in %d bytes"
+            .formatted(MAX_PROPERTIES, MAX_PROPERTY_BYTES));
   }
 
   void unsubscribe(Request request, int id) {

@@ -63,6 +63,7 @@ final class StubbedStreamBroker {
 
   int stepsDown;
   long appends;
+  long appendsBeforeOffset;
 
   private @Nullable Block last;
   private long endOffset;
@@ -111,6 +112,7 @@ final class StubbedStreamBroker {
                 case "storedOffset" -> completedFuture(OptionalLong.empty());
                 case "stats" -> completedFuture(new StreamStats(0, endOffset, 0, 0, 1, 0, 0));
                 case "storeOffset" -> {
+                  appendsBeforeOffset = appends;
                   ((Completion) arguments[4]).done(Outcome.ACCEPTED);
                   yield null;
                 }

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -102,6 +103,34 @@ class SubscriberTest {
     assertThat(keys(frames)).containsExactly((short) 0x8013, (short) 16);
     assertThat(frames.get(0).getShort(8)).as("accepted").isEqualTo((short) 1);
     assertThat(broker.consumers).isZero();
+  }
+
+  @Test
+  void an_offset_is_stored_after_the_entries_that_came_before_it() {
+    long before = broker.appends;
+    client.send(
+        Frames.fields(
+            new Frames.Raw(frame(2, 1, ONE, List.of(entry(9, "result")))),
+            new Frames.Raw(frame(10, 1, "name", "s", 1L))));
+    assertThat(broker.appendsBeforeOffset).isEqualTo(before + 1);
+  }
+
+  @Test
+  void the_properties_of_a_subscription_are_bounded() {
+    client.tune(1 << 20, 0, 0);
+    assertThat(subscribe(2, 1_025, "red")).isEqualTo((short) 17);
+    assertThat(subscribe(2, 3, "x".repeat(30_000))).isEqualTo((short) 17);
+    assertThat(subscribe(2, 1_024, "red")).isEqualTo((short) 1);
+  }
+
+  /** Returns the code of the response. */
+  private short subscribe(int id, int filters, String value) {
+    Map<String, String> properties = new HashMap<>();
+    IntStream.range(0, filters).forEach(i -> properties.put("filter." + i, value));
+    return client
+        .send(frame(7, 1, 9, (byte) id, "s", (short) 1, (short) 0, properties))
+        .get(0)
+        .getShort(8);
   }
 
   @Test
