@@ -1,9 +1,12 @@
 package io.quorate.bridge;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.RemoteSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -23,14 +26,18 @@ final class Cleanup {
   private final Context context;
   private final BridgeSpec spec;
   private final Hooks hooks;
-  private final Supplier<@Nullable BridgeSpec> successor;
+  private final Supplier<Map<BridgeSpec.Key, BridgeSpec>> planned;
   private int attempts;
 
-  Cleanup(Context context, BridgeSpec spec, Hooks hooks, Supplier<@Nullable BridgeSpec> successor) {
+  Cleanup(
+      Context context,
+      BridgeSpec spec,
+      Hooks hooks,
+      Supplier<Map<BridgeSpec.Key, BridgeSpec>> planned) {
     this.context = context;
     this.spec = spec;
     this.hooks = hooks;
-    this.successor = successor;
+    this.planned = planned;
   }
 
   /** This node's catalog may be behind, and the bridge may have been defined again. */
@@ -43,15 +50,16 @@ final class Cleanup {
 
   /** A new address, as for TLS, often leads to the same broker, whose queue has the backlog. */
   private void compareBrokers() {
-    BridgeSpec next = successor.get();
+    BridgeSpec next = planned.get().get(spec.key());
     if (next == null || !next.source().differsInAddress(spec.source())) {
       remove(false);
       return;
     }
-    context.then(
-        brokerName(spec).thenCombine(brokerName(next), String::equals),
-        this::remove,
-        this::onFailed);
+    context.then(isSameBroker(next), this::remove, this::onFailed);
+  }
+
+  private CompletableFuture<Boolean> isSameBroker(BridgeSpec other) {
+    return brokerName(spec).thenCombine(brokerName(other), String::equals);
   }
 
   private CompletableFuture<String> brokerName(BridgeSpec of) {
@@ -63,7 +71,7 @@ final class Cleanup {
   }
 
   private Source.@Nullable Leftovers leftovers(boolean isSameBroker) {
-    BridgeSpec next = successor.get();
+    BridgeSpec next = planned.get().get(spec.key());
     From source = spec.source();
     if (next != null
         && (next.source().isSameQueue(source)
@@ -93,11 +101,34 @@ final class Cleanup {
             : spec.source().uris();
     if (what == Source.Leftovers.ALL && hooks.cleansUp()) {
       ofHooks =
-          uris.get(0).isLocal()
-              ? hooks.onRemovedLocally()
-              : context.connections().run(BridgeUri.anyOf(uris), hooks::onRemoved);
+          isQueueShared()
+              .thenCompose(isShared -> isShared ? completedFuture(null) : removeOfHooks(uris));
     }
     context.then(CompletableFuture.allOf(ofSource, ofHooks), done -> {}, this::onFailed);
+  }
+
+  private CompletableFuture<Void> removeOfHooks(List<BridgeUri> uris) {
+    CompletableFuture<?> removed =
+        uris.get(0).isLocal()
+            ? hooks.onRemovedLocally()
+            : context.connections().run(BridgeUri.anyOf(uris), hooks::onRemoved);
+    return removed.thenAccept(done -> {});
+  }
+
+  /** A link to the same broker under another upstream's name goes on with this one's backlog. */
+  private CompletableFuture<Boolean> isQueueShared() {
+    CompletableFuture<Boolean> isShared = completedFuture(false);
+    for (BridgeSpec other : planned.get().values()) {
+      if (!other.key().kind().equals(spec.key().kind())) {
+        continue;
+      }
+      if (other.source().isSameQueue(spec.source())) {
+        return completedFuture(true);
+      } else if (other.source().differsInAddress(spec.source())) {
+        isShared = isShared.thenCombine(isSameBroker(other), Boolean::logicalOr);
+      }
+    }
+    return isShared;
   }
 
   private void onFailed(String reason) {

@@ -24,7 +24,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -168,16 +167,16 @@ final class Runner implements AutoCloseable {
             () -> {
               runs.remove(key);
               running = runs.size();
-              new Cleanup(context, run.spec, run.hooks, () -> planned(key)).start();
+              new Cleanup(context, run.spec, run.hooks, this::planned).start();
               startIfOwn(key);
             });
   }
 
-  private @Nullable BridgeSpec planned(Key key) {
+  private Map<Key, BridgeSpec> planned() {
     if (isStale.get()) {
       reconcile();
     }
-    return specs.get(key);
+    return specs;
   }
 
   private boolean restartHere(Key key) {

@@ -91,6 +91,32 @@ class FederationIT {
     }
   }
 
+  @Test
+  void theBacklogOutlastsANewNameOfItsUpstream() throws Exception {
+    Channel source = open(rabbit, "renamed");
+    Channel channel = open(quorate, "renamed-down");
+    channel.exchangeDeclare("news", "topic", true);
+    BlockingQueue<Delivery> got = subscribe(channel, "news", "#");
+    String uri = rabbit.uri("renamed");
+    federate(quorate, "renamed-down", "exchanges", "'federation-upstream':'origin'", uri, "");
+    awaitKeys(rabbit, "exchanges/renamed/news/bindings/source", "#");
+    // The successor cannot log in yet, so the message has to wait upstream.
+    String successor = "parameters/federation-upstream/renamed-down/successor";
+    quorate.call(
+        "PUT", successor, "{'value':{'uri':'%s'}}".formatted(uri.replace(":guest@", ":wrong@")));
+    federate(quorate, "renamed-down", "exchanges", "'federation-upstream':'successor'", uri, "");
+    await(
+        "only the successor is left",
+        () ->
+            quorate.list("federation-links/renamed-down", "upstream").equals(List.of("successor")));
+    Await.pause(Duration.ofSeconds(2)); // for the earlier link's removal, which must not come
+    source.basicPublish("news", "any", null, bytes("kept"));
+
+    quorate.call("PUT", successor, "{'value':{'uri':'%s'}}".formatted(uri));
+    assertThat(take(got).getBody()).isEqualTo(bytes("kept"));
+    quorate.call("DELETE", "policies/renamed-down/federate", "");
+  }
+
   /** The status, the messages and what the link declares upstream, without the link's cluster. */
   private List<Object> observeExchange(
       ManagedBroker upstream, String up, Channel source, ManagedBroker downstream, String down)
