@@ -129,6 +129,30 @@ class StandbyTest {
   }
 
   @Test
+  void aStandbyThatWasUnknownToTheFirstDoesNotContinueToo() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).encrypted()) {
+      cluster.startAll();
+      QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
+      awaitCaughtUp(cluster, cluster.joinAsStandby("127.0.0.1", FreePort.reserve()));
+      cluster.stop(2);
+      awaitCaughtUp(cluster, cluster.joinAsStandby("127.0.0.1", FreePort.reserve()));
+      publish(cluster, 1, queue, 20);
+      awaitCaughtUp(cluster, 3);
+      cluster.stop(1);
+      cluster.stop(3);
+
+      cluster.lose(1);
+      cluster.start(2);
+      cluster.awaitReady();
+      cluster.start(3);
+      TestCluster.await(LIMIT, () -> cluster.member(3).start.hasStartedGroups());
+      assertThat(cluster.directory(3).resolve("raft")).isDirectoryContaining("glob:**/replaced-*");
+      assertThat(cluster.member(3).status().groups())
+          .noneMatch(group -> group.role().equals("LEADER"));
+    }
+  }
+
+  @Test
   void aStandbyNeitherVotesNorHoldsAnythingUp() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3)) {
       cluster.startAll();

@@ -60,13 +60,8 @@ public final class StandbyLag {
       return;
     }
     long askedNanos = System.nanoTime();
-    rpc.replicaStatus(leader.node(), group.id())
-        .thenAccept(
-            reply -> {
-              if (reply.role().equals("LEADER") && reply.term() >= group.status().term()) {
-                age(group.id()).onAnswer(askedNanos, reply.commitIndex());
-              }
-            });
+    rpc.commitIndex(leader.node(), group.id())
+        .thenAccept(known -> known.ifPresent(index -> age(group.id()).onAnswer(askedNanos, index)));
   }
 
   private ReplicaAge age(int group) {

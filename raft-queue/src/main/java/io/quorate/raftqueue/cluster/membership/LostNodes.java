@@ -28,6 +28,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -65,6 +66,9 @@ public final class LostNodes {
 
   /** What this node had on its disk when it started; null unless it started with the setting. */
   private volatile @Nullable Map<Integer, StoredReplica> stored;
+
+  /** The groups that this node has continued alone since it started. */
+  private final Set<Integer> continued = ConcurrentHashMap.newKeySet();
 
   /** Whether the catalog of this node was up to date once since the start. */
   private volatile boolean isCatalogKnown;
@@ -228,6 +232,7 @@ public final class LostNodes {
       throws IOException {
     int last = findLast(group, own, replies);
     if (last == self) {
+      continued.add(group);
       raft.continueAlone(group);
       LOG.warn(
           "{}: continues with the replica of this node, written until {}. {}",
@@ -246,7 +251,10 @@ public final class LostNodes {
     }
   }
 
-  /** Returns the node whose replica has the last entry, and so everything that others have. */
+  /**
+   * Returns the node whose replica has the last entry, and so everything that others have. A node
+   * that did not know this one may have continued already, and then stays the only one.
+   */
   private int findLast(int group, StoredReplica own, Map<Integer, RecoveryReply> replies) {
     Map<Integer, RecoveryReply.Replica> replicas = new TreeMap<>();
     replicas.put(self, encode(group, own));
@@ -257,8 +265,9 @@ public final class LostNodes {
                 .forEach(replica -> replicas.put(node, replica)));
     return replicas.entrySet().stream()
         .max(
-            Comparator.<Map.Entry<Integer, RecoveryReply.Replica>>comparingLong(
-                    replica -> replica.getValue().getTerm())
+            Comparator.<Map.Entry<Integer, RecoveryReply.Replica>, Boolean>comparing(
+                    replica -> replica.getValue().getIsAlone())
+                .thenComparingLong(replica -> replica.getValue().getTerm())
                 .thenComparingLong(replica -> replica.getValue().getIndex())
                 .thenComparing(
                     Map.Entry.<Integer, RecoveryReply.Replica>comparingByKey().reversed()))
@@ -266,12 +275,13 @@ public final class LostNodes {
         .getKey();
   }
 
-  private static RecoveryReply.Replica encode(int group, StoredReplica replica) {
+  private RecoveryReply.Replica encode(int group, StoredReplica replica) {
     return RecoveryReply.Replica.newBuilder()
         .setGroup(group)
         .setTerm(replica.term())
         .setIndex(replica.index())
         .addAllMembers(replica.holders())
+        .setIsAlone(continued.contains(group) || replica.members().equals(List.of(Set.of(self))))
         .build();
   }
 

@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -69,6 +70,20 @@ public final class NodeRpc {
             STATUS_TIMEOUT_MS,
             (message, id) -> message.getReplicaQueryBuilder().setId(id).setGroup(group))
         .thenApply(reply -> replica(other, reply.getReplica()));
+  }
+
+  /** All that a group has committed, if the node leads it with a lease; else empty. */
+  public CompletableFuture<OptionalLong> commitIndex(int leader, int group) {
+    return request(
+            leader,
+            STATUS_TIMEOUT_MS,
+            (message, id) ->
+                message.getReplicaQueryBuilder().setId(id).setGroup(group).setNeedsLease(true))
+        .thenApply(
+            reply ->
+                reply.getReplica().getRole().equals("LEADER")
+                    ? OptionalLong.of(reply.getReplica().getCommitIndex())
+                    : OptionalLong.empty());
   }
 
   private static ClusterStatus.Replica replica(int node, ReplicaReply reply) {

@@ -136,7 +136,9 @@ public final class ReplicaRequests {
 
   private void sendStatus(InboundLink link, ReplicaQuery query) {
     ReplicaReply.Builder reply = ReplicaReply.newBuilder().setId(query.getId());
-    ClusterStatus.Group status = status(query.getGroup());
+    RaftGroup group = groups.get(query.getGroup());
+    boolean mayAnswer = !query.getNeedsLease() || (group != null && group.leaseValid());
+    ClusterStatus.Group status = mayAnswer ? status(query.getGroup()) : null;
     if (status != null) {
       reply
           .setRole(status.role())
