@@ -246,7 +246,7 @@ class NodeTest {
   void aNodeDoesNotStartWithInvalidDefinitions() throws Exception {
     Path file = directory.resolve("definitions.json");
     Files.writeString(
-        file, "{\"queues\": [{\"vhost\": \"/\", \"name\": \"q\", \"type\": \"stream\"}]}");
+        file, "{\"queues\": [{\"vhost\": \"/\", \"name\": \"q\", \"type\": \"ring\"}]}");
     settings.put("definitions.file", file.toString());
     StartException refused = catchThrowableOfType(StartException.class, this::start);
     assertThat(refused.exitCode()).isEqualTo(ExitCode.CONFIGURATION);

@@ -108,8 +108,9 @@ class TlsTest {
         Map.of(
             "cacertfile=node.pem&server_name_indication=localhost&auth_mechanism=external",
                 "\"running\"",
-            "cacertfile=node.pem&server_name_indication=other&verify=verify_none", "TLS: No ",
-            "server_name_indication=localhost", "TLS: PKIX");
+            "cacertfile=node.pem&server_name_indication=other&verify=verify_none",
+                "name matching other found",
+            "server_name_indication=localhost", "PKIX path building failed");
     try (QuorateBroker other =
         QuorateBroker.start(
             Map.of(
