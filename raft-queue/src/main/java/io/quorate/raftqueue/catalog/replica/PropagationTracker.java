@@ -26,6 +26,9 @@ public final class PropagationTracker {
   private final TreeMap<Long, List<Runnable>> waiting = new TreeMap<>();
   private final Set<Integer> laggingNodes = new HashSet<>();
 
+  /** Nodes that hold back the first waiting entry. Reports before the last of them need no scan. */
+  private final Set<Integer> awaitedNodes = new HashSet<>();
+
   /**
    * @param reachableNodes the nodes that are connected now, including this node
    */
@@ -51,6 +54,12 @@ public final class PropagationTracker {
       if (waiting.isEmpty() || index >= waiting.lastKey()) {
         laggingNodes.remove(node);
       }
+      if (!waiting.isEmpty() && index >= waiting.firstKey()) {
+        awaitedNodes.remove(node);
+      }
+      if (!awaitedNodes.isEmpty()) {
+        return;
+      }
     }
     runReady();
   }
@@ -63,6 +72,7 @@ public final class PropagationTracker {
   synchronized void clear() {
     waiting.clear();
     laggingNodes.clear();
+    awaitedNodes.clear();
   }
 
   private void ignoreLaggingNodes(long index) {
@@ -103,6 +113,14 @@ public final class PropagationTracker {
       NavigableMap<Long, List<Runnable>> propagated = waiting.headMap(appliedByAll(), true);
       propagated.values().forEach(ready::addAll);
       propagated.clear();
+      awaitedNodes.clear();
+      if (!waiting.isEmpty()) {
+        for (int node : reachableNodes.get()) {
+          if (!laggingNodes.contains(node) && appliedIndex(node) < waiting.firstKey()) {
+            awaitedNodes.add(node);
+          }
+        }
+      }
     }
     ready.forEach(Runnable::run);
   }

@@ -1,11 +1,10 @@
 package io.quorate.raftqueue.cluster.peer;
 
+import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
-import java.util.stream.LongStream;
 
 /**
  * The time by which messages expire and are delayed: this node's own wall clock, unless it differs
@@ -19,7 +18,14 @@ public final class ClusterClock {
 
   private final LongSupplier wallClockMs;
   private final LongSupplier nanoTime;
-  private final Map<Integer, Difference> differences = new ConcurrentHashMap<>();
+  private final Map<Integer, Difference> differences = new HashMap<>();
+
+  /** Follows from the differences when one changes: the time is read far more often. */
+  private volatile Sorted bounds = new Sorted(new long[0], new long[0]);
+
+  /** Both bounds of the differences, each sorted. */
+  @SuppressWarnings("ArrayRecordComponent")
+  private record Sorted(long[] least, long[] most) {}
 
   /**
    * The difference between another node's wall clock and this node's monotonic clock, in
@@ -37,10 +43,15 @@ public final class ClusterClock {
    *
    * @param ageNanos how long ago it read the clock, at most
    */
-  public void observe(int node, long clockMs, long ageNanos) {
+  public synchronized void observe(int node, long clockMs, long ageNanos) {
     long least = clockMs - monotonicMs();
     differences.put(
         node, new Difference(least, least + TimeUnit.NANOSECONDS.toMillis(ageNanos) + 1));
+    bounds = new Sorted(sorted(Difference::least), sorted(Difference::most));
+  }
+
+  private long[] sorted(ToLongFunction<Difference> bound) {
+    return differences.values().stream().mapToLong(bound).sorted().toArray();
   }
 
   private long monotonicMs() {
@@ -50,19 +61,17 @@ public final class ClusterClock {
   /** Milliseconds since 1970. */
   public long millis() {
     long own = wallClockMs.getAsLong();
-    long earliest = median(own, Difference::least) - TOLERANCE_MS;
-    long latest = median(own, Difference::most) + TOLERANCE_MS;
+    long now = monotonicMs();
+    Sorted others = bounds;
+    long earliest = now + median(own - now, others.least()) - TOLERANCE_MS;
+    long latest = now + median(own - now, others.most()) + TOLERANCE_MS;
     return Math.max(earliest, Math.min(latest, own));
   }
 
-  private long median(long own, ToLongFunction<Difference> bound) {
-    long now = monotonicMs();
-    long[] clocks =
-        LongStream.concat(
-                LongStream.of(own),
-                differences.values().stream().mapToLong(other -> now + bound.applyAsLong(other)))
-            .sorted()
-            .toArray();
-    return clocks[(clocks.length - 1) / 2];
+  /** The lower median of sorted values and one more. */
+  private static long median(long own, long[] sorted) {
+    int at = sorted.length / 2;
+    long median = at < sorted.length ? Math.min(own, sorted[at]) : own;
+    return at > 0 ? Math.max(median, sorted[at - 1]) : median;
   }
 }
