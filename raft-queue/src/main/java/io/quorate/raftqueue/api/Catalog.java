@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,9 +22,27 @@ public interface Catalog {
   /** All queues of all virtual hosts, in order of id. */
   List<QueueDefinition> queues();
 
+  /** The first queues of a shard whose ids are higher than one, in order of id. */
+  default List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
+    return queues().stream()
+        .filter(queue -> queue.ref().shard() == shard && queue.ref().id() > afterId)
+        .limit(max)
+        .toList();
+  }
+
+  /** The queues that were declared after the one with an id, in no order. */
+  default List<QueueDefinition> queuesAfter(long id) {
+    return queues().stream().filter(queue -> queue.ref().id() > id).toList();
+  }
+
   /** The queues that figures count: a client that only connects has made none. */
   default List<QueueDefinition> countedQueues() {
     return queues().stream().filter(queue -> !queue.isClaim()).toList();
+  }
+
+  /** How many of the {@link #countedQueues} some shards have. */
+  default int countQueues(IntPredicate shards) {
+    return (int) countedQueues().stream().filter(queue -> shards.test(queue.ref().shard())).count();
   }
 
   /** The queues that were declared as a {@link TransitQueue}. */
@@ -83,6 +102,11 @@ public interface Catalog {
 
   /** All bindings of a virtual host, without those of the default exchange. */
   List<BindingDefinition> bindings(String vhost);
+
+  /** The bindings whose source is an exchange. */
+  default List<BindingDefinition> bindingsFrom(String vhost, String exchange) {
+    return bindings(vhost).stream().filter(binding -> binding.source().equals(exchange)).toList();
+  }
 
   /** The exchanges that lists show: a script that deletes them all must not reach the broker's. */
   default List<ExchangeDefinition> listedExchanges(String vhost) {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,6 +156,12 @@ public enum QueueArgument {
   /** The name in a policy. */
   public String policyKey() {
     return policyKey;
+  }
+
+  /** Whether the key of a policy can remove messages or a queue while no client uses the queue. */
+  public static boolean canActOnIdleQueue(String policyKey) {
+    return Stream.of(EXPIRES, MAX_LENGTH, MAX_LENGTH_BYTES, MAX_AGE)
+        .anyMatch(row -> row.policyKey().equals(policyKey));
   }
 
   public Values validValues() {

@@ -27,6 +27,12 @@ public final class Throughput {
     total += count;
   }
 
+  /** Adds to the total, and not to the rate. */
+  public void addEarlier(long count) {
+    total += count;
+    atBegin += count;
+  }
+
   private void endSample(long nanoTime) {
     perSecond =
         (total - atBegin)

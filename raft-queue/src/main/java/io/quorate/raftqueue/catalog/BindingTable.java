@@ -67,6 +67,11 @@ final class BindingTable {
     return byDestination.getOrDefault(destination, Set.of());
   }
 
+  /** The bindings whose source is an exchange; must not be changed. */
+  Set<Binding> from(ExchangeNode source) {
+    return bySource.getOrDefault(source, Set.of());
+  }
+
   boolean hasSource(ExchangeNode source) {
     return bySource.containsKey(source);
   }

@@ -138,7 +138,7 @@ final class CatalogState {
     } else if (change instanceof PutPolicy c) {
       return inVhost(c.policy().vhost(), v -> putPolicy(c.policy(), verdict));
     } else if (change instanceof DeletePolicy c) {
-      setPolicies(Policies.of(policies.without(c.vhost(), c.name(), c.operator())));
+      setPolicies(c.vhost(), Policies.of(policies.without(c.vhost(), c.name(), c.operator())));
       return CommandResult.DONE;
     } else if (change instanceof CatalogChange.PutParameter c) {
       String vhost = c.parameter().vhost();
@@ -237,7 +237,7 @@ final class CatalogState {
     Refused refused = verdict.refusal();
     if (refused == null && !after.equals(before)) {
       requireVhost(after.vhost()).routes().redefine(queue, after);
-      changes.add();
+      changes.addRedefinedQueue(after);
     }
     return refused == null ? CommandResult.DONE : refused;
   }
@@ -262,13 +262,17 @@ final class CatalogState {
     if (refused != null) {
       return refused;
     }
-    setPolicies(policies.with(policy));
+    setPolicies(policy.vhost(), policies.with(policy));
     return CommandResult.DONE;
   }
 
-  private void setPolicies(Policies changed) {
-    policies = changed;
-    vhosts.values().forEach(this::setAlternates);
+  private void setPolicies(String ofVhost, Policies changed) {
+    Vhost vhost = vhosts.get(ofVhost);
+    // Leaders look at their queues when they see another object, and scripts repeat policies.
+    if (vhost != null && !changed.definitions().equals(policies.definitions())) {
+      policies = changed;
+      setAlternates(vhost);
+    }
     changes.add();
   }
 
@@ -312,13 +316,13 @@ final class CatalogState {
     if (vhost.definition().isProtected()) {
       return Refusals.protectedVhost(name);
     }
-    deleteQueues(
-        queues.all().stream().filter(queue -> queue.definition().vhost().equals(name)).toList());
+    deleteQueues(vhost.routes().queues());
     vhosts.remove(name);
     parameters.deleteVhost(name);
-    policies =
-        Policies.of(
-            policies.definitions().stream().filter(one -> !one.vhost().equals(name)).toList());
+    List<PolicyDefinition> others = new ArrayList<>(policies.definitions());
+    if (others.removeIf(one -> one.vhost().equals(name))) {
+      policies = Policies.of(others);
+    }
     users.replaceAll(
         (user, definition) ->
             definition.vhosts().contains(name)

@@ -4,10 +4,11 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Counts the changes of the catalog and collects the deleted queues. */
+/** Counts the changes of the catalog and collects the deleted and the redefined queues. */
 final class Changes {
 
   private List<QueueDefinition> deletedQueues = new ArrayList<>();
+  private final List<QueueDefinition> redefinedQueues = new ArrayList<>();
   private long count;
 
   void add() {
@@ -17,6 +18,18 @@ final class Changes {
   void addDeletedQueue(QueueDefinition queue) {
     count++;
     deletedQueues.add(queue);
+  }
+
+  /** An existing queue has this definition now. */
+  void addRedefinedQueue(QueueDefinition queue) {
+    count++;
+    redefinedQueues.add(queue);
+  }
+
+  List<QueueDefinition> takeRedefinedQueues() {
+    List<QueueDefinition> taken = List.copyOf(redefinedQueues);
+    redefinedQueues.clear();
+    return taken;
   }
 
   long count() {

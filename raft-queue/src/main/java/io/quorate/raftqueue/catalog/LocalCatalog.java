@@ -28,6 +28,7 @@ import java.util.concurrent.locks.StampedLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,7 @@ public final class LocalCatalog implements Catalog {
   private final ChangeChecks checks;
   private final List<Runnable> accessListeners = new CopyOnWriteArrayList<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private volatile Consumer<QueueDefinition> onQueueRedefined = queue -> {};
   private volatile CatalogState state = new CatalogState();
 
   /** An empty catalog without a limit. */
@@ -72,6 +74,11 @@ public final class LocalCatalog implements Catalog {
   /** Sets the type that {@link #propose} gives to queues if their virtual host has no default. */
   public void setDefaultQueueType(@Nullable String type) {
     checks.defaultQueueType = type;
+  }
+
+  /** Sets who learns the new definitions of existing queues, as of deleted ones. */
+  public void onQueueRedefined(Consumer<QueueDefinition> listener) {
+    onQueueRedefined = listener;
   }
 
   /** Sets how {@link #propose} checks transformations. */
@@ -141,6 +148,7 @@ public final class LocalCatalog implements Catalog {
       long index, List<CatalogChange> entry, IntFunction<Verdict> verdicts) {
     List<CommandResult> results = new ArrayList<>(entry.size());
     List<QueueDefinition> deletedQueues;
+    List<QueueDefinition> redefinedQueues;
     long access = accessVersion();
     long stamp = lock.writeLock();
     try {
@@ -152,9 +160,11 @@ public final class LocalCatalog implements Catalog {
         results.add(state.apply(index, entry.get(i), verdicts.apply(i)));
       }
       deletedQueues = state.changes().takeDeletedQueues();
+      redefinedQueues = state.changes().takeRedefinedQueues();
     } finally {
       lock.unlockWrite(stamp);
     }
+    redefinedQueues.forEach(onQueueRedefined);
     deletedQueues.forEach(onQueueDeleted);
     if (access != accessVersion()) {
       accessListeners.forEach(Runnable::run);
@@ -249,7 +259,28 @@ public final class LocalCatalog implements Catalog {
   @Override
   public List<QueueDefinition> queuesOf(PolicyDefinition policy) {
     Policies alone = Policies.of(List.of(policy));
-    return queues().stream().filter(queue -> alone.find(queue, policy.operator()) != null).toList();
+    Vhost vhost = state.vhosts().get(policy.vhost());
+    return vhost == null
+        ? List.of()
+        : vhost.routes().queues().stream()
+            .map(QueueDestination::definition)
+            .filter(queue -> alone.find(queue, policy.operator()) != null)
+            .toList();
+  }
+
+  @Override
+  public List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
+    return read(s -> s.queues().of(shard, afterId, max));
+  }
+
+  @Override
+  public List<QueueDefinition> queuesAfter(long id) {
+    return read(s -> s.queues().after(id));
+  }
+
+  @Override
+  public int countQueues(IntPredicate shards) {
+    return read(s -> s.queues().count(shards));
   }
 
   @Override
@@ -349,6 +380,15 @@ public final class LocalCatalog implements Catalog {
         s -> {
           Vhost host = s.vhosts().get(vhost);
           return host == null ? List.of() : host.bindingDefinitions();
+        });
+  }
+
+  @Override
+  public List<BindingDefinition> bindingsFrom(String vhost, String exchange) {
+    return read(
+        s -> {
+          Vhost host = s.vhosts().get(vhost);
+          return host == null ? List.of() : host.bindingDefinitionsFrom(exchange);
         });
   }
 

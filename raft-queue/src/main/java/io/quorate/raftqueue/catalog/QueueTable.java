@@ -4,23 +4,33 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** All queues by id, exclusive queues by owner, and unreplicated queues by node. */
+/** All queues by id, by shard, and exclusive queues by owner. */
 final class QueueTable {
 
   /** Ids only rise: the order of insertion is the order of ids. */
   private final Map<Long, QueueDestination> byId = new LinkedHashMap<>();
 
   private final Map<String, Set<QueueDestination>> byOwner = new HashMap<>();
-  private final Map<Integer, Set<QueueDestination>> byLocalShard = new HashMap<>();
+  private final Map<Integer, NavigableMap<Long, QueueDestination>> byShard = new HashMap<>();
+
+  /** By shard, without claims. */
+  private final Map<Integer, Integer> counts = new HashMap<>();
+
   private final Map<Long, QueueDestination> transit = new LinkedHashMap<>();
 
   @Nullable QueueDestination get(long id) {
@@ -34,7 +44,8 @@ final class QueueTable {
 
   void add(QueueDestination queue) {
     QueueDefinition definition = queue.definition();
-    if (byId.put(definition.ref().id(), queue) != null) {
+    Long id = definition.ref().id(); // one object for all maps
+    if (byId.put(id, queue) != null) {
       throw new IllegalStateException("queue id " + definition.ref().id() + " was assigned twice");
     }
     if (TransitQueue.source(definition.arguments()) != null) {
@@ -43,11 +54,8 @@ final class QueueTable {
     if (definition.owner() != null) {
       byOwner.computeIfAbsent(definition.owner(), key -> new LinkedHashSet<>(2)).add(queue);
     }
-    if (!definition.ref().replicated()) {
-      byLocalShard
-          .computeIfAbsent(definition.ref().shard(), key -> new LinkedHashSet<>())
-          .add(queue);
-    }
+    byShard.computeIfAbsent(definition.ref().shard(), key -> new TreeMap<>()).put(id, queue);
+    counts.merge(definition.ref().shard(), definition.isClaim() ? 0 : 1, Integer::sum);
   }
 
   void remove(QueueDestination queue) {
@@ -57,9 +65,38 @@ final class QueueTable {
     if (definition.owner() != null) {
       removeFrom(byOwner, definition.owner(), queue);
     }
-    if (!definition.ref().replicated()) {
-      removeFrom(byLocalShard, definition.ref().shard(), queue);
+    of(definition.ref().shard()).remove(definition.ref().id());
+    counts.merge(definition.ref().shard(), definition.isClaim() ? 0 : -1, Integer::sum);
+  }
+
+  private NavigableMap<Long, QueueDestination> of(int shard) {
+    return byShard.getOrDefault(shard, Collections.emptyNavigableMap());
+  }
+
+  /** The first queues of a shard whose ids are higher than one, in order of id. */
+  List<QueueDefinition> of(int shard, long afterId, int max) {
+    List<QueueDefinition> found = new ArrayList<>();
+    // Not with a stream, which asks a part of a tree for its size, and that counts each entry.
+    Iterator<QueueDestination> later = of(shard).tailMap(afterId, false).values().iterator();
+    while (found.size() < max && later.hasNext()) {
+      found.add(later.next().definition());
     }
+    return found;
+  }
+
+  /** The queues whose ids are higher than one, in no order. */
+  List<QueueDefinition> after(long id) {
+    List<QueueDefinition> found = new ArrayList<>();
+    byShard.keySet().forEach(shard -> found.addAll(of(shard, id, Integer.MAX_VALUE)));
+    return found;
+  }
+
+  /** Without claims. */
+  int count(IntPredicate shards) {
+    return counts.entrySet().stream()
+        .filter(shard -> shards.test(shard.getKey()))
+        .mapToInt(Map.Entry::getValue)
+        .sum();
   }
 
   List<QueueDefinition> transitQueues() {
@@ -75,7 +112,7 @@ final class QueueTable {
 
   /** The unreplicated queues of a node; a copy. */
   List<QueueDestination> inMemoryOf(int node) {
-    return List.copyOf(byLocalShard.getOrDefault(QueueRef.localShard(node), Set.of()));
+    return List.copyOf(of(QueueRef.localShard(node)).values());
   }
 
   private static <K> void removeFrom(

@@ -107,6 +107,13 @@ final class Vhost {
     return bindings.of(queue).stream().map(this::definition).toList();
   }
 
+  List<BindingDefinition> bindingDefinitionsFrom(String exchange) {
+    ExchangeNode source = routes.exchange(exchange);
+    return source == null
+        ? List.of()
+        : bindings.from(source).stream().map(this::definition).toList();
+  }
+
   private BindingDefinition definition(Binding binding) {
     return new BindingDefinition(
         name(),

@@ -38,6 +38,13 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
     }
   }
 
+  void onQueueRedefined(QueueDefinition queue) {
+    ShardReplica replica = member.replicas.get(queue.ref().shard());
+    if (replica != null) {
+      replica.definitionChanged(queue.ref().id());
+    }
+  }
+
   @Override
   public void sendToLeader(CatalogRequest request) {
     member.catalogMessenger.sendRequest(request);

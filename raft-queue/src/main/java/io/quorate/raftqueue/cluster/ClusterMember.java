@@ -224,6 +224,7 @@ public final class ClusterMember implements AutoCloseable {
     this.catalog =
         new LocalCatalog(
             catalogEvents::onQueueDeleted, ClusterSettings.catalogBytes(config.settings()));
+    catalog.onQueueRedefined(catalogEvents::onQueueRedefined);
     catalog.setDefaultQueueType(ClusterSettings.defaultQueueType(config.settings()));
     this.members = new Members(config, catalog);
     this.usage = new PeerUsage(links, members, rpc);

@@ -35,6 +35,11 @@ public final class QueueState {
   /** By {@link Removal}. */
   private final long[] dropped = new long[Removal.values().length];
 
+  // For the QueueIndex; no part of the state.
+  boolean hasJustChanged;
+  boolean isDeleted;
+  long settledLength;
+
   QueueState(
       QueueRecord record,
       QueueMessages messages,
@@ -101,6 +106,11 @@ public final class QueueState {
   /** 1 more than the messages that it has taken; of a stream, than the records. */
   public long nextPosition() {
     return stream == null ? messages.nextPosition() : stream.nextOffset() + 1;
+  }
+
+  /** How many messages it has; of a stream, records. */
+  public long length() {
+    return stream == null ? messages.count() : stream.records();
   }
 
   /** Messages up to this position may have been delivered, none beyond it. */

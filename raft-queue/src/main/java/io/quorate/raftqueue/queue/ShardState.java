@@ -44,6 +44,7 @@ public final class ShardState {
   private final Holds holds = new Holds();
   private final Ledger ledger = new Ledger();
   private final Quarantines quarantines = new Quarantines();
+  private final QueueIndex index = new QueueIndex();
 
   /** Those of {@link #queues} that are outboxes. */
   private final List<QueueState> outboxes = new ArrayList<>();
@@ -90,6 +91,14 @@ public final class ShardState {
 
   public Collection<QueueState> queues() {
     return Collections.unmodifiableCollection(queues.values());
+  }
+
+  public Collection<QueueState> outboxes() {
+    return Collections.unmodifiableCollection(outboxes);
+  }
+
+  public QueueIndex index() {
+    return index;
   }
 
   public Holds holds() {
@@ -186,7 +195,11 @@ public final class ShardState {
   /** As {@link #queue}, for an operation that is being applied. */
   @Nullable QueueState reach(long queueId) {
     reachedQueueId = queueId;
-    return queues.get(queueId);
+    QueueState queue = queues.get(queueId);
+    if (queue != null) {
+      index.onChanged(queue);
+    }
+    return queue;
   }
 
   void openSession(Session session, ApplyListener listener) {
@@ -226,6 +239,7 @@ public final class ShardState {
         countStreamRecords(id, Item.QUEUE_DELETED, stream.records());
       }
       outboxes.remove(queue);
+      index.remove(queue);
       queue.delete();
       store.deleteQueue(queue.messages());
     }
@@ -271,6 +285,7 @@ public final class ShardState {
             store.digest(),
             annotated);
     queues.put(queue.id(), queue);
+    index.add(queue);
     streamRecords += record.getStream().getNextOffset() - record.getStream().getFirstOffset();
     if (Outbox.isOutbox(queue.id())) {
       outboxes.add(queue);

@@ -5,6 +5,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.Agenda;
 import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
@@ -26,6 +27,7 @@ final class LeadingReplica implements LeaderContext {
 
   private final int shard;
   private final ShardState state;
+  private final Agenda agenda;
   private final RaftGroup group;
   private final EventLoop loop;
   private final ReplicaServices services;
@@ -55,6 +57,7 @@ final class LeadingReplica implements LeaderContext {
   LeadingReplica(
       int shard,
       ShardState state,
+      Agenda agenda,
       RaftGroup group,
       BiConsumer<byte[], Object> propose,
       EventLoop loop,
@@ -66,6 +69,7 @@ final class LeadingReplica implements LeaderContext {
       Consumer<Runnable> guard) {
     this.shard = shard;
     this.state = state;
+    this.agenda = agenda;
     this.group = group;
     this.loop = loop;
     this.services = services;
@@ -162,6 +166,11 @@ final class LeadingReplica implements LeaderContext {
   @Override
   public QueueDefinitions definitions() {
     return services.definitions();
+  }
+
+  @Override
+  public Agenda agenda() {
+    return agenda;
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.quorate.log.v1.Quarantine;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.Agenda;
 import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.raft.Epochs;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -189,10 +190,10 @@ final class ShardLeadership {
    *
    * @param start the leadership that begins with it, else null
    */
-  void applied(@Nullable Start start, ShardState state) {
+  void applied(@Nullable Start start, ShardState state, Agenda agenda) {
     if (start != null && start == beginning) {
       try {
-        lead(start, state);
+        lead(start, state, agenda);
       } catch (ReleaseException | UncheckedIOException e) {
         throw e;
       } catch (RuntimeException e) {
@@ -201,7 +202,7 @@ final class ShardLeadership {
     }
   }
 
-  private void lead(Start start, ShardState state) {
+  private void lead(Start start, ShardState state, Agenda agenda) {
     if (group == null || propose == null) {
       return;
     }
@@ -211,6 +212,7 @@ final class ShardLeadership {
         new LeadingReplica(
             shard,
             state,
+            agenda,
             group,
             propose,
             loop,
@@ -221,7 +223,6 @@ final class ShardLeadership {
             () -> restart(start),
             task -> guard(start, task));
     leader = next;
-    next.leader().deleteUndefinedQueues();
     LOG.info("shard {}: this node leads (term {})", shard, start.term());
     services.onLeading(shard, epoch);
   }

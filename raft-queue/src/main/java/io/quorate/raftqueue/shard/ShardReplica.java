@@ -12,6 +12,7 @@ import io.quorate.raftqueue.queue.QuarantineOrders;
 import io.quorate.raftqueue.queue.QuarantineVoidException;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.Agenda;
 import io.quorate.raftqueue.queue.leader.FrontendRoute;
 import io.quorate.raftqueue.queue.leader.ShardLeader;
 import io.quorate.raftqueue.queue.storage.Pages;
@@ -72,6 +73,7 @@ public final class ShardReplica implements ReplicatedState {
   private final QuarantineOrders orders = new QuarantineOrders();
   private @Nullable RaftGroup group;
   private ShardState state;
+  private Agenda agenda;
   private PageRepairer repairer;
   private long appliedIndex = -1;
   private ReplicaDigest digest = ReplicaDigest.NONE;
@@ -95,6 +97,7 @@ public final class ShardReplica implements ReplicatedState {
         new SnapshotFiles(
             services.snapshotWriter(), streams, settings.get(ShardSettings.SNAPSHOT_BYTES));
     this.state = new ShardState(openPages(null), streams.segments());
+    this.agenda = new Agenda(shard, state, services.definitions());
     this.repairer = newRepairer(state);
     loop.afterBurst(this::endBurst);
   }
@@ -147,6 +150,8 @@ public final class ShardReplica implements ReplicatedState {
     LeadingReplica leader = leadership.leader();
     if (leader != null) {
       leader.endBurst();
+    } else if (agenda.review(loop.nanoTime(), services.bounds(), queueId -> {})) {
+      wake();
     }
     catalog.endBurst(leader != null && leader.leader().awaitsCatalog());
     streams.endBurst();
@@ -306,12 +311,29 @@ public final class ShardReplica implements ReplicatedState {
 
   /** The definition of a queue was deleted. */
   public void definitionDeleted(long queueId) {
-    whileLeading(leader -> leader.definitionDeleted(queueId));
+    onCatalog(() -> agenda.check(queueId), leader -> leader.definitionDeleted(queueId));
+  }
+
+  /** A queue has other arguments, or another shard. */
+  public void definitionChanged(long queueId) {
+    onCatalog(() -> agenda.check(queueId), leader -> leader.definitionChanged(queueId));
   }
 
   /** Deletes queues without a definition; after a snapshot has replaced the catalog. */
   public void deleteUndefinedQueues() {
-    whileLeading(ShardLeader::deleteUndefinedQueues);
+    onCatalog(() -> agenda.onCatalogRestored(), ShardLeader::catalogRestored);
+  }
+
+  /** In one task, so that a leadership that begins finds the change on its agenda or is told. */
+  private void onCatalog(Runnable updateAgenda, Consumer<ShardLeader> tellLeader) {
+    loop.execute(
+        () -> {
+          updateAgenda.run();
+          LeadingReplica leader = leadership.leader();
+          if (leader != null) {
+            leader.run(tellLeader);
+          }
+        });
   }
 
   // ---- the Raft group
@@ -374,7 +396,7 @@ public final class ShardReplica implements ReplicatedState {
       if (batch.getQuarantinesCount() > 0) {
         onQuarantinesRecorded();
       }
-      leadership.applied(start, state);
+      leadership.applied(start, state, agenda);
     } catch (ReleaseException | UncheckedIOException | Error e) {
       done.completeExceptionally(e);
       fail(e);
@@ -538,6 +560,7 @@ public final class ShardReplica implements ReplicatedState {
           state.store().pages().close();
           repairer.stop();
           state = restored;
+          agenda = new Agenda(shard, restored, services.definitions());
           quarantines = restored.quarantines().recorded();
           repairer = newRepairer(restored);
           restore.end();

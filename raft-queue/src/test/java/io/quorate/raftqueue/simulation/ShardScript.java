@@ -162,7 +162,8 @@ final class ShardScript {
               new Bounds(
                   (int) number(words, "operation-bytes", Bounds.DEFAULT.operationBytes()),
                   (int) number(words, "letter-span", Bounds.DEFAULT.letterSpan()),
-                  (int) number(words, "burst-steps", Bounds.DEFAULT.burstSteps())));
+                  (int) number(words, "burst-steps", Bounds.DEFAULT.burstSteps()),
+                  Bounds.DEFAULT.idleMs()));
       case "lose-nodes" -> shard.loseNodes();
       case "show-ledger" -> events.add(shard.ledger().toString());
       case "message-groups" -> shard.useMessageGroups();

@@ -145,7 +145,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   public Bounds bounds() {
     Bounds drawn = sim.features().bounds();
     return sim.isMutated(Mutation.OVERSIZED_PROPOSED)
-        ? new Bounds(Integer.MAX_VALUE, drawn.letterSpan(), drawn.burstSteps())
+        ? new Bounds(Integer.MAX_VALUE, drawn.letterSpan(), drawn.burstSteps(), drawn.idleMs())
         : drawn;
   }
 
@@ -521,7 +521,12 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   }
 
   @Override
-  public List<QueueDefinition> queuesOf(int shard) {
+  public boolean canPoliciesActOnIdleQueues() {
+    return false;
+  }
+
+  @Override
+  public List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
     return List.of();
   }
 

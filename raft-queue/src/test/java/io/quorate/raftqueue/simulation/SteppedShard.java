@@ -527,8 +527,17 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   @Override
-  public List<QueueDefinition> queuesOf(int shard) {
-    return listsQueues ? queues.stream().map(this::definition).toList() : List.of();
+  public boolean canPoliciesActOnIdleQueues() {
+    return true;
+  }
+
+  @Override
+  public List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
+    return queues.stream()
+        .filter(id -> listsQueues && id > afterId)
+        .limit(max)
+        .map(this::definition)
+        .toList();
   }
 
   @Override

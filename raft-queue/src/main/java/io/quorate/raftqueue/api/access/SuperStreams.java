@@ -206,8 +206,8 @@ public final class SuperStreams {
 
   /** Bindings without a number come last. All nodes must find the same order. */
   private static List<BindingDefinition> bindings(Catalog catalog, String vhost, String name) {
-    return catalog.bindings(vhost).stream()
-        .filter(binding -> binding.toQueue() && binding.source().equals(name))
+    return catalog.bindingsFrom(vhost, name).stream()
+        .filter(BindingDefinition::toQueue)
         .sorted(
             Comparator.<BindingDefinition>comparingLong(one -> order(one.arguments().get(ORDER)))
                 .thenComparing(BindingDefinition::destination))

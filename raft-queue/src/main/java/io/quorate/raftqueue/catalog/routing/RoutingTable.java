@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.RoutedMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -60,6 +61,13 @@ public final class RoutingTable {
   /** In no order. */
   public Collection<ExchangeNode> exchanges() {
     return exchanges.values();
+  }
+
+  /** A copy, in order of id. */
+  public List<QueueDestination> queues() {
+    return queues.values().stream()
+        .sorted(Comparator.comparingLong(queue -> queue.definition().ref().id()))
+        .toList();
   }
 
   /** Whether a queue is for direct replies; it needs no right, and has no limit. */

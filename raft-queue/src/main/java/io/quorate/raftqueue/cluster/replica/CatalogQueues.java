@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.catalog.LocalCatalog;
@@ -46,8 +47,15 @@ public final class CatalogQueues implements QueueDefinitions {
   }
 
   @Override
-  public List<QueueDefinition> queuesOf(int shard) {
-    return catalog.queues().stream().filter(queue -> queue.ref().shard() == shard).toList();
+  public boolean canPoliciesActOnIdleQueues() {
+    return catalog.policies().stream()
+        .flatMap(policy -> policy.settings().keySet().stream())
+        .anyMatch(QueueArgument::canActOnIdleQueue);
+  }
+
+  @Override
+  public List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
+    return catalog.queuesOf(shard, afterId, max);
   }
 
   @Override

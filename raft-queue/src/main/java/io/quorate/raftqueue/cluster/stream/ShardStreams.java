@@ -14,7 +14,6 @@ import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.disk.DiskSegments;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -236,7 +235,7 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   }
 
   static List<StreamState> streams(ShardState state) {
-    return state.queues().stream().map(QueueState::stream).filter(Objects::nonNull).toList();
+    return List.copyOf(state.index().streams());
   }
 
   // ---- Segments

@@ -81,6 +81,6 @@ final class Consumer {
         && credit > 0
         && inFlightBytes < windowBytes
         && frontend.connected
-        && frontend.hasRoom();
+        && frontend.hasRoomFor(queueId());
   }
 }

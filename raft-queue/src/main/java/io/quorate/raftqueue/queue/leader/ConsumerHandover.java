@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 
 /**
@@ -55,7 +54,7 @@ final class ConsumerHandover {
   private void beginDelivery() {
     if (!queues.isDelivering()) {
       queues.beginDelivery();
-      deleteAbandonedQueues();
+      queues.closeAbandoned();
     }
   }
 
@@ -69,14 +68,7 @@ final class ConsumerHandover {
   private void endHandover() {
     if (!queues.consumersKnown()) {
       queues.endHandover();
-      deleteAbandonedQueues();
-    }
-  }
-
-  /** Deletes auto-delete queues that lost their last consumer with its node. */
-  void deleteAbandonedQueues() {
-    if (queues.consumersKnown() && queues.isDelivering()) {
-      List.copyOf(queues.all()).forEach(queues::closeIfAbandoned);
+      queues.closeAbandoned();
     }
   }
 }

@@ -52,6 +52,10 @@ final class Deliverer {
     return loading;
   }
 
+  boolean isIdle() {
+    return gets.isEmpty() && cancels.isEmpty() && !loading;
+  }
+
   boolean anyCanReceive() {
     return queue.dispatch().anyCanReceive(queue) || firstGet() != null;
   }
@@ -188,6 +192,7 @@ final class Deliverer {
 
   void addGet(PendingGet get) {
     gets.add(get);
+    get.frontend().consumers().use(queue.id());
     queue.touch();
   }
 
@@ -197,7 +202,7 @@ final class Deliverer {
 
   private @Nullable PendingGet firstGet() {
     for (PendingGet get : gets) {
-      if (get.frontend().hasRoom()) {
+      if (get.frontend().hasRoomFor(queue.id())) {
         return get;
       }
     }

@@ -136,6 +136,34 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     }
   }
 
+  // ---- rest
+
+  @Override
+  public boolean isIdle() {
+    return !touched
+        && !purging
+        && consumers.isEmpty()
+        && unacked.notReady() == 0
+        && rules.length.proposed() == 0
+        && deliverer.isIdle()
+        && deletion.isIdle()
+        && watermark.isIdle();
+  }
+
+  @Override
+  public @Nullable Memo memo() {
+    long[] totals = statistics.totals();
+    return totals.length == 0 && watermark.isAsNew()
+        ? null
+        : new Memo(watermark.redeliveredUpTo(), statistics.activeNanos(), totals);
+  }
+
+  @Override
+  public void recall(Memo memo) {
+    watermark.recall(memo.redeliveredUpTo());
+    statistics.recall(memo);
+  }
+
   // ---- ready messages
 
   @Override

@@ -19,6 +19,8 @@ import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +76,9 @@ final class FrontendSession {
 
   /** A delivery waits because the link is full. */
   private boolean blockedByLink;
+
+  /** The queues of these deliveries. */
+  private final Set<Long> waitingQueues = new LinkedHashSet<>();
 
   FrontendSession(LeaderContext context, long attachment, Session session, FrontendRoute route) {
     this.context = context;
@@ -147,6 +152,21 @@ final class FrontendSession {
     boolean room = route.hasRoom(reservedBytes);
     blockedByLink |= !room;
     return room;
+  }
+
+  /** As {@link #hasRoom}; without room, {@link #takeWaitingQueues} then names the queue. */
+  boolean hasRoomFor(long queueId) {
+    boolean room = hasRoom();
+    if (!room) {
+      waitingQueues.add(queueId);
+    }
+    return room;
+  }
+
+  List<Long> takeWaitingQueues() {
+    List<Long> taken = List.copyOf(waitingQueues);
+    waitingQueues.clear();
+    return taken;
   }
 
   /** True once when deliveries that waited for the link may be sent. */

@@ -8,10 +8,12 @@ import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,9 @@ final class FrontendSessions {
 
   /** Nodes whose session is being opened in the log. */
   private final Map<Integer, PendingAttach> opening = new HashMap<>();
+
+  /** By queue, those of {@link #sessions} that have it among their queues. */
+  private final Map<Long, List<FrontendSession>> users = new HashMap<>();
 
   FrontendSessions(LeaderContext context, QueueLeaders queues, ConsumerHandover handover) {
     this.context = context;
@@ -109,6 +114,9 @@ final class FrontendSessions {
       before = null;
     }
     FrontendSession fresh = new FrontendSession(context, id, session, route);
+    fresh
+        .consumers()
+        .watch(queue -> users.computeIfAbsent(queue, none -> new ArrayList<>(1)).add(fresh));
     sessions.put(session.getNode(), fresh);
     FrontendSession earlier = latest.put(session.getNode(), fresh);
     if (earlier != null) {
@@ -124,14 +132,15 @@ final class FrontendSessions {
     }
     if (before != null) {
       removeConsumers(before);
-      for (QueueLeader queue : queues.all()) {
+      for (QueueLeader queue : queuesOf(before)) {
         queue.subscriptions().reclaim(before);
       }
+      unlist(before);
     }
     fresh.attached(opened);
     handover.attached(session.getNode());
     if (before == null) {
-      handover.deleteAbandonedQueues(); // of an earlier incarnation
+      queues.closeAbandoned(); // of an earlier incarnation
     }
   }
 
@@ -154,7 +163,7 @@ final class FrontendSessions {
     if (session != null) {
       end(session);
     }
-    handover.deleteAbandonedQueues();
+    queues.closeAbandoned();
   }
 
   /** A link broke: its node has some time to attach again and find everything as it was. */
@@ -173,7 +182,7 @@ final class FrontendSessions {
   private void endIfDisconnected(FrontendSession session) {
     if (sessions.get(session.node()) == session) {
       end(session);
-      handover.deleteAbandonedQueues();
+      queues.closeAbandoned();
     }
   }
 
@@ -181,15 +190,32 @@ final class FrontendSessions {
     sessions.remove(session.node(), session);
     session.connected = false;
     removeConsumers(session);
-    for (QueueLeader queue : queues.all()) {
+    for (QueueLeader queue : queuesOf(session)) {
       queue.subscriptions().requeueAll(consumer -> consumer.frontend() == session);
+    }
+    unlist(session);
+  }
+
+  private List<QueueLeader> queuesOf(FrontendSession session) {
+    return session.consumers().queueIds().stream()
+        .map(queues::awake)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private void unlist(FrontendSession session) {
+    for (long queueId : session.consumers().queueIds()) {
+      List<FrontendSession> ofQueue = users.get(queueId);
+      if (ofQueue != null && ofQueue.remove(session) && ofQueue.isEmpty()) {
+        users.remove(queueId);
+      }
     }
   }
 
   private void removeConsumers(FrontendSession session) {
     for (Consumer consumer : session.consumers().values()) {
       consumer.cancelled = true;
-      QueueLeader queue = queues.find(consumer.queueId());
+      QueueLeader queue = queues.awake(consumer.queueId());
       if (queue != null) {
         queue.subscriptions().remove(consumer);
       }
@@ -198,18 +224,27 @@ final class FrontendSessions {
   }
 
   private void removeGets(FrontendSession session) {
-    for (QueueLeader queue : queues.all()) {
+    for (QueueLeader queue : queuesOf(session)) {
       queue.subscriptions().removeGets(session);
     }
   }
 
   /** A queue is deleted: its consumers end. */
   void endConsumers(long queueId) {
-    for (FrontendSession session : sessions.values()) {
+    for (FrontendSession session : takeUsers(queueId)) {
       for (Consumer consumer : session.consumers().removeAllOf(queueId)) {
         session.consumerEnded(consumer.id());
       }
     }
+  }
+
+  /** A queue rests. Only consumers that stand for gets, or are cancelled, can be left of it. */
+  void forget(long queueId) {
+    takeUsers(queueId).forEach(session -> session.consumers().removeAllOf(queueId));
+  }
+
+  private List<FrontendSession> takeUsers(long queueId) {
+    return Objects.requireNonNullElse(users.remove(queueId), List.of());
   }
 
   // ---- bursts of the event loop

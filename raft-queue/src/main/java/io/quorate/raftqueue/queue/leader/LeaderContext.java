@@ -28,10 +28,16 @@ public interface LeaderContext {
    * @param letterSpan by how much a dead letter can overtake one that is not parked, so that the
    *     targets can remember which numbers they have taken
    * @param burstSteps queues and messages after which deliveries go on in the next burst
+   * @param idleMs for how long a queue that nobody uses keeps its leader, at least
    */
-  record Bounds(int operationBytes, int letterSpan, int burstSteps) {
+  record Bounds(int operationBytes, int letterSpan, int burstSteps, int idleMs) {
     public static final Bounds DEFAULT =
-        new Bounds(MessageSize.MAX_OPERATION_BYTES, 2 * Producers.MAX_RANGES, 4_096);
+        new Bounds(MessageSize.MAX_OPERATION_BYTES, 2 * Producers.MAX_RANGES, 4_096, 15_000);
+
+    /** How many queues a burst looks at, beside those that deliver. */
+    int burstQueues() {
+      return Math.max(1, burstSteps / QueueLeaders.QUEUE_STEPS);
+    }
   }
 
   int shard();
@@ -39,6 +45,8 @@ public interface LeaderContext {
   ShardState state();
 
   QueueDefinitions definitions();
+
+  Agenda agenda();
 
   Options options();
 

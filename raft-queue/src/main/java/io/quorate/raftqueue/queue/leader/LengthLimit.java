@@ -72,6 +72,12 @@ final class LengthLimit {
             && queue.readyBytes() + laterBytes + proposedBytes + bytes > rules.maxBytes());
   }
 
+  /** Whether {@link #takeExcess} would find any if all messages were ready. */
+  static boolean mayDrop(QueueMessages messages, QueueSettings settings) {
+    return settings.overflow() == Overflow.DROP_HEAD
+        && (messages.count() > settings.maxLength() || messages.payload() > settings.maxBytes());
+  }
+
   /** The oldest messages beyond the limits, unless the overflow refuses new ones instead. */
   List<Long> takeExcess(QueueMessages messages) {
     QueueSettings settings = queue.settings();

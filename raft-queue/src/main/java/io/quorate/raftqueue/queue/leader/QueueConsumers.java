@@ -33,6 +33,10 @@ final class QueueConsumers {
         .collect(Collectors.toCollection(HashSet::new));
   }
 
+  boolean isEmpty() {
+    return consumers.isEmpty();
+  }
+
   int count() {
     return (int) consumers.stream().filter(Consumer::isActive).count();
   }

@@ -23,8 +23,11 @@ public interface QueueDefinitions {
   /** Another object whenever the settings of an existing queue may have changed. Fast. */
   Object settingsVersion();
 
-  /** The queues of a shard. */
-  List<QueueDefinition> queuesOf(int shard);
+  /** Whether any policy has a key that takes effect in a queue which no client uses. */
+  boolean canPoliciesActOnIdleQueues();
+
+  /** The first queues of a shard whose ids are higher than one, in order of id. */
+  List<QueueDefinition> queuesOf(int shard, long afterId, int max);
 
   /** The highest id seen. A higher one is not known here yet; a lower unknown one was deleted. */
   long lastQueueId();

@@ -61,6 +61,13 @@ final class QueueDeletion {
     return closing;
   }
 
+  /** Whether none of its operations is in the log and not applied. */
+  boolean isIdle() {
+    return !closing
+        && (queue.state() != null || !creationProposed)
+        && (proposed == Proposed.NONE || (proposed == Proposed.HAD_NONE && !hadConsumer()));
+  }
+
   boolean isClosed() {
     QueueState state = queue.state();
     return state != null && state.closed();
@@ -134,12 +141,15 @@ final class QueueDeletion {
    * can time out, and it makes none for a consumer that it has given up. So the leader checks too.
    */
   void onConsumerRemoved() {
+    if (hadConsumer() || proposed != Proposed.NONE) {
+      leaders.mayBeAbandoned(queue);
+    }
     if (queue.consumers().count() == 0 && definitions.isAutoDelete(queue.id())) {
       long removal = ++removals;
       context.schedule(
           () -> {
             if (removal == removals
-                && leaders.find(queue.id()) == queue
+                && leaders.awake(queue.id()) == queue
                 && leaders.consumersKnown()) {
               leaders.closeIfAbandoned(queue);
             }
@@ -204,6 +214,7 @@ final class QueueDeletion {
 
   private void propose(Proposed value) {
     proposed = value;
+    leaders.mayBeAbandoned(queue); // the consumer may never come
     context.append(
         Operation.newBuilder()
             .setSetHadConsumer(

@@ -106,6 +106,24 @@ interface QueueLeader extends QueueListener {
   /** The queue may have something to deliver at the end of the burst. */
   void touch();
 
+  /** A client has asked for the queue: it keeps this leader for a while. */
+  void use();
+
+  /** Whether {@link #use} was called since the last call. */
+  boolean takeUse();
+
+  /**
+   * Whether a leader that is made from the state and the {@link #memo} could take its place. What
+   * the state tells of timers is up to the {@link Agenda}.
+   */
+  boolean isIdle();
+
+  /** Null if a new leader would begin with the same. */
+  @Nullable Memo memo();
+
+  /** Before anything else happens to this leader. */
+  void recall(Memo memo);
+
   QueueConsumers consumers();
 
   QueueDeletion deletion();

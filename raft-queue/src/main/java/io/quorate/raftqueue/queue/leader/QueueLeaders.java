@@ -1,27 +1,29 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The queues of a leader, and when they deliver: only after the handover of consumers, while the
  * leadership is not being transferred, and while the lease is valid.
+ *
+ * <p>A queue is <em>awake</em> while it has a {@link QueueLeader}: from its first use in this
+ * leadership, or when {@link QueueUpkeep} attends to it, until it is idle and <em>rests</em>.
  */
 final class QueueLeaders {
 
@@ -29,10 +31,17 @@ final class QueueLeaders {
   private static final int LEASE_RETRY_MS = 10;
 
   /** The steps of a burst that a queue counts: one that is not in the caches takes that long. */
-  private static final int QUEUE_STEPS = 4;
+  static final int QUEUE_STEPS = 4;
+
+  /** A longer queue stays awake: a new leader would have to look at its messages again. */
+  private static final int MAX_RESTING_MESSAGES = 1_000;
+
+  /** When it is checked next whether a queue is still used. */
+  private record Look(long queueId, long atNanos) {}
 
   private final LeaderContext context;
-  private final Map<Long, QueueLeader> queues = new HashMap<>();
+  private final Map<Long, QueueLeader> queues =
+      new LinkedHashMap<>(); // so that a loop costs what is awake now
   private final Map<Long, OutboxLeader> outboxes = new HashMap<>();
   final Peeks peeks;
   final DeadLetters.Budget letterBudget = new DeadLetters.Budget();
@@ -46,8 +55,18 @@ final class QueueLeaders {
   /** Queues with consumers of an earlier leadership that the log may not record. */
   private final Set<QueueLeader> unrecorded = new HashSet<>();
 
-  /** Queues whose settings may have changed, so that they expire when they are unused. */
-  private Iterator<QueueDefinition> mayExpire = Collections.emptyIterator();
+  /** Auto-delete queues that may have lost their last consumer. */
+  private final Set<QueueLeader> abandoned = new LinkedHashSet<>();
+
+  /** One for each awake queue, the earliest first. */
+  private final ArrayDeque<Look> looks = new ArrayDeque<>();
+
+  private final Map<Long, Memo> memos = new HashMap<>();
+
+  /** Queues whose deletion is in the log and not applied: nothing wakes them. */
+  private final Set<Long> deleted = new HashSet<>();
+
+  private final long beganNanos;
 
   /** Whether all consumers of earlier leaders were handed over, or are gone. */
   private boolean consumersKnown;
@@ -65,13 +84,8 @@ final class QueueLeaders {
   QueueLeaders(LeaderContext context) {
     this.context = context;
     this.peeks = new Peeks(context);
-    for (QueueState queue : context.state().queues()) {
-      if (Outbox.isOutbox(queue.id())) {
-        outbox(queue.id());
-      } else {
-        get(queue.id());
-      }
-    }
+    this.beganNanos = context.nanoTime();
+    context.state().outboxes().forEach(outbox -> outbox(outbox.id()));
   }
 
   /** The leader of a queue, which may have no state yet. */
@@ -80,20 +94,37 @@ final class QueueLeaders {
   }
 
   /**
-   * Only here is the class of a leader chosen.
-   *
    * @param isKnownAsStream for a queue that neither the state nor this node's catalog has yet
    */
   QueueLeader get(long id, boolean isKnownAsStream) {
     QueueLeader queue = queues.get(id);
     if (queue == null) {
-      QueueState state = context.state().queue(id);
-      boolean isStream =
-          state == null
-              ? isKnownAsStream || context.definitions().isStream(id)
-              : state.stream() != null;
-      queue = isStream ? new StreamLeader(id, context, this) : new FifoLeader(id, context, this);
+      queue = newLeader(id, isKnownAsStream);
       queues.put(id, queue);
+      memos.remove(id);
+      lookLater(id);
+      QueueState state = queue.state();
+      if (state != null && state.hadConsumer()) {
+        abandoned.add(queue);
+      }
+    } else {
+      queue.use();
+    }
+    return queue;
+  }
+
+  /** Only here is the class of a leader chosen. */
+  private QueueLeader newLeader(long id, boolean isKnownAsStream) {
+    QueueState state = context.state().queue(id);
+    boolean isStream =
+        state == null
+            ? isKnownAsStream || context.definitions().isStream(id)
+            : state.stream() != null;
+    QueueLeader queue =
+        isStream ? new StreamLeader(id, context, this) : new FifoLeader(id, context, this);
+    Memo memo = memos.get(id);
+    if (memo != null) {
+      queue.recall(memo);
     }
     return queue;
   }
@@ -103,10 +134,21 @@ final class QueueLeaders {
     return outboxes.computeIfAbsent(id, key -> new OutboxLeader(id, context, this));
   }
 
-  /** A queue has no leader from the deletion of its definition on, while its entries still come. */
-  QueueListener listener(long id) {
-    QueueListener leader = Outbox.isOutbox(id) ? outboxes.get(id) : queues.get(id);
+  /**
+   * A queue has no leader from the deletion of its definition on, while its entries still come. A
+   * stream can rest with records in the log, since its leader does not count them beforehand.
+   */
+  QueueListener listener(QueueState queue) {
+    long id = queue.id();
+    QueueListener leader =
+        Outbox.isOutbox(id) ? outboxes.get(id) : queue.stream() == null ? awake(id) : find(id);
     return leader == null ? QueueListener.NONE : leader;
+  }
+
+  boolean isCurrent(ScheduledQueue queue) {
+    long id = queue.id();
+    QueueListener leader = Outbox.isOutbox(id) ? outboxes.get(id) : queues.get(id);
+    return leader == queue;
   }
 
   /** Runs a task when another shard has all that an outbox has for it now. */
@@ -120,12 +162,59 @@ final class QueueLeaders {
     }
   }
 
+  /** The leader of a queue that is awake or has a state, unless it is deleted. Wakes the queue. */
   @Nullable QueueLeader find(long id) {
+    QueueLeader queue = queues.get(id);
+    if (queue != null) {
+      queue.use();
+      return queue;
+    }
+    return context.state().queue(id) == null || Outbox.isOutbox(id) || deleted.contains(id)
+        ? null
+        : get(id);
+  }
+
+  @Nullable QueueLeader awake(long id) {
     return queues.get(id);
   }
 
+  /** Those that are awake. */
   Collection<QueueLeader> all() {
     return queues.values();
+  }
+
+  /** A leader only to read figures from, so that monitoring keeps no queue awake. */
+  @Nullable QueueLeader inspect(long id) {
+    QueueLeader queue = queues.get(id);
+    if (queue != null || Outbox.isOutbox(id) || deleted.contains(id)) {
+      return queue;
+    }
+    QueueState state = context.state().queue(id);
+    if (state == null && !context.definitions().exists(id)) {
+      return null;
+    }
+    return isLong(state) ? get(id) : newLeader(id, false);
+  }
+
+  /** Whether the queue has had no message, and no client in this leadership. */
+  boolean isUnused(long id) {
+    return context.state().queue(id) == null && isUnknown(id);
+  }
+
+  /** Whether it is none of the {@link #knownIds}. */
+  boolean isUnknown(long id) {
+    return !queues.containsKey(id) && !memos.containsKey(id);
+  }
+
+  /** Since when a queue has had no traffic, as far as a leader without a memo knows. */
+  long quietSinceNanos(ScheduledQueue queue) {
+    return queue.state() == null ? context.nanoTime() : beganNanos;
+  }
+
+  /** The queues of which this leader has anything in its memory. */
+  LongStream knownIds() {
+    return Stream.concat(queues.keySet().stream(), memos.keySet().stream())
+        .mapToLong(Long::longValue);
   }
 
   /** Messages in the outboxes. */
@@ -147,20 +236,72 @@ final class QueueLeaders {
     return now - longest;
   }
 
-  void remove(QueueLeader queue) {
-    queues.remove(queue.id());
-    unrecorded.remove(queue);
+  // ---- rest and deletion
+
+  private static boolean isLong(@Nullable QueueState state) {
+    return state != null && state.messages().count() > MAX_RESTING_MESSAGES;
   }
+
+  private void lookLater(long id) {
+    long idleNanos = TimeUnit.MILLISECONDS.toNanos(context.bounds().idleMs());
+    looks.add(new Look(id, context.nanoTime() + idleNanos));
+  }
+
+  boolean isLookDue() {
+    Look next = looks.peek();
+    return next != null && context.burstNanos() - next.atNanos() >= 0;
+  }
+
+  /** Looks at the queue that is due; returns it if nobody has used it since the last look. */
+  @Nullable QueueLeader takeUnused() {
+    QueueLeader queue = queues.get(looks.remove().queueId());
+    if (queue == null) {
+      return null;
+    }
+    lookLater(queue.id());
+    return queue.takeUse() || isLong(queue.state()) ? null : queue;
+  }
+
+  /** Drops the leader that {@link #takeUnused} has just returned. */
+  void rest(QueueLeader queue) {
+    looks.removeLast();
+    remove(queue.id());
+    Memo memo = queue.memo();
+    if (memo != null) {
+      memos.put(queue.id(), memo);
+    }
+  }
+
+  void remove(long id) {
+    QueueLeader queue = queues.remove(id);
+    memos.remove(id);
+    unrecorded.remove(queue);
+    abandoned.remove(queue);
+  }
+
+  /** False if the deletion of the queue is in the log already. */
+  boolean beginDeletion(long id) {
+    return deleted.add(id);
+  }
+
+  void endDeletion(long id) {
+    deleted.remove(id);
+  }
+
+  long messagesOfDeletedQueues() {
+    long messages = 0;
+    for (long id : deleted) {
+      QueueState state = context.state().queue(id);
+      messages += state == null || queues.containsKey(id) ? 0 : state.length();
+    }
+    return messages;
+  }
+
+  // ---- the catalog
 
   /** The catalog has all changes from before this leadership. */
   void catalogRefreshed() {
     catalogRefreshed = true;
-    touchAll();
-  }
-
-  /** Matching all queues with the policies takes long, so the next bursts share that. */
-  void settingsChanged() {
-    mayExpire = context.definitions().queuesOf(context.shard()).iterator();
     touchAll();
   }
 
@@ -204,7 +345,19 @@ final class QueueLeaders {
     runUnlessRefused(queue.id(), queue.deletion()::closeIfAbandoned);
   }
 
-  private boolean runUnlessRefused(long queueId, Runnable task) {
+  void mayBeAbandoned(QueueLeader queue) {
+    abandoned.add(queue);
+  }
+
+  /** Closes the auto-delete queues that lost their last consumer with its node. */
+  void closeAbandoned() {
+    if (consumersKnown && delivering) {
+      abandoned.removeIf(queue -> queue.consumers().count() > 0);
+      List.copyOf(abandoned).forEach(this::closeIfAbandoned);
+    }
+  }
+
+  boolean runUnlessRefused(long queueId, Runnable task) {
     return context.failedDecisions().runUnlessRefused(Attempt.ofTimer(queueId), task, context);
   }
 
@@ -227,10 +380,11 @@ final class QueueLeaders {
     loaded.add(queue);
   }
 
-  /** A link has room again. */
-  void touchWaiting() {
-    for (QueueLeader queue : queues.values()) {
-      if (queue.anyCanReceive()) {
+  /** The link for which these queues have waited has room again. */
+  void touchWaiting(List<Long> queueIds) {
+    for (long id : queueIds) {
+      QueueLeader queue = queues.get(id);
+      if (queue != null && queue.anyCanReceive()) {
         queue.touch();
       }
     }
@@ -266,23 +420,6 @@ final class QueueLeaders {
 
   void beginBurst() {
     stepsLeft = context.bounds().burstSteps();
-    if (mayExpire.hasNext()) {
-      scheduleSomeLeases();
-    }
-  }
-
-  private void scheduleSomeLeases() {
-    for (long left = stepsLeft; left > 0 && mayExpire.hasNext(); left -= QUEUE_STEPS) {
-      long id = mayExpire.next().ref().id();
-      if (context.definitions().settings(id).expires() != QueueSettings.UNLIMITED) {
-        get(id).scheduleLease();
-      }
-    }
-    if (mayExpire.hasNext()) {
-      scheduleNextBurst();
-    } else {
-      mayExpire = Collections.emptyIterator(); // frees the list
-    }
   }
 
   /** Lets the touched queues deliver, in turns. What exceeds this burst follows in the next. */
@@ -347,7 +484,7 @@ final class QueueLeaders {
     return true;
   }
 
-  private void scheduleNextBurst() {
+  void scheduleNextBurst() {
     if (!isNextBurstScheduled) {
       isNextBurstScheduled = true;
       context.schedule(() -> isNextBurstScheduled = false, 0);

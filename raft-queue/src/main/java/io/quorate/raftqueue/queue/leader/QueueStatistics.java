@@ -12,9 +12,13 @@ import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import io.quorate.raftqueue.queue.storage.Residence;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.PrimitiveIterator;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** The statistics of one queue at its leader. */
 final class QueueStatistics implements QueueLeader.Statistics {
@@ -40,11 +44,43 @@ final class QueueStatistics implements QueueLeader.Statistics {
   QueueStatistics(FifoLeader queue, LeaderContext context) {
     this.queue = queue;
     this.context = context;
-    this.activeNanos = context.nanoTime();
+    this.activeNanos = queue.leaders.quietSinceNanos(queue);
     this.published = new Throughput(context.nanoTime());
     this.delivered = new Throughput(context.nanoTime());
     this.acked = new Throughput(context.nanoTime());
     this.requeued = new Throughput(context.nanoTime());
+  }
+
+  long activeNanos() {
+    return activeNanos;
+  }
+
+  /** Published, delivered and acked messages, then the events; without zeros at the end. */
+  long[] totals() {
+    long[] totals =
+        Stream.concat(
+                Stream.of(published, delivered, acked),
+                Stream.of(MessageEvent.values()).map(events::get))
+            .mapToLong(counter -> counter == null ? 0 : counter.total())
+            .toArray();
+    int length = totals.length;
+    while (length > 0 && totals[length - 1] == 0) {
+      length--;
+    }
+    return Arrays.copyOf(totals, length);
+  }
+
+  void recall(Memo memo) {
+    activeNanos = memo.activeNanos();
+    PrimitiveIterator.OfLong totals =
+        LongStream.concat(LongStream.of(memo.totals()), LongStream.generate(() -> 0)).iterator();
+    Stream.of(published, delivered, acked).forEach(one -> one.addEarlier(totals.nextLong()));
+    for (MessageEvent event : MessageEvent.values()) {
+      long total = totals.nextLong();
+      if (total > 0) {
+        events.computeIfAbsent(event, none -> new Throughput(context.nanoTime())).addEarlier(total);
+      }
+    }
   }
 
   void onPublished() {

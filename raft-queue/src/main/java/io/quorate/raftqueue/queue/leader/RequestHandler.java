@@ -67,7 +67,7 @@ final class RequestHandler {
       queues.whenForwarded(queueId, () -> frontend.confirm(request.getId()));
       return true;
     }
-    QueueLeader known = queues.find(queueId);
+    QueueLeader known = request.hasStats() ? queues.inspect(queueId) : queues.find(queueId);
     Long removed = frontend.result(request.getId());
     if (removed != null) { // an earlier leader may have ended before its reply
       replyRemoved(frontend, request, known, removed);
@@ -96,7 +96,7 @@ final class RequestHandler {
     if ((needsConsumers && !queues.isDelivering()) || (known != null && !known.deliverPending())) {
       return false;
     }
-    return run(frontend, request, queues.get(queueId));
+    return run(frontend, request, known == null ? queues.get(queueId) : known);
   }
 
   /** Of several queues; without their ids the sums of all. */
@@ -113,7 +113,7 @@ final class RequestHandler {
         frontend,
         requestId,
         queueIds.isEmpty()
-            ? ShardStatistics.totals(queues, definitions, request.getBusiest())
+            ? ShardStatistics.totals(queues, context, request.getBusiest())
             : ShardStatistics.of(queues, definitions, queueIds));
     return true;
   }

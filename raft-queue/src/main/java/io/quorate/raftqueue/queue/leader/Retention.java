@@ -73,6 +73,17 @@ final class Retention {
     }
   }
 
+  /** Whether {@link #check} would decide something, now or when a timer ends. */
+  static boolean hasWork(StreamState stream, QueueSettings limits) {
+    return stream.segmentBytes() != segmentBytes(limits)
+        || (limits.maxAgeMs() != QueueSettings.UNLIMITED && !stream.segments().isEmpty())
+        || firstKept(stream, limits, 0) > stream.firstOffset();
+  }
+
+  boolean isProposed() {
+    return isProposed;
+  }
+
   /** A segment goes when all its records are too old, or when the later ones fill the stream. */
   private static long firstKept(StreamState stream, QueueSettings limits, long now) {
     long first = stream.firstOffset();

@@ -18,6 +18,8 @@ abstract class ScheduledQueue implements QueueListener {
   /** Whether it is listed in {@link QueueLeaders#touch}. */
   boolean touched;
 
+  private boolean isUsed;
+
   ScheduledQueue(long id, LeaderContext context, QueueLeaders leaders) {
     this.id = id;
     this.context = context;
@@ -40,8 +42,19 @@ abstract class ScheduledQueue implements QueueListener {
     leaders.touch(this);
   }
 
+  public final void use() {
+    isUsed = true;
+  }
+
+  public final boolean takeUse() {
+    boolean wasUsed = isUsed;
+    isUsed = false;
+    return wasUsed;
+  }
+
+  /** Also if the queue has rested meanwhile: it is not this leader's any more. */
   final boolean isDeleted() {
-    return leaders.listener(id) != this;
+    return !leaders.isCurrent(this);
   }
 
   /**

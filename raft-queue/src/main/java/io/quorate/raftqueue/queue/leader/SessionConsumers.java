@@ -7,13 +7,37 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The consumers of one frontend by id, and by queue: deleting a queue looks at its own only. */
 final class SessionConsumers {
 
   private final Map<Long, Consumer> byId = new HashMap<>();
+
+  /** A queue stays until it rests or is deleted: a cancelled consumer may still have messages. */
   private final Map<Long, List<Consumer>> byQueue = new HashMap<>();
+
+  private LongConsumer onNewQueue = queueId -> {};
+
+  /** Tells of each queue that joins the {@link #queueIds}. */
+  void watch(LongConsumer listener) {
+    onNewQueue = listener;
+  }
+
+  /** The queues that may have a consumer, a get or an unacknowledged message of this frontend. */
+  Set<Long> queueIds() {
+    return Collections.unmodifiableSet(byQueue.keySet());
+  }
+
+  /** The frontend uses a queue, perhaps without a consumer so far. */
+  void use(long queueId) {
+    if (!byQueue.containsKey(queueId)) {
+      byQueue.put(queueId, new ArrayList<>(1));
+      onNewQueue.accept(queueId);
+    }
+  }
 
   @Nullable Consumer get(long id) {
     return byId.get(id);
@@ -27,17 +51,14 @@ final class SessionConsumers {
   void add(Consumer consumer) {
     remove(consumer.id());
     byId.put(consumer.id(), consumer);
-    byQueue.computeIfAbsent(consumer.queueId(), queue -> new ArrayList<>(1)).add(consumer);
+    use(consumer.queueId());
+    Objects.requireNonNull(byQueue.get(consumer.queueId())).add(consumer);
   }
 
   @Nullable Consumer remove(long id) {
     Consumer consumer = byId.remove(id);
     if (consumer != null) {
-      List<Consumer> ofQueue = Objects.requireNonNull(byQueue.get(consumer.queueId()));
-      ofQueue.remove(consumer);
-      if (ofQueue.isEmpty()) {
-        byQueue.remove(consumer.queueId());
-      }
+      Objects.requireNonNull(byQueue.get(consumer.queueId())).remove(consumer);
     }
     return consumer;
   }

@@ -3,7 +3,6 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.Credit;
 import io.quorate.link.v1.ToShard;
 import io.quorate.link.v1.Work;
-import io.quorate.log.v1.DeleteQueue;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.ApplyListener;
@@ -27,14 +26,13 @@ import org.jspecify.annotations.Nullable;
 public final class ShardLeader implements ApplyListener {
 
   private final LeaderContext context;
-  private final ShardState state;
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
-  private final ConsumerHandover handover;
   private final FrontendSessions frontends;
   private final RequestHandler requests;
   private final Transactions transactions;
   private final Decisions decisions;
+  private final QueueUpkeep upkeep;
 
   /** Queues that were closed in this burst. */
   private final List<Long> closed = new ArrayList<>();
@@ -47,14 +45,14 @@ public final class ShardLeader implements ApplyListener {
    */
   public ShardLeader(LeaderContext context, Set<Integer> connected) {
     this.context = context;
-    this.state = context.state();
     this.definitions = context.definitions();
     this.queues = new QueueLeaders(context);
-    this.handover = new ConsumerHandover(context, queues, connected);
+    ConsumerHandover handover = new ConsumerHandover(context, queues, connected);
     this.frontends = new FrontendSessions(context, queues, handover);
     this.requests = new RequestHandler(context, queues);
     this.transactions = new Transactions(context, queues);
     this.decisions = new Decisions(context, queues, transactions);
+    this.upkeep = new QueueUpkeep(context, queues, frontends);
     applySettings();
   }
 
@@ -121,7 +119,7 @@ public final class ShardLeader implements ApplyListener {
   public void catalogRefreshed() {
     queues.catalogRefreshed();
     catalogChanged();
-    handover.deleteAbandonedQueues(); // it may not have known that they are auto-delete
+    queues.closeAbandoned(); // it may not have known that they are auto-delete
   }
 
   /** This node's catalog has changed: operations on new queues continue. */
@@ -138,7 +136,7 @@ public final class ShardLeader implements ApplyListener {
   private void applySettings() {
     if (settingsVersion != definitions.settingsVersion()) {
       settingsVersion = definitions.settingsVersion();
-      queues.settingsChanged();
+      queues.touchAll(); // the agenda finds those that are not awake
     }
   }
 
@@ -152,41 +150,24 @@ public final class ShardLeader implements ApplyListener {
     return false;
   }
 
-  /** Deletes queues whose definition is gone, and definitions of queues that were closed. */
-  public void deleteUndefinedQueues() {
-    for (QueueLeader queue : List.copyOf(queues.all())) {
-      if (definitions.exists(queue.id())) {
-        if (queue.deletion().isClosed()) {
-          definitions.delete(queue.id());
-        }
-      } else if (queue.id() <= definitions.lastQueueId()) {
-        definitionDeleted(queue.id());
-      }
-    }
+  /** A snapshot has replaced this node's catalog: any definition may be gone. */
+  public void catalogRestored() {
+    upkeep.onCatalogRestored();
+  }
+
+  public void definitionChanged(long queueId) {
+    upkeep.definitionChanged(queueId);
   }
 
   public void definitionDeleted(long queueId) {
-    QueueLeader queue = queues.find(queueId);
-    if (state.queue(queueId) != null || (queue != null && queue.deletion().isCreated())) {
-      context.append(
-          Operation.newBuilder().setDeleteQueue(DeleteQueue.newBuilder().setQueueId(queueId)));
-    }
-    remove(queue);
-  }
-
-  private void remove(@Nullable QueueLeader queue) {
-    if (queue != null) {
-      queue.onDeleted();
-      frontends.endConsumers(queue.id());
-      queues.remove(queue);
-    }
+    upkeep.definitionDeleted(queueId);
   }
 
   // ---- react
 
   @Override
   public QueueListener of(QueueState queue) {
-    return queues.listener(queue.id());
+    return queues.listener(queue);
   }
 
   @Override
@@ -218,7 +199,7 @@ public final class ShardLeader implements ApplyListener {
 
   @Override
   public void onQueueDeleted(QueueState queue) {
-    remove(queues.find(queue.id()));
+    upkeep.onQueueDeleted(queue.id());
   }
 
   /** What transactions have for other shards: the number of operations. */
@@ -241,11 +222,12 @@ public final class ShardLeader implements ApplyListener {
   /** At the end of each burst: runs the requests that can run, and delivers. */
   public void deliver() {
     queues.beginBurst();
+    upkeep.run();
     queues.recordAttachedConsumers();
     for (FrontendSession frontend : frontends.all()) {
       requests.run(frontend);
       if (frontend.hasRoomAgain()) {
-        queues.touchWaiting();
+        queues.touchWaiting(frontend.takeWaitingQueues());
       }
     }
     closed.forEach(definitions::delete); // after the replies, which tell what was deleted

@@ -3,10 +3,12 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.QueueDetails;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.queue.QueueState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.stream.Stream;
 
@@ -24,15 +26,18 @@ final class ShardStatistics {
    *
    * @param busiest how many of the busiest queues, and of the longest, are described beside them
    */
-  static StatsReply totals(QueueLeaders leaders, QueueDefinitions definitions, int busiest) {
+  static StatsReply totals(QueueLeaders leaders, LeaderContext context, int busiest) {
+    // All messages of a queue without a leader are ready.
+    long ready = context.state().messageCount() - leaders.messagesOfDeletedQueues();
     List<QueueLeader> queues = new ArrayList<>();
     for (QueueLeader queue : leaders.all()) {
-      QueueDefinition definition = definitions.find(queue.id());
+      QueueState state = queue.state();
+      ready -= state == null ? 0 : state.length();
+      QueueDefinition definition = context.definitions().find(queue.id());
       if (definition == null || !definition.isClaim()) {
         queues.add(queue);
       }
     }
-    long ready = 0;
     long unacked = 0;
     int consumers = 0;
     for (QueueLeader queue : queues) {
@@ -43,6 +48,12 @@ final class ShardStatistics {
     StatsReply.Builder totals =
         StatsReply.newBuilder().setReady(ready).setUnacked(unacked).setConsumers(consumers);
     if (busiest > 0) {
+      context.state().index().longestFirst().stream()
+          .filter(queue -> leaders.awake(queue.id()) == null)
+          .limit(busiest)
+          .map(queue -> leaders.inspect(queue.id()))
+          .filter(Objects::nonNull)
+          .forEach(queues::add);
       for (QueueLeader queue : busiest(queues, busiest)) {
         totals.addQueuesBuilder().setQueueId(queue.id()).setStats(queue.statistics().inDetail());
       }
@@ -54,7 +65,8 @@ final class ShardStatistics {
   static StatsReply of(QueueLeaders queues, QueueDefinitions definitions, List<Long> queueIds) {
     StatsReply.Builder reply = StatsReply.newBuilder();
     for (long id : queueIds) {
-      QueueLeader queue = definitions.isStream(id) ? queues.get(id) : queues.find(id);
+      QueueLeader queue =
+          queues.isUnused(id) && !definitions.isStream(id) ? null : queues.inspect(id);
       if (queue == null ? definitions.exists(id) : !queue.deletion().isClosed()) {
         reply
             .addQueuesBuilder()

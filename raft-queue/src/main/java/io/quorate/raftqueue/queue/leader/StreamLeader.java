@@ -97,6 +97,28 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
     return readyCount() == 0;
   }
 
+  // ---- rest
+
+  @Override
+  public boolean isIdle() {
+    return !touched
+        && !isWaiting
+        && consumers.isEmpty()
+        && ended.isEmpty()
+        && !retention.isProposed()
+        && deletion.isIdle();
+  }
+
+  @Override
+  public @Nullable Memo memo() {
+    return statistics.memo();
+  }
+
+  @Override
+  public void recall(Memo memo) {
+    statistics.recall(memo);
+  }
+
   // ---- decide
 
   @Override

@@ -9,6 +9,7 @@ import io.quorate.link.v1.Traffic;
 import io.quorate.raftqueue.api.Throughput;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** What the leader of a stream tells of it. Its records count as ready messages. */
 final class StreamStatistics implements QueueLeader.Statistics {
@@ -20,8 +21,17 @@ final class StreamStatistics implements QueueLeader.Statistics {
   StreamStatistics(StreamLeader leader) {
     this.leader = leader;
     this.context = leader.context;
-    this.activeNanos = context.nanoTime();
-    this.published = new Throughput(activeNanos);
+    this.activeNanos = leader.leaders.quietSinceNanos(leader);
+    this.published = new Throughput(context.nanoTime());
+  }
+
+  @Nullable Memo memo() {
+    return published.total() == 0 ? null : new Memo(0, activeNanos, new long[] {published.total()});
+  }
+
+  void recall(Memo memo) {
+    activeNanos = memo.activeNanos();
+    published.addEarlier(memo.totals()[0]);
   }
 
   void onAppended(int records) {

@@ -20,7 +20,7 @@ final class Watermark {
   private long requested;
 
   /** Messages up to here may have been delivered by an earlier leader. */
-  private final long redeliveredUpTo;
+  private long redeliveredUpTo;
 
   /** Messages that were sent on a link that broke: they may have been delivered. */
   private final Set<Long> redelivered = new HashSet<>();
@@ -29,11 +29,33 @@ final class Watermark {
     this.queue = queue;
     LeaderContext.Options options = queue.context.options();
     this.step = new WatermarkStep(options.watermarkMinStep(), options.watermarkMaxStep());
+    this.redeliveredUpTo = mayBeDeliveredUpTo();
+  }
+
+  private long mayBeDeliveredUpTo() {
     QueueState state = queue.state();
-    this.redeliveredUpTo =
-        state == null
-            ? 0
-            : Math.min(state.deliveryWatermark(), state.messages().nextPosition() - 1);
+    return state == null
+        ? 0
+        : Math.min(state.deliveryWatermark(), state.messages().nextPosition() - 1);
+  }
+
+  boolean isIdle() {
+    QueueState state = queue.state();
+    return redelivered.isEmpty() && (state == null || !isRising(state));
+  }
+
+  /** Whether one that begins now would flag the same messages. */
+  boolean isAsNew() {
+    return redeliveredUpTo == mayBeDeliveredUpTo();
+  }
+
+  long redeliveredUpTo() {
+    return redeliveredUpTo;
+  }
+
+  /** The queue has rested in this leadership, which knows what it has not delivered. */
+  void recall(long position) {
+    redeliveredUpTo = position;
   }
 
   /** Proposes a higher watermark when deliveries come near it; false if this one has to wait. */

@@ -158,6 +158,11 @@ public final class QueueMessages {
         .toList();
   }
 
+  /** Whether a message has a value in a column, or one that has left its chunk had. */
+  public boolean anyChunkHas(Column column) {
+    return count > 0 && index.all().stream().anyMatch(chunk -> chunk.has(column));
+  }
+
   /** The first position of the chunk of a message. */
   public long chunkOf(long position) {
     Chunk chunk = index.find(position);

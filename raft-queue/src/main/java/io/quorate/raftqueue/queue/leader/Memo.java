@@ -1,0 +1,12 @@
+package io.quorate.raftqueue.queue.leader;
+
+/**
+ * What stays of the leader of an idle queue until this leadership ends: clients would notice if it
+ * were lost. A queue without traffic in this leadership has none.
+ *
+ * @param redeliveredUpTo see {@link Watermark}
+ * @param activeNanos when the queue last had traffic
+ * @param totals its counters, in an order that only its statistics know
+ */
+@SuppressWarnings("ArrayRecordComponent") // a list would take several times the memory
+record Memo(long redeliveredUpTo, long activeNanos, long[] totals) {}

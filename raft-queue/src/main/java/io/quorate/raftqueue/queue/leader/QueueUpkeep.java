@@ -1,0 +1,129 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.DeleteQueue;
+import io.quorate.log.v1.Operation;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+
+/**
+ * What a leader does for queues although no client asks: it wakes those on its {@link Agenda},
+ * deletes those without a definition, and lets idle ones rest. Each burst does a bounded part.
+ */
+final class QueueUpkeep {
+
+  private static final long[] NONE = {};
+
+  private final LeaderContext context;
+  private final QueueDefinitions definitions;
+  private final Agenda agenda;
+  private final QueueLeaders queues;
+  private final FrontendSessions frontends;
+  private final LongConsumer attend = this::attend;
+
+  /** Queues that may need their leader, from {@link #next} on. */
+  private long[] backlog;
+
+  private int next;
+
+  QueueUpkeep(LeaderContext context, QueueLeaders queues, FrontendSessions frontends) {
+    this.context = context;
+    this.definitions = context.definitions();
+    this.agenda = context.agenda();
+    this.queues = queues;
+    this.frontends = frontends;
+    this.backlog = agenda.candidates().toArray();
+  }
+
+  /** At the end of each burst, before the deliveries. */
+  void run() {
+    if (next < backlog.length) {
+      attendBacklog();
+    }
+    boolean hasMore = agenda.review(context.burstNanos(), context.bounds(), attend);
+    if (restIdleQueues() || hasMore || next < backlog.length) {
+      queues.scheduleNextBurst();
+    }
+  }
+
+  private void attendBacklog() {
+    int end = Math.min(backlog.length, next + context.bounds().burstQueues());
+    while (next < end) {
+      definitionChanged(backlog[next++]);
+    }
+    if (next == backlog.length) {
+      backlog = NONE;
+      next = 0;
+      queues.closeAbandoned(); // the handover may have ended before these were awake
+    }
+  }
+
+  void definitionChanged(long id) {
+    if (agenda.check(id) || !queues.isUnknown(id)) {
+      attend(id);
+    }
+  }
+
+  /** A snapshot has replaced the catalog, and no deletion was reported. */
+  void onCatalogRestored() {
+    backlog = LongStream.concat(agenda.candidates(), queues.knownIds()).toArray();
+    next = 0;
+  }
+
+  /** Gives a queue a leader, which then sets its timers and follows its rules. */
+  private void attend(long id) {
+    queues.runUnlessRefused(
+        id,
+        () -> {
+          if (!definitions.exists(id) && id <= definitions.lastQueueId()) {
+            definitionDeleted(id);
+            return;
+          }
+          QueueLeader queue = queues.get(id);
+          if (queue.deletion().isClosed() && definitions.exists(id)) {
+            definitions.delete(id);
+          }
+          queue.scheduleLease();
+          queue.touch();
+        });
+  }
+
+  /** Whether more queues are due. */
+  private boolean restIdleQueues() {
+    for (int left = context.bounds().burstQueues(); left > 0; left--) {
+      if (!queues.isLookDue()) {
+        return false;
+      }
+      QueueLeader unused = queues.takeUnused();
+      if (unused != null && unused.isIdle() && !agenda.check(unused.id())) {
+        frontends.forget(unused.id());
+        queues.rest(unused);
+      }
+    }
+    return true;
+  }
+
+  void definitionDeleted(long id) {
+    QueueLeader queue = queues.awake(id);
+    boolean isCreated =
+        context.state().queue(id) != null || (queue != null && queue.deletion().isCreated());
+    if (isCreated && queues.beginDeletion(id)) {
+      context.append(
+          Operation.newBuilder().setDeleteQueue(DeleteQueue.newBuilder().setQueueId(id)));
+    }
+    remove(id);
+  }
+
+  void onQueueDeleted(long id) {
+    remove(id);
+    queues.endDeletion(id);
+  }
+
+  private void remove(long id) {
+    QueueLeader queue = queues.awake(id);
+    if (queue != null) {
+      queue.onDeleted();
+    }
+    frontends.endConsumers(id);
+    queues.remove(id);
+  }
+}
