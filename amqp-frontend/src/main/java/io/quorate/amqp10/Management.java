@@ -394,11 +394,10 @@ final class Management {
 
   private List<BindingDefinition> known(
       String source, boolean toQueue, String destination, String key) {
-    return broker.catalog().bindings(owner.vhost()).stream()
+    return broker.catalog().bindingsFrom(owner.vhost(), source).stream()
         .filter(
             binding ->
-                binding.source().equals(source)
-                    && binding.toQueue() == toQueue
+                binding.toQueue() == toQueue
                     && binding.destination().equals(destination)
                     && binding.routingKey().equals(key))
         .toList();

@@ -44,7 +44,7 @@ public final class ClusterSummary {
             .setVersion(Release.THIS.version())
             .setShards(shards.size())
             .setShardsAvailable((int) shards.stream().filter(ClusterSummary::isAvailable).count())
-            .setQueues(broker.catalog().countedQueues().size())
+            .setQueues(broker.catalog().countQueues(shard -> true))
             .setNodesToLose(
                 all.stream().mapToInt(group -> replicasToLose(group, problems)).min().orElse(0));
     Upgrade upgrade = Upgrade.of(broker.catalog().membership().level(), status.nodes());

@@ -32,6 +32,7 @@ public final class Federation implements Planner {
 
   final Demand demand = new Demand();
   final LocalBindings bindings = new LocalBindings();
+  private final FederatedQueues queues = new FederatedQueues();
 
   static boolean lacksName(Broker broker, Upstream upstream) {
     return !upstream.isLocal() && broker.clusterName().equals(DEFAULT_NAME);
@@ -74,7 +75,7 @@ public final class Federation implements Planner {
             }
           }
         });
-    for (QueueDefinition queue : all.isEmpty() ? List.<QueueDefinition>of() : catalog.queues()) {
+    for (QueueDefinition queue : all.isEmpty() ? List.<QueueDefinition>of() : queues.of(catalog)) {
       Upstreams upstreams = all.get(queue.vhost());
       if (upstreams != null && canBeFederated(queue)) {
         for (Upstream upstream : upstreams.of(catalog.policy(queue, false))) {

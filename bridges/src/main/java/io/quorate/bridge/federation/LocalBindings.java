@@ -6,16 +6,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
 
 /**
- * The bindings of the federated exchanges. After a change of the catalog, all links of a virtual
- * host share one reading. Thread-safe.
+ * The bindings of the federated exchanges. After a change of the catalog, all links of an exchange
+ * share one reading. Thread-safe.
  */
 final class LocalBindings {
 
   private final AtomicLong changes = new AtomicLong();
-  private final Map<String, Map<String, List<BindingDefinition>>> byVhost = new HashMap<>();
+  private final Map<List<String>, List<BindingDefinition>> byExchange = new HashMap<>();
   private boolean isListening;
   private long readAt;
 
@@ -31,14 +30,9 @@ final class LocalBindings {
     }
     if (readAt != changes.get()) {
       readAt = changes.get();
-      byVhost.clear();
+      byExchange.clear();
     }
-    return byVhost
-        .computeIfAbsent(
-            vhost,
-            name ->
-                catalog.bindings(name).stream()
-                    .collect(Collectors.groupingBy(BindingDefinition::source)))
-        .getOrDefault(exchange, List.of());
+    return byExchange.computeIfAbsent(
+        List.of(vhost, exchange), key -> catalog.bindingsFrom(vhost, exchange));
   }
 }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The upstreams and upstream sets of a virtual host, and those that a policy names. */
@@ -46,6 +47,15 @@ final class Upstreams {
       }
       Upstream.of(set, List.of(), keys);
     }
+  }
+
+  static boolean areNamedBy(@Nullable PolicyDefinition policy) {
+    return policy != null
+        && Stream.of(
+                PolicyDefinition.UPSTREAM,
+                PolicyDefinition.UPSTREAM_PATTERN,
+                PolicyDefinition.UPSTREAM_SET)
+            .anyMatch(policy.settings()::containsKey);
   }
 
   List<Upstream> of(@Nullable PolicyDefinition policy) {

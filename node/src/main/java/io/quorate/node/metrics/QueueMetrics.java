@@ -83,7 +83,8 @@ public final class QueueMetrics implements AutoCloseable {
   /** Used by the timer's thread only. */
   private Map<Long, QueueDefinition> reported = Map.of();
 
-  private int windowStart;
+  /** By shard, the id after which the next window begins. */
+  private final Map<Integer, Long> windows = new HashMap<>();
 
   /** Results of the current round; added by other threads. */
   private Map<QueueDefinition, QueueStats> results = new ConcurrentHashMap<>();
@@ -149,11 +150,7 @@ public final class QueueMetrics implements AutoCloseable {
   private void round() {
     Set<Integer> led = ledShards();
     readTotals(led);
-    List<QueueDefinition> local =
-        broker.catalog().countedQueues().stream()
-            .filter(queue -> led.contains(queue.ref().shard()))
-            .toList();
-    queues = local.size();
+    queues = broker.catalog().countQueues(led::contains);
     List<Map.Entry<QueueDefinition, QueueStats>> longest = new ArrayList<>(longest(true));
     streams.round(longest.stream().map(Map.Entry::getKey).toList());
     longest.addAll(longest(false));
@@ -167,7 +164,7 @@ public final class QueueMetrics implements AutoCloseable {
 
     Map<QueueDefinition, QueueStats> next = new ConcurrentHashMap<>();
     results = next;
-    for (QueueDefinition queue : candidates(local)) {
+    for (QueueDefinition queue : candidates(led)) {
       broker
           .stats(queue.ref())
           .whenComplete(
@@ -208,21 +205,39 @@ public final class QueueMetrics implements AutoCloseable {
                 totals = QueueStats.totals(replies.stream().map(CompletableFuture::join).toList()));
   }
 
-  private List<QueueDefinition> candidates(List<QueueDefinition> local) {
+  private List<QueueDefinition> candidates(Set<Integer> led) {
     if (limit == 0) {
       return List.of();
     }
     Map<Long, QueueDefinition> chosen = new LinkedHashMap<>();
-    local.stream()
-        .filter(queue -> reported.containsKey(queue.ref().id()))
-        .forEach(queue -> chosen.put(queue.ref().id(), queue));
-    int window = Math.min(WINDOW, local.size());
-    for (int i = 0; i < window; i++) {
-      QueueDefinition queue = local.get((windowStart + i) % local.size());
-      chosen.put(queue.ref().id(), queue);
+    for (long id : reported.keySet()) {
+      QueueDefinition queue = broker.catalog().queue(id);
+      if (queue != null && led.contains(queue.ref().shard())) {
+        chosen.put(id, queue);
+      }
     }
-    windowStart = local.isEmpty() ? 0 : (windowStart + window) % local.size();
+    windows.keySet().retainAll(led);
+    long all = Math.max(1, queues);
+    for (int shard : led) { // each has its share, so all queues have their turn equally often
+      long own = broker.catalog().countQueues(one -> one == shard);
+      int size = (int) Math.min(own, (own * WINDOW + all - 1) / all);
+      window(shard, size).forEach(queue -> chosen.put(queue.ref().id(), queue));
+    }
     return new ArrayList<>(chosen.values());
+  }
+
+  /** The next queues of a shard, without claims; after its last come its first. */
+  private List<QueueDefinition> window(int shard, int size) {
+    List<QueueDefinition> found = new ArrayList<>();
+    long after = windows.getOrDefault(shard, 0L);
+    for (int ends = 0; found.size() < size && ends < 2; ) {
+      List<QueueDefinition> next = broker.catalog().queuesOf(shard, after, size - found.size());
+      next.stream().filter(queue -> !queue.isClaim()).forEach(found::add);
+      after = next.isEmpty() ? 0 : next.get(next.size() - 1).ref().id();
+      ends += next.isEmpty() ? 1 : 0;
+    }
+    windows.put(shard, after);
+    return found;
   }
 
   /** Only what has happened: most queues keep all messages. */
