@@ -29,7 +29,7 @@ def _measure(context, number):
     try:
         with amqp.Connection(broker.port(other)) as connection:
             connection.confirm_select()
-            return _Publisher(connection, queue, context.window_s).run(lambda: broker.signal(leader, number))
+            return Publisher(connection, queue, context.window_s).run(lambda: broker.signal(leader, number))
     finally:
         if number == signal.SIGSTOP:
             broker.signal(leader, signal.SIGCONT)
@@ -39,10 +39,11 @@ def _measure(context, number):
         context.delete([queue], [])
 
 
-class _Publisher:
+class Publisher:
     """Publishes 500 messages a second while fewer than 200 are unconfirmed, and records the time of the confirms."""
 
-    def __init__(self, connection, queue, steady_s):
+    def __init__(self, connection, queue, steady_s, after_fault_s=15):
+        self.after_fault_s = after_fault_s
         self.connection = connection
         self.queue = queue
         self.steady_s = max(steady_s / 3, 2)
@@ -66,10 +67,9 @@ class _Publisher:
             "confirmed_after": self.confirmed - confirmed_before,
         }
 
-    @staticmethod
-    def _is_over(now, began, quiet_since):
+    def _is_over(self, now, began, quiet_since):
         """Detection can take more than ten seconds. So a run ends only after a finished gap, or after a long time without one."""
-        return now - began > 15 and now - quiet_since > SETTLED_S
+        return now - began > self.after_fault_s and now - quiet_since > SETTLED_S
 
     def _go_on(self, is_over, limit_s):
         """Publishes until is_over(now, began, quiet_since). Returns the longest gap between two confirms in seconds. quiet_since is
