@@ -379,6 +379,10 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <environmentVariables>
+              <!-- The nodes that tests start have the same shards on any machine. -->
+              <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
+            </environmentVariables>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>true</trimStackTrace>
           </configuration>
@@ -389,6 +393,10 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <environmentVariables>
+              <!-- The nodes that tests start have the same shards on any machine. -->
+              <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
+            </environmentVariables>
           </configuration>
           <executions>
             <execution>

@@ -343,6 +343,10 @@ public final class InMemoryCluster {
 
   private volatile Membership membership = threeNodes();
 
+  void setVoters(Integer... nodes) {
+    membership = membership.withVoters(List.of(nodes));
+  }
+
   private static Membership threeNodes() {
     Membership nodes = Membership.NONE;
     for (int id : NODES) {

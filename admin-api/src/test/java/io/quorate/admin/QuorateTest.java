@@ -114,6 +114,13 @@ class QuorateTest {
   }
 
   @Test
+  void clusterStatusNamesTheVotersIfNotAllNodesVote() {
+    cluster.state.setVoters(1, 3);
+    assertThat(cluster.quorate("cluster", "status").out())
+        .contains("Voters:  nodes 1, 3; the others follow the catalog without a vote\n");
+  }
+
+  @Test
   void clusterStatusNamesProblems() {
     cluster.state.report(Problem.notice(Problem.Kind.NODE_RELAYED, 2, null, "through node 3"));
     assertThat(cluster.quorate("cluster", "status").out())

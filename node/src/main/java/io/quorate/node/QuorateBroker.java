@@ -157,6 +157,7 @@ public final class QuorateBroker implements AutoCloseable {
       values.put("node.id", Integer.toString(id));
       values.put("cluster.nodes", members);
       values.put("data.dir", directory.resolve("node-" + id).toString());
+      values.put("node.leads", "1"); // the cores and the heap are the application's
       values.putAll(settings);
       all.add(Configuration.load(null, Map.of(), values));
     }

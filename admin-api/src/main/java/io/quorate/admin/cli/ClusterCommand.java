@@ -56,6 +56,11 @@ final class ClusterCommand extends CommandGroup {
     out.printf("Shards:  %d of %d available%n", status.getShardsAvailable(), status.getShards());
     out.printf("Queues:  %d%n", status.getQueues());
     out.println("Spare:   " + spare(status.getNodesToLose()));
+    if (status.getCatalogVotersCount() > 0) {
+      out.printf(
+          "Voters:  nodes %s; the others follow the catalog without a vote%n",
+          NodeCommand.list(status.getCatalogVotersList()));
+    }
     out.printf("Source:  node %d, version %s%n", status.getAnsweredBy(), status.getVersion());
     status.getCopiesList().forEach(copy -> out.println("Moving:  " + describe(copy)));
     if (status.hasNextLevel()) {

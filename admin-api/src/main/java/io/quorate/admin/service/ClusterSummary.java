@@ -49,14 +49,17 @@ public final class ClusterSummary {
                 all.stream().mapToInt(group -> replicasToLose(group, problems)).min().orElse(0));
     Upgrade upgrade = Upgrade.of(broker.catalog().membership().level(), status.nodes());
     response.setLevel(upgrade.from()).addAllUpgradeObstacles(upgrade.obstacles());
+    Membership membership = broker.catalog().membership();
+    if (!membership.listeners().isEmpty()) {
+      response.addAllCatalogVoters(membership.voters());
+    }
     if (upgrade.isPending()) {
       response.setNextLevel(upgrade.to());
     }
     for (ClusterStatus.Node node : status.nodes()) {
       response.addNodes(node(node, all));
       if (node.state() == Membership.State.LEAVING) {
-        Membership current = broker.catalog().membership();
-        List<Integer> kept = status.outcome(current).shardsOf(node.id());
+        List<Integer> kept = status.outcome(membership).shardsOf(node.id());
         response.addProblems(
             "node %d is leaving: %s"
                 .formatted(

@@ -128,7 +128,8 @@ public final class Maintenance {
             .filter(ClusterStatus.Node::reachable)
             .map(ClusterStatus.Node::id)
             .collect(Collectors.toSet());
-    return Stream.concat(Stream.of(outcome.members()), outcome.shards().values().stream())
+    List<Integer> voters = outcome.voters().stream().filter(outcome.members()::contains).toList();
+    return Stream.concat(Stream.of(voters), outcome.shards().values().stream())
         .mapToInt(
             nodes ->
                 ClusterStatus.replicasToLose(
@@ -186,7 +187,7 @@ public final class Maintenance {
                         Reason.COMMAND_INVALID,
                         "node "
                             + node
-                            + " has no replica of "
+                            + (isListener(shard, node) ? " has no vote in " : " has no replica of ")
                             + name
                             + ": expected one of the nodes "
                             + listed(
@@ -223,6 +224,11 @@ public final class Maintenance {
     return status
         .transferLeadership(shard.getId(), node)
         .thenApply(done -> response.setChanged(true).build());
+  }
+
+  private boolean isListener(Shard group, int node) {
+    return group.getId() == GroupViews.CATALOG
+        && broker.catalog().membership().listeners().contains(node);
   }
 
   private static String listed(Collection<Integer> numbers) {

@@ -231,6 +231,7 @@ public final class Cluster implements AutoCloseable {
         NodeSettings.CLUSTER_NODES,
         nodes().stream().map(each -> each + "@" + address(each)).collect(Collectors.joining(",")));
     settings.put(NodeSettings.NODE_ID, "" + node);
+    settings.put(NodeSettings.LEADS, "1"); // on any machine
     settings.put(NodeSettings.BIND_HOST, subnet.isPrivate() ? "0.0.0.0" : host(node));
     settings.put(NodeSettings.AMQP_PORT, "" + amqpPort(node));
     settings.put(NodeSettings.RAFT_PORT, "" + (RAFT_PORT + node));

@@ -18,6 +18,9 @@ public record Replicas(Cluster cluster) {
   /** The cluster looks every second whether there is something to change. */
   private static final Duration REST = Duration.ofSeconds(4);
 
+  /** Of the catalog. */
+  private static final int MAX_VOTERS = 5;
+
   /** What the nodes that answer say of their replicas of a shard, by node. */
   public Map<Integer, Replica> of(int shard) {
     Map<Integer, Replica> replicas = new TreeMap<>();
@@ -42,7 +45,7 @@ public record Replicas(Cluster cluster) {
   /** The groups that should have a replica on a node, as metrics name them. */
   public Set<String> groupsOf(int node) throws AdminException {
     return shards().stream()
-        .filter(shard -> shard.replicas().contains(node))
+        .filter(shard -> shard.id() < 0 || shard.replicas().contains(node))
         .map(shard -> shard.id() < 0 ? "catalog" : "" + shard.id())
         .collect(Collectors.toSet());
   }
@@ -70,9 +73,11 @@ public record Replicas(Cluster cluster) {
         limit,
         () -> {
           List<Shard> now = shards();
+          List<Integer> voters = now.get(0).replicas();
           boolean settled =
               now.stream().allMatch(Shard::isSettled)
-                  && now.get(0).replicas().equals(cluster.nodes());
+                  && cluster.nodes().containsAll(voters)
+                  && voters.size() == Math.min(MAX_VOTERS, cluster.nodes().size());
           if (!settled || !now.equals(last.getAndSet(now))) {
             since.set(System.nanoTime());
           }

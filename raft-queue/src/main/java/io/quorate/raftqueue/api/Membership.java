@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,6 +33,9 @@ public record Membership(
   public static final Membership NONE =
       new Membership(0, Release.THIS.minLevel(), new TreeMap<>(), new TreeMap<>(), Set.of(), "");
 
+  /** From level 2 on, further nodes follow the catalog without a vote. */
+  public static final int MAX_VOTERS = 5;
+
   private static final int CATALOG = -1;
 
   /** What a node is to do. */
@@ -53,9 +57,21 @@ public record Membership(
    * @param raftPort port of Raft and links
    * @param zone nodes of one zone may fail together; empty if it has none
    * @param directory random id of the data directory of a node that joined; empty for a founder
+   * @param isListener whether it follows the catalog without a vote. From level 2 on
    */
   public record Node(
-      int id, String host, int raftPort, String zone, String directory, State state) {
+      int id,
+      String host,
+      int raftPort,
+      String zone,
+      String directory,
+      State state,
+      boolean isListener) {
+
+    /** A node that votes in the catalog, unless it is a standby. */
+    public Node(int id, String host, int raftPort, String zone, String directory, State state) {
+      this(id, host, raftPort, zone, directory, state, false);
+    }
 
     /** A founder. */
     public Node(int id, String host, int raftPort, String zone) {
@@ -63,12 +79,16 @@ public record Membership(
     }
 
     public Node withState(State changed) {
-      return new Node(id, host, raftPort, zone, directory, changed);
+      return new Node(id, host, raftPort, zone, directory, changed, isListener);
+    }
+
+    public Node withVote(boolean hasVote) {
+      return new Node(id, host, raftPort, zone, directory, state, !hasVote);
     }
 
     /** The same node in another place. */
     public Node at(String newHost, int newPort, String newZone) {
-      return new Node(id, newHost, newPort, newZone, directory, state);
+      return new Node(id, newHost, newPort, newZone, directory, state, isListener);
     }
 
     /** As clients and tools of RabbitMQ see it. */
@@ -116,6 +136,17 @@ public record Membership(
     return new Membership(version + 1, level, nodes, shards, Set.of(), clusterId);
   }
 
+  /** The next version, in which these nodes vote in the catalog and the others listen. */
+  public Membership withVoters(Collection<Integer> voters) {
+    SortedMap<Integer, Node> changed = new TreeMap<>(nodes);
+    changed.replaceAll(
+        (id, node) ->
+            node.state() == State.STANDBY || node.state() == State.REMOVED
+                ? node
+                : node.withVote(voters.contains(id)));
+    return new Membership(version + 1, level, changed, shards, founding, clusterId);
+  }
+
   /** The next version, with a higher level. */
   public Membership withLevel(int higher) {
     return new Membership(version + 1, higher, nodes, shards, founding, clusterId);
@@ -144,15 +175,28 @@ public record Membership(
     return nodes.values().stream().filter(node -> node.state() != State.REMOVED).toList();
   }
 
-  /**
-   * The nodes that should have a replica of each group, the catalog ({@code -1}) first. That is on
-   * all nodes, so that those that leave know when they may stop. Without the {@link #standbys}.
-   */
+  /** The nodes that should vote in the catalog, by number. */
+  public List<Integer> voters() {
+    return withCatalog(false);
+  }
+
+  /** The nodes that should follow the catalog without a vote. Without the {@link #standbys}. */
+  public List<Integer> listeners() {
+    return withCatalog(true);
+  }
+
+  /** Those that leave have the catalog too, so that they know when they may stop. */
+  private List<Integer> withCatalog(boolean isListener) {
+    return present().stream()
+        .filter(node -> node.state() != State.STANDBY && node.isListener() == isListener)
+        .map(Node::id)
+        .toList();
+  }
+
+  /** The nodes that should vote in each group, the catalog ({@code -1}) first. */
   public Map<Integer, List<Integer>> groups() {
     Map<Integer, List<Integer>> groups = new LinkedHashMap<>();
-    groups.put(
-        CATALOG,
-        present().stream().filter(node -> node.state() != State.STANDBY).map(Node::id).toList());
+    groups.put(CATALOG, voters());
     groups.putAll(shards);
     return groups;
   }

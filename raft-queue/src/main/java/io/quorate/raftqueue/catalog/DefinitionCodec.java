@@ -147,6 +147,7 @@ final class DefinitionCodec {
           .setRaftPort(node.raftPort())
           .setZone(node.zone())
           .setDirectory(node.directory())
+          .setIsListener(node.isListener())
           .setState(node.state().name());
     }
     membership
@@ -173,7 +174,8 @@ final class DefinitionCodec {
               node.getRaftPort(),
               node.getZone(),
               node.getDirectory(),
-              Membership.State.valueOf(node.getState())));
+              Membership.State.valueOf(node.getState()),
+              node.getIsListener()));
     }
     TreeMap<Integer, List<Integer>> shards = new TreeMap<>();
     Set<Integer> founding = new HashSet<>();

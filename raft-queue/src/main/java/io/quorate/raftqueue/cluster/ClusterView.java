@@ -10,7 +10,6 @@ import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.backup.ClusterBackup;
-import io.quorate.raftqueue.cluster.membership.ReplicaPlanner;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.fitness.Ailment;
@@ -228,8 +227,7 @@ final class ClusterView implements ClusterStatus {
 
   @Override
   public Membership outcome(Membership changed) {
-    return ReplicaPlanner.of(member.config, this, member.diskSpace, Set.of(), Set.of())
-        .settle(changed);
+    return member.membership.outcome(changed);
   }
 
   @Override

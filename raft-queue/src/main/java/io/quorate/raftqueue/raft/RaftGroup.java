@@ -106,8 +106,12 @@ public interface RaftGroup {
     return List.of();
   }
 
-  /** As {@link #changeMembers}, for the {@link #listeners}. */
-  default CompletableFuture<Void> changeListeners(List<Integer> listeners) {
+  /**
+   * As {@link #changeMembers(List, List)}, and sets the {@link #listeners} too. A listener that
+   * becomes a member counts at once.
+   */
+  default CompletableFuture<Void> changeMembers(
+      List<Integer> expected, List<Integer> members, List<Integer> listeners) {
     return CompletableFuture.failedFuture(new UnsupportedOperationException("no listeners"));
   }
 

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * @param term term of its last entry
  * @param index index of its last entry
  * @param members the members as this replica knows them; during a change, the old and the new ones
- * @param listeners the standby nodes that this replica knows
+ * @param listeners the nodes without a vote that this replica knows
  * @param writtenMs when the log was last written, in milliseconds since 1970
  */
 public record StoredReplica(

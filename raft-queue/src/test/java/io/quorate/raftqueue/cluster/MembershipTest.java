@@ -30,7 +30,7 @@ class MembershipTest {
     return cluster.member(node).catalog().membership();
   }
 
-  private static void set(TestCluster cluster, int asked, int node, State state) throws Exception {
+  static void set(TestCluster cluster, int asked, int node, State state) throws Exception {
     Membership current = membership(cluster, asked);
     cluster
         .broker(asked)

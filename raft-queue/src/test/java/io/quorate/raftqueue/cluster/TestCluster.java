@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Cluster members in one JVM, with real sockets and disks. */
@@ -63,6 +64,13 @@ final class TestCluster implements AutoCloseable {
   private final Map<Integer, Path> backups = new HashMap<>();
 
   private List<Integer> lost = List.of();
+  private UnaryOperator<ClusterConfig> configure = config -> config;
+
+  /** Changes the configuration of the nodes that start from now on. */
+  TestCluster configure(UnaryOperator<ClusterConfig> change) {
+    configure = change;
+    return this;
+  }
 
   /** Sets {@code cluster.lost} for the nodes that start from now on. */
   void lose(Integer... gone) {
@@ -244,6 +252,7 @@ final class TestCluster implements AutoCloseable {
               .with(ClusterSettings.CATALOG_TIMEOUT, Duration.ofSeconds(10))
               .with(LinkSettings.TIMEOUT, Duration.ofSeconds(10));
     }
+    config = configure.apply(config);
     BackupRestore.run(config);
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     registries.put(id, registry);

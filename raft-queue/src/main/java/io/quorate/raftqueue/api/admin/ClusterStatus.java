@@ -185,7 +185,7 @@ public interface ClusterStatus {
    * @param leader number of the leading node; null if this node knows none for {@code term}
    * @param role this node's role: LEADER, FOLLOWER, CANDIDATE, LISTENER or NONE
    * @param term 0, as the indexes, without a replica on this node
-   * @param members the nodes that are to have a replica
+   * @param members the nodes that are to have a replica with a vote
    * @param voters the Raft members, as the replica of this node knows them; empty while they change
    */
   record Group(

@@ -115,8 +115,29 @@ public final class ClusterSettings {
           ValueTypes.integer(0, MAX_SHARDS, "shards"),
           "0",
           "Number of shards. A shard is a set of queues that are replicated together and"
-              + " have one leader. 0 means one shard for each node, including nodes that join"
+              + " have one leader. 0 means that node.leads decides, also for nodes that join"
               + " later. Use the same value on every node.");
+
+  public static final Setting<Integer> LEADS =
+      GROUP.declare(
+          "node.leads",
+          ValueTypes.integer(0, 64, "shards"),
+          "0",
+          "Number of shards that this node can lead. The cluster adds shards until each node leads"
+              + " the lowest number of any node, and never removes one. 0 means one for every 2"
+              + " cores and 768MiB of heap, from 1 to 4.");
+
+  /** {@link #LEADS}, or its default for this process. */
+  public static int shardsPerNode(SettingValues settings) {
+    Runtime runtime = Runtime.getRuntime();
+    int shards = settings.get(LEADS);
+    return shards == 0 ? shardsFor(runtime.availableProcessors(), runtime.maxMemory()) : shards;
+  }
+
+  /** For each shard that it leads, a node has three replicas with their threads and buffers. */
+  public static int shardsFor(int cores, long heapBytes) {
+    return (int) Math.max(1, Math.min(4, Math.min(cores / 2, heapBytes / (3 * GIB / 4))));
+  }
 
   public static final Setting<Integer> REPLICATION =
       GROUP.declare(

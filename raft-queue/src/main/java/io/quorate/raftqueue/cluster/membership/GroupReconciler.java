@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.membership;
 
+import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
@@ -37,26 +38,82 @@ final class GroupReconciler {
     if (changing.contains(raft.id()) || voters.isEmpty()) {
       return; // A change is in progress.
     }
-    List<Integer> listeners = raft.listeners();
-    List<Integer> kept = listeners.stream().filter(wantedListeners::contains).toList();
-    List<Integer> next = nextVoters(self, voters, wantedVoters, isReachable);
-    // A listener goes before it can be added as a voter, which must catch up before it counts.
-    if (kept.size() < listeners.size()) {
-      track(raft, "standby replicas", listeners, kept, raft.changeListeners(kept));
-    } else if (next != null) {
-      track(raft, "replicas", voters, next, raft.changeMembers(voters, next));
-    } else {
-      wantedListeners.stream()
-          .filter(node -> !listeners.contains(node) && !voters.contains(node))
-          .filter(isReachable)
-          .findFirst()
-          .ifPresent(
-              node -> {
-                List<Integer> more = new ArrayList<>(listeners);
-                more.add(node);
-                track(raft, "standby replicas", listeners, more, raft.changeListeners(more));
-              });
+    Roles now = new Roles(voters, raft.listeners());
+    Roles next = next(raft.id(), self, now, new Roles(wantedVoters, wantedListeners), isReachable);
+    if (next == null) {
+      return;
     }
+    CompletableFuture<Void> change = raft.changeMembers(voters, next.voters(), next.listeners());
+    if (next.voters().equals(voters)) {
+      track(raft, "replicas without a vote", now.listeners(), next.listeners(), change);
+    } else {
+      track(raft, "replicas", voters, next.voters(), change);
+    }
+  }
+
+  /** The nodes that have a replica of a group. */
+  record Roles(List<Integer> voters, List<Integer> listeners) {}
+
+  /**
+   * The next single change of a group; null if none is possible now.
+   *
+   * @param self see {@link #nextVoters}
+   */
+  static @Nullable Roles next(
+      int group, int self, Roles now, Roles wanted, Predicate<Integer> isReachable) {
+    // In a shard, a listener goes before it is added as a voter, which must catch up before it
+    // counts. In the catalog it changes its role in one step, since its node has clients.
+    boolean isCatalog = group == RaftGroup.CATALOG;
+    List<Integer> listeners = new ArrayList<>(now.listeners());
+    if (listeners.removeIf(
+        node ->
+            !wanted.listeners().contains(node) && !(isCatalog && wanted.voters().contains(node)))) {
+      return new Roles(now.voters(), listeners);
+    }
+    List<Integer> voters = isCatalog ? withoutDeadVoter(self, now, wanted, isReachable) : null;
+    if (voters == null) {
+      voters = nextVoters(self, now.voters(), wanted.voters(), isReachable);
+    }
+    if (voters != null) {
+      listeners.removeAll(voters);
+      for (int node : now.voters()) {
+        if (isCatalog && !voters.contains(node) && wanted.listeners().contains(node)) {
+          listeners.add(node);
+        }
+      }
+      return new Roles(voters, listeners);
+    }
+    for (int node : wanted.listeners()) {
+      if (!listeners.contains(node) && !now.voters().contains(node) && isReachable.test(node)) {
+        listeners.add(node);
+        return new Roles(now.voters(), listeners);
+      }
+    }
+    return null;
+  }
+
+  /**
+   * A dead voter of five goes before its successor comes. Four of six votes would need the
+   * successor's if the leader failed, and a listener refuses it until it has learned of the change.
+   */
+  private static @Nullable List<Integer> withoutDeadVoter(
+      int self, Roles now, Roles wanted, Predicate<Integer> isReachable) {
+    List<Integer> voters = new ArrayList<>(now.voters());
+    Integer dead =
+        voters.stream()
+            .filter(node -> node != self && !wanted.voters().contains(node))
+            .filter(isReachable.negate())
+            .findFirst()
+            .orElse(null);
+    return voters.size() >= Membership.MAX_VOTERS
+            && voters.remove(dead)
+            && hasMajority(voters, isReachable)
+        ? voters
+        : null;
+  }
+
+  private static boolean hasMajority(List<Integer> voters, Predicate<Integer> isReachable) {
+    return voters.stream().filter(isReachable).count() * 2 > voters.size();
   }
 
   /**
@@ -86,9 +143,7 @@ final class GroupReconciler {
             .filter(node -> !wanted.contains(node) && node != self)
             .min(Comparator.comparing(isReachable::test)) // dead nodes first
             .orElse(null);
-    return next.remove(surplus) && next.stream().filter(isReachable).count() * 2 > next.size()
-        ? next
-        : null;
+    return next.remove(surplus) && hasMajority(next, isReachable) ? next : null;
   }
 
   private void track(

@@ -392,7 +392,11 @@ public final class LostNodes {
           List<Integer> founders = others.isEmpty() ? remaining : others;
           return List.of(founders.get(shard % founders.size()));
         });
-    return new Membership(
-        current.version() + 1, current.level(), changed, shards, founding, current.clusterId());
+    Membership left =
+        new Membership(
+            current.version(), current.level(), changed, shards, founding, current.clusterId());
+    // In the same change, since all voters may be lost.
+    List<Integer> voters = new VoterPlanner(self, replies.keySet(), Set.of()).choose(left);
+    return left.withVoters(voters);
   }
 }

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.replica.LocalGroups;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>Each node connects to the others, and starts and deletes its replicas.
  *   <li>The leader of each group changes its Raft members: {@link GroupReconciler}.
- *   <li>The leader of the catalog plans which nodes should have the replicas.
+ *   <li>The leader of the catalog plans which nodes should vote in it, and which should have the
+ *       replicas of the shards.
  * </ul>
  */
 public final class MembershipTask {
@@ -62,6 +65,9 @@ public final class MembershipTask {
 
   /** Whether this node is asking for the state of all shards, to plan. */
   private volatile boolean planning;
+
+  /** The version of the membership in which the last plan found nothing to do or to wait for. */
+  private volatile long restingVersion = -1;
 
   /** Where the nodes say that they are. */
   private final Map<Integer, Location> locations = new ConcurrentHashMap<>();
@@ -108,6 +114,7 @@ public final class MembershipTask {
         .setHost(config.self().host())
         .setRaftPort(config.self().raftPort())
         .setZone(config.settings().get(ClusterSettings.ZONE))
+        .setShards(ClusterSettings.shardsPerNode(config.settings()))
         .build();
   }
 
@@ -128,7 +135,10 @@ public final class MembershipTask {
               (id, voters) -> {
                 RaftGroup group = groups.get(id);
                 if (group != null && isLeader(id)) {
-                  reconciler.step(group, voters, standbys);
+                  reconciler.step(
+                      group,
+                      voters,
+                      id == RaftGroup.CATALOG ? catalogListeners(current) : standbys);
                 }
               });
     }
@@ -154,6 +164,21 @@ public final class MembershipTask {
   /** The nodes that get a copy of each group. After a loss they may be about to take over. */
   private List<Integer> standbysOf(Membership current) {
     return lostNodes.areIn(current) ? List.of() : current.standbys();
+  }
+
+  private List<Integer> catalogListeners(Membership current) {
+    return Stream.concat(current.listeners().stream(), standbysOf(current).stream()).toList();
+  }
+
+  /** Whether all replicas are where they should be. Only the leader of the catalog knows. */
+  public boolean isAtRest() {
+    return restingVersion == members.current().version();
+  }
+
+  /** See {@link ClusterStatus#outcome}. */
+  public Membership outcome(Membership changed) {
+    Membership settled = replicaPlanner(changed, Set.of()).settle(changed);
+    return settled.withVoters(voterPlanner(Set.of()).choose(settled));
   }
 
   private boolean isLeader(int group) {
@@ -266,32 +291,72 @@ public final class MembershipTask {
    * @param voters the Raft members of each group that has a leader
    */
   private @Nullable Membership next(Membership current, Map<Integer, List<Integer>> voters) {
-    if (isMoving(current, voters, status::isReachable)) {
-      return null; // One replica at a time moves.
+    if (!current.founding().isEmpty() && voters.keySet().containsAll(current.founding())) {
+      return current.founded();
     }
-    if (!current.founding().isEmpty()) {
-      return voters.keySet().containsAll(current.founding()) ? current.founded() : null;
+    Set<Integer> lost = lost();
+    Membership voted = voterPlanner(lost).next(current);
+    if (voted != null || !current.founding().isEmpty() || isCatalogChanging(current)) {
+      restingVersion = -1;
+      return voted;
     }
+    Map<Integer, Integer> leaders = new HashMap<>();
+    for (ClusterStatus.Group group : status.groups()) {
+      if (group.leader() != null) {
+        leaders.put(group.id(), group.leader());
+      }
+    }
+    ReplicaMoves moves = new ReplicaMoves(current, voters, leaders, status::isReachable);
     for (Membership.Node node : current.nodes().values()) {
-      if (node.state() == State.LEAVING && current.shardsOf(node.id()).isEmpty()) {
+      if (node.state() == State.LEAVING
+          && current.shardsOf(node.id()).isEmpty()
+          && !moves.isGiving(node.id())) {
         return current.with(node.withState(State.REMOVED));
       }
     }
-    Set<Integer> withoutLeader = new HashSet<>(current.shards().keySet());
-    withoutLeader.removeAll(voters.keySet());
-    return ReplicaPlanner.of(config, status, diskSpace, lost(), withoutLeader).next(current);
+    Membership next = moves.next(replicaPlanner(current, lost));
+    restingVersion = next == null && moves.areDone() ? current.version() : -1;
+    return next;
   }
 
-  /** Whether the leader of a group can change its Raft members now. */
-  static boolean isMoving(
-      Membership current, Map<Integer, List<Integer>> voters, Predicate<Integer> isReachable) {
-    return current.groups().entrySet().stream()
-        .anyMatch(
-            group -> {
-              List<Integer> found = voters.get(group.getKey());
-              return found != null
-                  && GroupReconciler.nextVoters(0, found, group.getValue(), isReachable) != null;
-            });
+  /** A node that joins gets the catalog before its shards. No shard waits for a standby. */
+  private boolean isCatalogChanging(Membership current) {
+    RaftGroup group = groups.get(RaftGroup.CATALOG);
+    List<Integer> voters = group == null ? List.of() : group.status().members();
+    if (group == null || voters.isEmpty()) {
+      return true;
+    }
+    return GroupReconciler.next(
+            RaftGroup.CATALOG,
+            0,
+            new GroupReconciler.Roles(
+                voters,
+                group.listeners().stream().filter(node -> !members.isStandby(node)).toList()),
+            new GroupReconciler.Roles(current.voters(), current.listeners()),
+            status::isReachable)
+        != null;
+  }
+
+  private VoterPlanner voterPlanner(Set<Integer> lost) {
+    Set<Integer> fit =
+        status.nodes().stream()
+            .filter(node -> node.reachable() && !status.isSittingOut(node.id(), RaftGroup.CATALOG))
+            .map(ClusterStatus.Node::id)
+            .collect(Collectors.toSet());
+    return new VoterPlanner(config.nodeId(), fit, lost);
+  }
+
+  private ReplicaPlanner replicaPlanner(Membership current, Set<Integer> lost) {
+    // Replicas are spread evenly and shards never go, so the smallest node decides. One that has
+    // not told its number yet may be that one.
+    int shardsPerNode =
+        current.members().stream()
+            .mapToInt(
+                node -> locations.getOrDefault(node, Location.getDefaultInstance()).getShards())
+            .min()
+            .orElse(1);
+    boolean hasSeveral = current.level() >= Release.LEVEL_2 && shardsPerNode > 1;
+    return ReplicaPlanner.of(config, status, diskSpace, lost, hasSeveral ? shardsPerNode : 1);
   }
 
   /** The nodes that this node could not reach for {@code cluster.replace-after}. */

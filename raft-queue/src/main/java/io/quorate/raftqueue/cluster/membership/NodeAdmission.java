@@ -94,7 +94,8 @@ public final class NodeAdmission {
                 request.getRaftPort(),
                 request.getZone(),
                 request.getDirectory(),
-                request.getStandby() ? State.STANDBY : State.ACTIVE));
+                request.getStandby() ? State.STANDBY : State.ACTIVE,
+                !request.getStandby() && VoterPlanner.hasAllVoters(current)));
     LOG.info("node {} joins at {}:{}", number, request.getHost(), request.getRaftPort());
     return catalog
         .changeCatalog(new PutMembership(next))

@@ -21,11 +21,12 @@ import org.jspecify.annotations.Nullable;
  * that a planner can stop and another one continue at any time. Pure functions.
  *
  * @param replication replicas of each shard, if there are as many nodes
- * @param shards number of shards; 0 for one per node
+ * @param shards number of shards; 0 for {@code shardsPerNode}
  * @param free nodes that can receive a replica now, with the bytes that they can store
  * @param sizes bytes of the messages of each shard; 0 for others
  * @param lost nodes that have been unreachable for so long that others get their replicas
- * @param fixed shards that cannot change now, since they have no leader
+ * @param fixed shards that cannot change now
+ * @param shardsPerNode how many shards each node should lead
  */
 public record ReplicaPlanner(
     int replication,
@@ -33,17 +34,29 @@ public record ReplicaPlanner(
     Map<Integer, Long> free,
     Map<Integer, Long> sizes,
     Set<Integer> lost,
-    Set<Integer> fixed) {
+    Set<Integer> fixed,
+    int shardsPerNode) {
 
   /** Bounds {@link #settle}: each replica moves a few times at most. */
   private static final int MAX_CHANGES = 10 * ClusterSettings.MAX_SHARDS;
 
-  public static ReplicaPlanner of(
+  /** With one shard for each node, unless their number is given. */
+  ReplicaPlanner(
+      int replication,
+      int shards,
+      Map<Integer, Long> free,
+      Map<Integer, Long> sizes,
+      Set<Integer> lost,
+      Set<Integer> fixed) {
+    this(replication, shards, free, sizes, lost, fixed, 1);
+  }
+
+  static ReplicaPlanner of(
       ClusterConfig config,
       ClusterStatus status,
       DiskSpace diskSpace,
       Set<Integer> lost,
-      Set<Integer> fixed) {
+      int shardsPerNode) {
     return new ReplicaPlanner(
         config.settings().get(ClusterSettings.REPLICATION),
         config.settings().get(ClusterSettings.SHARDS),
@@ -52,7 +65,12 @@ public record ReplicaPlanner(
             .collect(Collectors.toMap(ClusterStatus.Node::id, node -> diskSpace.free(node.id()))),
         diskSpace.shards(),
         lost,
-        fixed);
+        Set.of(),
+        shardsPerNode);
+  }
+
+  ReplicaPlanner withFixed(Set<Integer> others) {
+    return new ReplicaPlanner(replication, shards, free, sizes, lost, others, shardsPerNode);
   }
 
   /** Returns the membership after all changes. */
@@ -83,7 +101,7 @@ public record ReplicaPlanner(
                   .getOrDefault(shard, List.of())
                   .forEach(node -> left.computeIfPresent(node, (id, bytes) -> bytes + size));
             });
-    return new ReplicaPlanner(replication, shards, left, sizes, lost, fixed);
+    return new ReplicaPlanner(replication, shards, left, sizes, lost, fixed, shardsPerNode);
   }
 
   private boolean canReceive(int node, int shard) {
@@ -115,7 +133,7 @@ public record ReplicaPlanner(
     Load load = load(current, usable);
     Membership next = repair(current, members.size(), usable, load);
     if (next == null) {
-      next = found(current, members, usable, load);
+      next = foundAll(current, members, usable);
     }
     if (next == null) {
       next = spreadOverZones(current, usable, load);
@@ -189,11 +207,32 @@ public record ReplicaPlanner(
     return null;
   }
 
-  /** Adds a shard that a node without one can lead. */
+  /** Adds the missing shards in one change: they are empty, so nothing has to be copied. */
+  private @Nullable Membership foundAll(
+      Membership current, List<Integer> members, List<Integer> usable) {
+    Membership all = null;
+    Membership next = found(current, members, usable, load(current, usable));
+    while (next != null) {
+      all = next;
+      next = found(all, members, usable, load(all, usable));
+    }
+    return all == null
+        ? null
+        : new Membership(
+            current.version() + 1,
+            all.level(),
+            all.nodes(),
+            all.shards(),
+            all.founding(),
+            all.clusterId());
+  }
+
+  /** Adds a shard for the node that leads fewest. */
   private @Nullable Membership found(
       Membership current, List<Integer> members, List<Integer> usable, Load load) {
     if (shards > 0
-        || current.shards().size() >= Math.min(members.size(), ClusterSettings.MAX_SHARDS)) {
+        || current.shards().size()
+            >= Math.min(members.size() * shardsPerNode, ClusterSettings.MAX_SHARDS)) {
       return null;
     }
     List<Integer> replicas = new ArrayList<>();
@@ -203,10 +242,16 @@ public record ReplicaPlanner(
           replicas.isEmpty()
               ? node -> load.leaders.getOrDefault(node, 0)
               : node -> inZone(current, replicas, node);
+      // With other partners for each of its shards, the load of a lost node spreads.
+      ToIntFunction<Integer> shared =
+          node -> replicas.isEmpty() ? 0 : sharedShards(current, replicas.get(0), node);
       Integer added =
           ready.stream()
               .filter(node -> !replicas.contains(node))
-              .min(Comparator.comparingInt(first).thenComparing(load.fewest()))
+              .min(
+                  Comparator.comparingInt(first)
+                      .thenComparingInt(shared)
+                      .thenComparing(load.fewest()))
               .orElse(null);
       if (added == null) {
         return null;
@@ -215,6 +260,14 @@ public record ReplicaPlanner(
     }
     return current.withNew(
         current.shards().isEmpty() ? 0 : current.shards().lastKey() + 1, replicas);
+  }
+
+  /** The shards that one node is to lead, with a replica on another. */
+  private static int sharedShards(Membership current, int leader, int other) {
+    return (int)
+        current.shards().values().stream()
+            .filter(replicas -> replicas.get(0) == leader && replicas.contains(other))
+            .count();
   }
 
   private @Nullable Membership spreadOverZones(

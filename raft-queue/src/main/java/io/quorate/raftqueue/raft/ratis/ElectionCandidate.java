@@ -102,7 +102,8 @@ final class ElectionCandidate {
     if (division.getInfo().isLeader()) {
       return Long.MAX_VALUE;
     }
-    return division.getInfo().getLeaderId() == null || paused ? 0 : timeouts.untilSilenceMs();
+    boolean isJoining = paused && !group.members().listens();
+    return division.getInfo().getLeaderId() == null || isJoining ? 0 : timeouts.untilSilenceMs();
   }
 
   /**

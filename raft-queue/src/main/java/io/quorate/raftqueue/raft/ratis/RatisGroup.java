@@ -380,7 +380,7 @@ final class RatisGroup implements RaftGroup {
 
   @Override
   public CompletableFuture<Void> changeMembers(List<Integer> expected, List<Integer> next) {
-    return leadership.epoch() == 0 ? notLeader() : members.change(expected, next, listeners());
+    return changeMembers(expected, next, listeners());
   }
 
   @Override
@@ -389,9 +389,9 @@ final class RatisGroup implements RaftGroup {
   }
 
   @Override
-  public CompletableFuture<Void> changeListeners(List<Integer> next) {
-    List<Integer> voters = members.all();
-    return leadership.epoch() == 0 ? notLeader() : members.change(voters, voters, next);
+  public CompletableFuture<Void> changeMembers(
+      List<Integer> expected, List<Integer> next, List<Integer> listeners) {
+    return leadership.epoch() == 0 ? notLeader() : members.change(expected, next, listeners);
   }
 
   @Override

@@ -31,6 +31,7 @@ class MembershipSimulationTest {
 
   private Membership cluster = Membership.NONE;
   private String run = "";
+  private int mostMoves;
 
   @Test
   void noStepCostsAMajorityAndAllComesToRest() {
@@ -47,6 +48,7 @@ class MembershipSimulationTest {
       lost.clear();
       rest();
     }
+    assertThat(mostMoves).as("moves at the same time").isGreaterThan(1);
   }
 
   private void start(int nodes, int shards) {
@@ -108,11 +110,7 @@ class MembershipSimulationTest {
       if (before == null || wanted == null || !hasMajority(before) || random.nextInt(3) == 0) {
         continue;
       }
-      int leader =
-          wanted.stream()
-              .filter(node -> before.contains(node) && isUp(node))
-              .findFirst()
-              .orElseGet(() -> before.stream().filter(this::isUp).findFirst().orElseThrow());
+      int leader = leader(shard);
       List<Integer> after = GroupReconciler.nextVoters(leader, before, wanted, this::isUp);
       if (after != null) {
         assertThat(Math.abs(after.size() - before.size())).as(run).isEqualTo(1);
@@ -132,20 +130,52 @@ class MembershipSimulationTest {
   private boolean plan() {
     Map<Integer, List<Integer>> led = new HashMap<>(voters);
     led.values().removeIf(members -> !hasMajority(members));
-    if (MembershipTask.isMoving(cluster, led, this::isUp)) {
-      return true;
-    }
+    Map<Integer, Integer> leaders = new HashMap<>();
+    led.keySet().forEach(shard -> leaders.put(shard, leader(shard)));
+    ReplicaMoves moves = new ReplicaMoves(cluster, led, leaders, this::isUp);
     Map<Integer, Long> free = new HashMap<>();
     cluster.nodes().keySet().forEach(node -> free.put(node, 0L));
     free.keySet().removeAll(down);
-    Set<Integer> fixed = new HashSet<>(voters.keySet());
-    fixed.removeAll(led.keySet());
     Membership next =
-        new ReplicaPlanner(REPLICATION, voters.size(), free, Map.of(), lost, fixed).next(cluster);
+        moves.next(new ReplicaPlanner(REPLICATION, voters.size(), free, Map.of(), lost, Set.of()));
     if (next != null) {
+      checkOneMoveForEachNode(next, leaders);
       cluster = next;
     }
-    return next != null;
+    return next != null || !moves.areDone();
+  }
+
+  /** The nodes that send and receive the replicas of a change take part in no other move. */
+  private void checkOneMoveForEachNode(Membership next, Map<Integer, Integer> leaders) {
+    List<Integer> begun = new ArrayList<>();
+    List<Integer> busy = new ArrayList<>();
+    int moving = 0;
+    for (int shard : leaders.keySet()) {
+      List<Integer> planned = cluster.shards().get(shard);
+      List<Integer> added = new ArrayList<>(next.shards().get(shard));
+      added.removeAll(planned);
+      if (!added.isEmpty()) {
+        begun.addAll(added);
+        begun.add(leaders.get(shard));
+      }
+      List<Integer> receivers = new ArrayList<>(planned);
+      receivers.removeIf(node -> voters.get(shard).contains(node) || !isUp(node));
+      if (!receivers.isEmpty()) {
+        busy.addAll(receivers);
+        busy.add(leaders.get(shard));
+        moving++;
+      }
+    }
+    assertThat(begun).as(run).noneMatch(busy::contains);
+    mostMoves = Math.max(mostMoves, moving);
+  }
+
+  private int leader(int shard) {
+    List<Integer> members = voters.get(shard);
+    return cluster.shards().get(shard).stream()
+        .filter(node -> members.contains(node) && isUp(node))
+        .findFirst()
+        .orElseGet(() -> members.stream().filter(this::isUp).findFirst().orElseThrow());
   }
 
   private void rest() {

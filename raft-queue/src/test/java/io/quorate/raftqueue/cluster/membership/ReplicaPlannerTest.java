@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.Node;
 import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -163,6 +164,42 @@ class ReplicaPlannerTest {
     assertThat(cluster.shards().values()).allSatisfy(replicas -> assertThat(replicas).hasSize(3));
     assertThat(cluster.shards().values().stream().map(replicas -> replicas.get(0)))
         .containsExactlyInAnyOrder(1, 2, 3, 4, 5);
+  }
+
+  @Test
+  void eachNodeLeadsSeveralShardsWithDifferentPartners() {
+    for (int nodes : List.of(1, 3, 7, 30)) {
+      Membership cluster = cluster(nodes, nodes);
+      for (int id = nodes; id <= nodes + 1; id++) { // the second one joins
+        cluster = cluster.with(node(id, State.ACTIVE));
+        Map<Integer, Long> free = new HashMap<>();
+        cluster.members().forEach(node -> free.put(node, 0L));
+        cluster =
+            new ReplicaPlanner(REPLICATION, 0, free, Map.of(), Set.of(), Set.of(), 4)
+                .settle(cluster);
+
+        for (int node : cluster.members()) {
+          List<List<Integer>> led =
+              cluster.shards().values().stream().filter(all -> all.get(0) == node).toList();
+          assertThat(led).as("node %d of %d", node, id).hasSizeBetween(3, 5);
+          assertThat(led.stream().flatMap(List::stream).distinct().count())
+              .as("node %d of %d, with its partners", node, id)
+              .isGreaterThanOrEqualTo(Math.min(id - 1, 5));
+          assertThat(cluster.shardsOf(node).size()).isLessThanOrEqualTo(13);
+        }
+        assertThat(cluster.shards()).hasSize(4 * id);
+      }
+    }
+  }
+
+  @Test
+  void aSmallNodeLeadsOneShard() {
+    long mib = 1L << 20;
+    assertThat(ClusterSettings.shardsFor(2, 65_536 * mib)).isEqualTo(1);
+    assertThat(ClusterSettings.shardsFor(64, 512 * mib)).isEqualTo(1);
+    assertThat(ClusterSettings.shardsFor(64, 1_024 * mib)).as("the JVM of tests").isEqualTo(1);
+    assertThat(ClusterSettings.shardsFor(4, 4_096 * mib)).isEqualTo(2);
+    assertThat(ClusterSettings.shardsFor(64, 65_536 * mib)).isEqualTo(4);
   }
 
   @Test

@@ -1,0 +1,91 @@
+package io.quorate.raftqueue.cluster.membership;
+
+import io.quorate.raftqueue.api.Membership;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicas of shards that are on their way to other nodes. A node sends or receives one at a
+ * time, so that its disk and its network have room for clients. Pure.
+ */
+final class ReplicaMoves {
+
+  private final Membership current;
+
+  /** Shards that must not change now. */
+  private final Set<Integer> fixed = new HashSet<>();
+
+  /** Nodes that send or receive a replica. */
+  private final Set<Integer> busy = new HashSet<>();
+
+  /** Nodes that keep a replica until its successor has caught up. */
+  private final Set<Integer> giving = new HashSet<>();
+
+  /**
+   * @param voters the Raft members of each shard that has a leader
+   * @param leaders the node that leads each of them, and so sends the replicas
+   */
+  ReplicaMoves(
+      Membership current,
+      Map<Integer, List<Integer>> voters,
+      Map<Integer, Integer> leaders,
+      Predicate<Integer> isReachable) {
+    this.current = current;
+    current
+        .shards()
+        .forEach(
+            (shard, wanted) -> {
+              List<Integer> found = voters.get(shard);
+              Integer leader = leaders.get(shard);
+              if (found == null || leader == null) {
+                fixed.add(shard);
+              } else if (GroupReconciler.nextVoters(0, found, wanted, isReachable) != null) {
+                busy.add(leader);
+                wanted.stream().filter(node -> !found.contains(node)).forEach(busy::add);
+                found.stream().filter(node -> !wanted.contains(node)).forEach(giving::add);
+              }
+            });
+    current.shards().keySet().stream()
+        .filter(shard -> busy.contains(leaders.get(shard)))
+        .forEach(fixed::add);
+  }
+
+  /** Whether every shard has a leader, and none of them has a step to take. */
+  boolean areDone() {
+    return fixed.isEmpty();
+  }
+
+  /** Whether a shard still needs a replica that is not planned on this node any more. */
+  boolean isGiving(int node) {
+    return giving.contains(node);
+  }
+
+  /** Returns the planner's next change that can begin beside the moves; null if there is none. */
+  @Nullable Membership next(ReplicaPlanner planner) {
+    Set<Integer> skipped = new HashSet<>(fixed);
+    while (true) {
+      // A shard waits for its best node. On the second best, the replica would move again.
+      Membership next = planner.withFixed(skipped).next(current);
+      Integer waiting = next == null ? null : findWithBusyReceiver(next);
+      if (waiting == null) {
+        return next;
+      }
+      skipped.add(waiting);
+    }
+  }
+
+  private @Nullable Integer findWithBusyReceiver(Membership next) {
+    for (Map.Entry<Integer, List<Integer>> shard : current.shards().entrySet()) {
+      for (int node : next.shards().getOrDefault(shard.getKey(), List.of())) {
+        if (busy.contains(node) && !shard.getValue().contains(node)) {
+          return shard.getKey();
+        }
+      }
+    }
+    return null;
+  }
+}
