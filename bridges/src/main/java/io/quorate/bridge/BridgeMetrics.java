@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Tags;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -68,7 +69,13 @@ final class BridgeMetrics {
             .<MultiGauge.Row<?>>map(
                 one ->
                     MultiGauge.Row.of(
-                        Tags.of("kind", one.kind(), "vhost", one.vhost(), "name", one.name()),
+                        Tags.of(
+                            "kind",
+                            one.kind(),
+                            "vhost",
+                            PlainText.label(one.vhost()),
+                            "name",
+                            PlainText.label(one.name())),
                         value.applyAsDouble(one)))
             .toList(),
         true);

@@ -29,6 +29,7 @@ public final class QuorateNode {
     }
     if (configuration != null) {
       try {
+        NodeLogging.setFormat(configuration.get(NodeSettings.LOG_FORMAT));
         NodeLogging.configure(
             configuration.get(NodeSettings.LOG_LEVEL),
             configuration.get(NodeSettings.LOG_FILE),

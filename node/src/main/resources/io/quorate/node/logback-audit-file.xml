@@ -10,6 +10,7 @@
       <totalSizeCap>1GB</totalSizeCap>
     </rollingPolicy>
     <encoder>
+      <charset>UTF-8</charset>
       <pattern>%msg%n</pattern>
     </encoder>
   </appender>

@@ -9,8 +9,8 @@
       <maxHistory>10</maxHistory>
       <totalSizeCap>1GB</totalSizeCap>
     </rollingPolicy>
-    <encoder>
-      <pattern>${PATTERN}</pattern>
+    <encoder class="io.quorate.node.lifecycle.LogEncoder">
+      <format>${quorate.log.format:-text}</format>
     </encoder>
   </appender>
   <root>

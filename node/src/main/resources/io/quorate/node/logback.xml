@@ -3,18 +3,18 @@
 <configuration>
   <statusListener class="io.quorate.node.lifecycle.LogFailureListener"/>
   <turboFilter class="io.quorate.node.lifecycle.ExpectedRaftErrorFilter"/>
-  <!-- Names of clients are in the log: control characters could forge lines. -->
-  <property name="PATTERN" value="%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0}: %replace(%msg){'\p{Cntrl}', '?'}%n%ex"/>
 
   <appender name="CONSOLE" class="ch.qos.logback.core.ConsoleAppender">
-    <encoder>
-      <pattern>${PATTERN}</pattern>
+    <encoder class="io.quorate.node.lifecycle.LogEncoder">
+      <format>${quorate.log.format:-text}</format>
     </encoder>
   </appender>
 
   <!-- Libraries say little of use below a warning. -->
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
+  <!-- A collector that is down, with stack traces: SpanExport says so. -->
+  <logger name="io.opentelemetry" level="OFF"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <include optional="true" resource="io/quorate/raftqueue/logback-ratis.xml"/>
 

@@ -242,6 +242,13 @@ public final class NodeSettings {
           ValueTypes.oneOf("error", "warn", "info", "debug", "trace"),
           "info",
           "Minimum level of log messages.");
+  public static final Setting<String> LOG_FORMAT =
+      GROUP.declare(
+          "log.format",
+          ValueTypes.oneOf("text", "json"),
+          "text",
+          "With json, each line of the log is a JSON object.");
+
   public static final Setting<String> LOG_FILE =
       GROUP.declare(
           "log.file",

@@ -24,6 +24,11 @@ public final class NodeLogging {
 
   private NodeLogging() {}
 
+  /** Chooses {@code text} or {@code json}, before {@link #configure}. */
+  public static void setFormat(String format) {
+    System.setProperty("quorate.log.format", format);
+  }
+
   /**
    * Configures the log of this process.
    *

@@ -15,6 +15,7 @@ import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.quorate.node.http.Page;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -97,7 +98,9 @@ public final class NodeMetrics implements AutoCloseable {
             rabbitMq.detailed(
                 own,
                 parameters.getOrDefault("family", List.of()),
-                parameters.getOrDefault("vhost", List.of())));
+                parameters.getOrDefault("vhost", List.of()).stream()
+                    .map(PlainText::label)
+                    .toList()));
   }
 
   /**

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -268,7 +269,7 @@ public final class QueueMetrics implements AutoCloseable {
   }
 
   static Tags tags(QueueDefinition queue) {
-    return Tags.of("vhost", queue.vhost(), "queue", queue.name());
+    return Tags.of("vhost", PlainText.label(queue.vhost()), "queue", PlainText.label(queue.name()));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api.access;
 
+import io.quorate.raftqueue.api.system.PlainText;
 import java.time.Instant;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,25 +48,11 @@ public final class AuditLog {
     }
     LOG.info(
         "{\"time\":{},\"event\":{},\"outcome\":{},\"user\":{},\"peer\":{},\"details\":{}}",
-        quoted(Instant.ofEpochMilli(now).toString()),
-        quoted(event),
-        quoted(outcome),
-        quoted(user),
-        quoted(peer),
-        quoted(details));
-  }
-
-  private static String quoted(String text) {
-    StringBuilder quoted = new StringBuilder("\"");
-    for (char character : text.toCharArray()) {
-      if (character == '"' || character == '\\') {
-        quoted.append('\\').append(character);
-      } else if (character < ' ') {
-        quoted.append("\\u%04x".formatted((int) character));
-      } else {
-        quoted.append(character);
-      }
-    }
-    return quoted.append('"').toString();
+        PlainText.json(Instant.ofEpochMilli(now).toString()),
+        PlainText.json(event),
+        PlainText.json(outcome),
+        PlainText.json(user),
+        PlainText.json(peer),
+        PlainText.json(details));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What all modules need of the operating system: durable files, text files and free ports. Depends
- * on no other package.
+ * What all modules need of the operating system: durable files, text files, printable text and free
+ * ports. Depends on no other package.
  */
 @NullMarked
 package io.quorate.raftqueue.api.system;

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.system.PlainText;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import java.util.ArrayList;
@@ -101,9 +102,8 @@ final class ShardDefects implements Problem.Source {
   }
 
   static String name(QueueDefinition queue) {
-    return "queue '%s' in vhost '%s'"
-        .formatted(queue.name(), queue.vhost())
-        .replaceAll("\\p{Cc}", "?"); // a problem is one line, whatever a client calls its queue
+    // a problem is one line, whatever a client calls its queue
+    return PlainText.printable("queue '%s' in vhost '%s'".formatted(queue.name(), queue.vhost()));
   }
 
   @Override
