@@ -2,6 +2,7 @@ package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
@@ -12,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Changes the catalog, or only checks a change. Thread-safe.
@@ -27,13 +29,31 @@ public final class CatalogChanges {
 
   private final Broker broker;
   private final Executor executor;
+  private final Object checking;
+  private final @Nullable String caller;
 
   /**
    * @param executor makes and checks changes
    */
   public CatalogChanges(Broker broker, Executor executor) {
+    this(broker, executor, new Object(), null);
+  }
+
+  private CatalogChanges(
+      Broker broker, Executor executor, Object checking, @Nullable String caller) {
     this.broker = broker;
     this.executor = executor;
+    this.checking = checking;
+    this.caller = caller;
+  }
+
+  /** For changes whose events name a user. */
+  public CatalogChanges by(UserDefinition user) {
+    return new CatalogChanges(broker, executor, checking, user.name());
+  }
+
+  CompletableFuture<CatalogResult> make(CatalogChange change) {
+    return broker.changeCatalog(change, caller);
   }
 
   /**
@@ -44,12 +64,15 @@ public final class CatalogChanges {
   public CompletableFuture<?> make(CatalogChange change, boolean plan) {
     return plan
         ? broker.refreshCatalog().thenAcceptAsync(refreshed -> check(change), executor)
-        : broker.changeCatalog(change);
+        : make(change);
   }
 
   /** One at a time: each copies the catalog. */
-  private synchronized void check(CatalogChange change) {
-    RefusedException refusal = broker.catalog().check(List.of(change)).get(0).refusal();
+  private void check(CatalogChange change) {
+    RefusedException refusal;
+    synchronized (checking) {
+      refusal = broker.catalog().check(List.of(change)).get(0).refusal();
+    }
     if (refusal != null) {
       throw refusal;
     }

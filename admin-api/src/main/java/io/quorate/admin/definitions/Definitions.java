@@ -10,8 +10,10 @@ import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -27,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +43,6 @@ import org.slf4j.LoggerFactory;
 public final class Definitions {
 
   private static final Logger LOG = LoggerFactory.getLogger(Definitions.class);
-  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}]");
 
   /** Changes that an import has in flight. They share the entries of the log. */
   private static final int MAX_IN_FLIGHT = 1_000;
@@ -71,10 +71,19 @@ public final class Definitions {
    * @param executor reads and checks files, which takes a second for some 100,000 queues
    */
   public Definitions(Broker broker, Bridges bridges, Executor executor) {
+    this(broker, bridges, new CatalogChanges(broker, executor), executor);
+  }
+
+  private Definitions(Broker broker, Bridges bridges, CatalogChanges changes, Executor executor) {
     this.broker = broker;
     this.bridges = bridges;
-    this.changes = new CatalogChanges(broker, executor);
+    this.changes = changes;
     this.executor = executor;
+  }
+
+  /** For changes whose events name a user. */
+  public Definitions by(UserDefinition user) {
+    return new Definitions(broker, bridges, changes.by(user), executor);
   }
 
   /** The kinds of parameters that users set and files have. The cluster keeps others for itself. */
@@ -144,7 +153,7 @@ public final class Definitions {
   }
 
   private static void log(String title, List<String> texts) {
-    texts.forEach(text -> LOG.warn("{}: {}", title, CONTROL.matcher(text).replaceAll("?")));
+    texts.forEach(text -> LOG.warn("{}: {}", title, PlainText.printable(text)));
   }
 
   /**
@@ -307,7 +316,7 @@ public final class Definitions {
       if (policy != null && !withPolicy.add(policy.vhost())) {
         break; // a lower policy waits until the higher one is in force
       }
-      sent.add(broker.changeCatalog(changes.get(i).change()));
+      sent.add(this.changes.make(changes.get(i).change()));
     }
     return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
         .handle(

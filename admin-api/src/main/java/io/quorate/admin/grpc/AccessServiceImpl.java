@@ -81,11 +81,13 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         call -> {
           PasswordHash password = password(request); // slow, so not on a thread of the broker
           return (request.getCreate()
-                  ? createUser(request, password)
-                  : changes.changeUser(
-                      request.getName(),
-                      user -> changed(user, request, password),
-                      request.getPlan()))
+                  ? createUser(request, password, call.user())
+                  : changes
+                      .by(call.user())
+                      .changeUser(
+                          request.getName(),
+                          user -> changed(user, request, password),
+                          request.getPlan()))
               .thenApply(
                   done ->
                       PutUserResponse.newBuilder()
@@ -95,7 +97,8 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
   }
 
   /** The client repeats the call at another node if the first one answers too late. */
-  private CompletableFuture<?> createUser(PutUserRequest request, @Nullable PasswordHash password) {
+  private CompletableFuture<?> createUser(
+      PutUserRequest request, @Nullable PasswordHash password, UserDefinition caller) {
     UserDefinition user =
         changed(
             new UserDefinition(
@@ -104,7 +107,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
             password);
     return isCreated(user, request)
         ? CompletableFuture.completedFuture(null)
-        : changes.make(new CatalogChange.PutUser(user), request.getPlan());
+        : changes.by(caller).make(new CatalogChange.PutUser(user), request.getPlan());
   }
 
   /** By an earlier attempt, whose hash has another salt. */
@@ -156,10 +159,12 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
   @Override
   public void deleteUser(DeleteUserRequest request, StreamObserver<DeleteUserResponse> observer) {
     replies.replyWith(
-        observer, call -> broker.refreshCatalog().thenCompose(done -> deleteUser(request)));
+        observer,
+        call -> broker.refreshCatalog().thenCompose(done -> deleteUser(request, call.user())));
   }
 
-  private CompletableFuture<DeleteUserResponse> deleteUser(DeleteUserRequest request) {
+  private CompletableFuture<DeleteUserResponse> deleteUser(
+      DeleteUserRequest request, UserDefinition caller) {
     UserDefinition user = broker.catalog().user(request.getName());
     DeleteUserResponse response =
         DeleteUserResponse.newBuilder()
@@ -168,7 +173,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
             .build();
     return services
         .accounts()
-        .deleteUser(request.getName(), request.getPlan())
+        .deleteUser(caller, request.getName(), request.getPlan())
         .thenApply(done -> response);
   }
 
@@ -181,6 +186,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         observer,
         call ->
             changes
+                .by(call.user())
                 .changeUser(request.getUser(), user -> granted(user, request), request.getPlan())
                 .thenApply(done -> SetPermissionsResponse.getDefaultInstance()));
   }
@@ -219,6 +225,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         observer,
         call ->
             changes
+                .by(call.user())
                 .changeUser(request.getUser(), user -> revoked(user, request), request.getPlan())
                 .thenApply(done -> DeletePermissionsResponse.getDefaultInstance()));
   }
@@ -306,7 +313,11 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
     Supplier<CatalogChange> change = () -> new CatalogChange.PutVhost(changed(request));
     return services
         .accounts()
-        .putVhost(caller, request.getName(), isPlan, () -> changes.changeLatest(change, isPlan));
+        .putVhost(
+            caller,
+            request.getName(),
+            isPlan,
+            () -> changes.by(caller).changeLatest(change, isPlan));
   }
 
   private VhostDefinition changed(PutVhostRequest request) {
@@ -337,7 +348,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
                     response ->
                         services
                             .accounts()
-                            .deleteVhost(request.getName(), request.getPlan())
+                            .deleteVhost(call.user(), request.getName(), request.getPlan())
                             .thenApply(done -> response)));
   }
 

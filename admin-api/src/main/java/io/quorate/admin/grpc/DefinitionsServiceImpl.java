@@ -161,12 +161,13 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
         return;
       }
       Consumer<@Nullable Throwable> audit = Authorization.audit();
+      Definitions ofCaller = definitions.by(Authorization.user());
       CompletableFuture<ImportReport> result =
           CompletableFuture.supplyAsync(
                   () -> DefinitionsText.decode(file.toByteString().toByteArray()), executor)
               .thenCompose(
                   text ->
-                      definitions.importFrom(
+                      ofCaller.importFrom(
                           new StringReader(text),
                           new Definitions.Options(
                               last.hasVhost() ? last.getVhost() : null,

@@ -122,6 +122,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
     boolean isPlan = call.flag("dry_run");
     return services
         .definitions()
+        .by(call.user())
         .importFrom(
             new StringReader(call.text()),
             new Definitions.Options(vhost, isPlan, call.flag("skip_refused")))

@@ -148,6 +148,7 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
         new ParameterView(call.vhost(), call.path("component"), call.path("name"), value);
     return services
         .definitions()
+        .by(call.user())
         .put("parameters", Json.ofRecord(parameter))
         .thenApply(done -> isNew);
   }
@@ -164,7 +165,7 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
     return switch (found.component()) {
       case OPERATOR_POLICY -> services.policies().delete(user, in, found.name(), true, false);
       case VHOST_LIMITS ->
-          services.changes().changeVhost(in, vhost -> vhost.withLimits(Map.of()), false);
+          services.changes().by(user).changeVhost(in, vhost -> vhost.withLimits(Map.of()), false);
       default -> services.bridges().delete(user, in, found.component(), found.name(), false);
     };
   }

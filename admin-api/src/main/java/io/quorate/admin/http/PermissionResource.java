@@ -143,11 +143,11 @@ record PermissionResource(Services services) implements Routes.Resource {
     JsonObject item = call.body().json();
     item.addProperty("user", call.path("user"));
     item.addProperty("vhost", call.vhost());
-    return services.definitions().put(section, item).thenApply(done -> isNew);
+    return services.definitions().by(call.user()).put(section, item).thenApply(done -> isNew);
   }
 
   private CompletableFuture<?> revoke(Call call) {
-    CatalogChanges changes = services.changes();
+    CatalogChanges changes = services.changes().by(call.user());
     UnaryOperator<UserDefinition> revoke = user -> changes.revoke(user, call.vhost());
     return call.find(() -> granted(call), NOT_FOUND)
         .thenCompose(found -> changes.changeUser(call.path("user"), revoke, false));
@@ -162,6 +162,8 @@ record PermissionResource(Services services) implements Routes.Resource {
           return user.withTopics(call.vhost(), left);
         };
     return requireTopics(call)
-        .thenCompose(found -> services.changes().changeUser(call.path("user"), revoke, false));
+        .thenCompose(
+            found ->
+                services.changes().by(call.user()).changeUser(call.path("user"), revoke, false));
   }
 }

@@ -90,6 +90,7 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
     }
     return services
         .definitions()
+        .by(call.user())
         .put(isOperator ? "parameters" : "policies", item)
         .thenApply(done -> isNew);
   }

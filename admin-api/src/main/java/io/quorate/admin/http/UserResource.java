@@ -128,17 +128,22 @@ record UserResource(Services services) implements Routes.Resource {
       throw HttpError.badRequest(
           "'tags' is missing: expected the tags of the user, or \"\" to remove them");
     }
-    return services.definitions().put("users", item).thenApply(done -> known == null);
+    return services
+        .definitions()
+        .by(call.user())
+        .put("users", item)
+        .thenApply(done -> known == null);
   }
 
   private CompletableFuture<?> delete(Call call) {
-    return find(call).thenCompose(user -> services.accounts().deleteUser(user.name(), false));
+    return find(call)
+        .thenCompose(user -> services.accounts().deleteUser(call.user(), user.name(), false));
   }
 
   private CompletableFuture<?> deleteAll(Call call) {
     return CompletableFuture.allOf(
         call.body().texts("users").stream()
-            .map(user -> services.accounts().deleteUser(user, false))
+            .map(user -> services.accounts().deleteUser(call.user(), user, false))
             .toArray(CompletableFuture<?>[]::new));
   }
 
@@ -160,6 +165,7 @@ record UserResource(Services services) implements Routes.Resource {
     Map<String, Long> changed = Map.of(call.path("limit"), value);
     return services
         .changes()
+        .by(call.user())
         .changeUser(
             call.path("user"),
             user -> user.withLimits(Accounts.changeLimits(user.limits(), changed)),

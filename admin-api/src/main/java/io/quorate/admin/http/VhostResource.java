@@ -122,17 +122,22 @@ record VhostResource(Services services) implements Routes.Resource {
     item.addProperty("name", name);
     return services
         .accounts()
-        .putVhost(call.user(), name, false, () -> services.definitions().put("vhosts", item));
+        .putVhost(
+            call.user(),
+            name,
+            false,
+            () -> services.definitions().by(call.user()).put("vhosts", item));
   }
 
   private CompletableFuture<?> delete(Call call) {
     return find(call, call.path("name"))
-        .thenCompose(vhost -> services.accounts().deleteVhost(vhost.name(), false));
+        .thenCompose(vhost -> services.accounts().deleteVhost(call.user(), vhost.name(), false));
   }
 
   private CompletableFuture<?> protect(Call call, boolean isProtected) {
     return services
         .changes()
+        .by(call.user())
         .changeVhost(call.vhost(), vhost -> vhost.withProtection(isProtected), false);
   }
 
@@ -147,6 +152,7 @@ record VhostResource(Services services) implements Routes.Resource {
     Map<String, Long> changed = Map.of(call.path("limit"), value);
     return services
         .changes()
+        .by(call.user())
         .changeVhost(
             call.vhost(),
             vhost -> vhost.withLimits(Accounts.changeLimits(vhost.limits(), changed)),

@@ -43,17 +43,18 @@ public final class Accounts {
     CompletableFuture<?> done = put.get();
     if (isNew && !isPlan && broker.catalog().user(caller.name()) != null) {
       UnaryOperator<UserDefinition> grant = user -> user.withPermissions(name, Permissions.ALL);
-      done = done.thenCompose(created -> changes.changeUser(caller.name(), grant, false));
+      done =
+          done.thenCompose(created -> changes.by(caller).changeUser(caller.name(), grant, false));
     }
     return done.thenApply(granted -> isNew);
   }
 
-  public CompletableFuture<?> deleteVhost(String name, boolean isPlan) {
-    return changes.make(new CatalogChange.DeleteVhost(name), isPlan);
+  public CompletableFuture<?> deleteVhost(UserDefinition caller, String name, boolean isPlan) {
+    return changes.by(caller).make(new CatalogChange.DeleteVhost(name), isPlan);
   }
 
-  public CompletableFuture<?> deleteUser(String name, boolean isPlan) {
-    return changes.make(new CatalogChange.DeleteUser(name), isPlan);
+  public CompletableFuture<?> deleteUser(UserDefinition caller, String name, boolean isPlan) {
+    return changes.by(caller).make(new CatalogChange.DeleteUser(name), isPlan);
   }
 
   /** Limits after changes; a negative value removes a limit. */

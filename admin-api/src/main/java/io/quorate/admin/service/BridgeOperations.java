@@ -93,6 +93,7 @@ public final class BridgeOperations {
     }
     boolean isNew = find(vhost, component, name) == null;
     return changes
+        .by(user)
         .make(new CatalogChange.PutParameter(check(user, vhost, component, name, value)), isPlan)
         .thenApply(done -> isNew);
   }
@@ -115,7 +116,7 @@ public final class BridgeOperations {
             refreshed ->
                 find(vhost, component, name) == null
                     ? CompletableFuture.completedFuture(false)
-                    : changes.make(change, isPlan).thenApply(done -> true));
+                    : changes.by(user).make(change, isPlan).thenApply(done -> true));
   }
 
   // ---- bridges
@@ -206,9 +207,11 @@ public final class BridgeOperations {
               Object end = limit > 0 && limit < stats.ready() ? (Object) limit : "queue-length";
               ParameterDefinition shovel =
                   check(user, vhost, Bridges.SHOVEL, name, localShovel(vhost, from, to, end));
-              return changes.make(
-                  new CatalogChange.PutParameter(shovel.withRevision(ParameterDefinition.NEW)),
-                  isPlan);
+              return changes
+                  .by(user)
+                  .make(
+                      new CatalogChange.PutParameter(shovel.withRevision(ParameterDefinition.NEW)),
+                      isPlan);
             })
         .thenApply(done -> name);
   }

@@ -38,13 +38,13 @@ public final class PolicyChanges {
 
   public CompletableFuture<?> put(UserDefinition user, PolicyDefinition policy, boolean isPlan) {
     requireRight(user, policy.vhost(), policy.operator());
-    return changes.make(new CatalogChange.PutPolicy(policy), isPlan);
+    return changes.by(user).make(new CatalogChange.PutPolicy(policy), isPlan);
   }
 
   public CompletableFuture<?> delete(
       UserDefinition user, String vhost, String name, boolean isOperator, boolean isPlan) {
     requireRight(user, vhost, isOperator);
-    return changes.make(new CatalogChange.DeletePolicy(vhost, name, isOperator), isPlan);
+    return changes.by(user).make(new CatalogChange.DeletePolicy(vhost, name, isOperator), isPlan);
   }
 
   /** A policymaker changes the policies of its virtual hosts. Throws ACCESS_REFUSED for others. */

@@ -93,7 +93,11 @@ public record Services(
    */
   public VhostOperations operations(UserDefinition user, String vhost, boolean isPlan) {
     return new VhostOperations(
-        broker, access(user, vhost), vhost, null, change -> changes().make(change, isPlan));
+        broker,
+        access(user, vhost),
+        vhost,
+        null,
+        change -> changes().by(user).make(change, isPlan));
   }
 
   Access access(UserDefinition user, String vhost) {

@@ -44,6 +44,9 @@ public interface Broker {
     return CompletableFuture.completedFuture(0L);
   }
 
+  /** Sets who learns of the changes that this node requests, and of its alarms. */
+  default void observe(BrokerObserver observer) {}
+
   // ---- the catalog
 
   /** This node's copy of the catalog. */
@@ -54,6 +57,14 @@ public interface Broker {
    * catalog.propagation-timeout}.
    */
   CompletableFuture<CatalogResult> changeCatalog(CatalogChange change);
+
+  /**
+   * @param user whom the events of the change name: empty for the operator, null for the broker
+   */
+  default CompletableFuture<CatalogResult> changeCatalog(
+      CatalogChange change, @Nullable String user) {
+    return changeCatalog(change);
+  }
 
   /**
    * Completes when {@link #catalog} has everything that was committed before the call: a
@@ -214,6 +225,12 @@ public interface Broker {
    * a deleted queue or without a leader, when every connected node knows of the deletion.
    */
   CompletableFuture<Long> delete(QueueRef queue, DeleteCondition condition);
+
+  /** With the user of {@link #changeCatalog(CatalogChange, String)}. */
+  default CompletableFuture<Long> delete(
+      QueueRef queue, DeleteCondition condition, @Nullable String user) {
+    return delete(queue, condition);
+  }
 
   /** Whether the queue was in the memory of a node that has been unreachable for 3 s. */
   boolean isLost(QueueRef queue);

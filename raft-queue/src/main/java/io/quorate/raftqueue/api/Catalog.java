@@ -128,6 +128,11 @@ public interface Catalog {
     return bindings(binding.vhost()).contains(binding);
   }
 
+  /** Whether an exchange is the source of a binding. */
+  default boolean hasBindings(String vhost, String exchange) {
+    return bindings(vhost).stream().anyMatch(binding -> binding.source().equals(exchange));
+  }
+
   /** The bindings of a queue, without that of the default exchange. */
   default List<BindingDefinition> bindings(QueueDefinition queue) {
     return bindings(queue.vhost()).stream()

@@ -36,6 +36,7 @@ final class BindingCommands {
       return Refusals.precondition(problem);
     }
     if (vhost.bindings().add(Binding.of(binding, source, destination))) {
+      changes.note(null, binding);
       changes.add();
     }
     return CommandResult.DONE;

@@ -23,6 +23,12 @@ final class BindingTable {
   private final Map<ExchangeNode, Set<Binding>> bySource = new LinkedHashMap<>();
   private final Map<Destination, Set<Binding>> byDestination = new LinkedHashMap<>();
 
+  private final Consumer<Binding> onRemoved;
+
+  BindingTable(Consumer<Binding> onRemoved) {
+    this.onRemoved = onRemoved;
+  }
+
   /** Returns whether the binding is new. */
   boolean add(Binding binding) {
     if (!bySource.computeIfAbsent(binding.source(), key -> new LinkedHashSet<>(2)).add(binding)) {
@@ -42,9 +48,14 @@ final class BindingTable {
       return false;
     }
     removeFrom(byDestination, binding.destination(), binding);
-    memory -= memory(binding);
+    forget(binding);
     binding.source().unbind(binding.routingKey(), binding.arguments(), binding.destination());
     return true;
+  }
+
+  private void forget(Binding binding) {
+    memory -= memory(binding);
+    onRemoved.accept(binding);
   }
 
   private static long memory(Binding binding) {
@@ -83,7 +94,7 @@ final class BindingTable {
       // The exchange is deleted with its index: the index need not be updated.
       for (Binding binding : removed) {
         removeFrom(byDestination, binding.destination(), binding);
-        memory -= memory(binding);
+        forget(binding);
       }
     }
   }
@@ -95,7 +106,7 @@ final class BindingTable {
     if (removed != null) {
       for (Binding binding : removed) {
         removeFrom(bySource, binding.source(), binding);
-        memory -= memory(binding);
+        forget(binding);
         binding.source().unbind(binding.routingKey(), binding.arguments(), destination);
         sources.add(binding.source());
       }

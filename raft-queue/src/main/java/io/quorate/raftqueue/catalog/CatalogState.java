@@ -71,7 +71,8 @@ final class CatalogState {
 
   CatalogState() {
     vhosts.put(
-        ROOT_VHOST, new Vhost(new VhostDefinition(ROOT_VHOST, Map.of()), membership.level()));
+        ROOT_VHOST,
+        new Vhost(new VhostDefinition(ROOT_VHOST, Map.of()), membership.level(), changes));
   }
 
   /**
@@ -84,7 +85,7 @@ final class CatalogState {
     lastQueueId = snapshot.lastQueueId();
     accessVersion = snapshot.accessVersion();
     membership = snapshot.membership();
-    snapshot.vhosts().forEach(v -> vhosts.put(v.name(), new Vhost(v, membership.level())));
+    snapshot.vhosts().forEach(v -> vhosts.put(v.name(), new Vhost(v, membership.level(), changes)));
     for (ExchangeDefinition exchange : snapshot.exchanges()) {
       requireVhost(exchange.vhost()).routes().add(new ExchangeNode(exchange));
     }
@@ -154,6 +155,7 @@ final class CatalogState {
     } else if (change instanceof PutUser c) {
       return putUser(c.user(), verdict);
     } else if (change instanceof DeleteUser c) {
+      changes.note(users.get(c.user()), null);
       onAccessChanged(users.remove(c.user()) != null);
       return CommandResult.DONE;
     } else if (change instanceof NodeStarted c) {
@@ -200,6 +202,7 @@ final class CatalogState {
     }
     QueueDefinition definition = QueueCommands.definition(command, ++lastQueueId);
     addQueue(vhost, definition);
+    changes.note(null, definition);
     changes.add();
     return new CommandResult.Accepted(new CatalogResult.Queue(definition, true));
   }
@@ -270,6 +273,7 @@ final class CatalogState {
     Vhost vhost = vhosts.get(ofVhost);
     // Leaders look at their queues when they see another object, and scripts repeat policies.
     if (vhost != null && !changed.definitions().equals(policies.definitions())) {
+      changes.notePolicies(policies, changed);
       policies = changed;
       setAlternates(vhost);
     }
@@ -299,8 +303,10 @@ final class CatalogState {
       return Refusals.changed("vhost", definition.name());
     }
     VhostDefinition changed = definition.withRevision(accessVersion + 1);
+    changes.note(existing == null ? null : existing.definition(), changed);
     if (existing == null) {
-      vhosts.put(changed.name(), new Vhost(changed, membership.level()));
+      vhosts.put(changed.name(), new Vhost(changed, membership.level(), changes));
+      requireVhost(changed.name()).noteContents(true);
     } else {
       existing.setDefinition(changed);
     }
@@ -317,17 +323,21 @@ final class CatalogState {
       return Refusals.protectedVhost(name);
     }
     deleteQueues(vhost.routes().queues());
+    vhost.noteContents(false);
     vhosts.remove(name);
-    parameters.deleteVhost(name);
+    parameters.deleteVhost(name, changes);
     List<PolicyDefinition> others = new ArrayList<>(policies.definitions());
     if (others.removeIf(one -> one.vhost().equals(name))) {
-      policies = Policies.of(others);
+      Policies left = Policies.of(others);
+      changes.notePolicies(policies, left);
+      policies = left;
     }
-    users.replaceAll(
-        (user, definition) ->
-            definition.vhosts().contains(name)
-                ? definition.withoutVhost(name).withRevision(accessVersion + 1)
-                : definition);
+    for (UserDefinition user : users.values()) {
+      if (user.vhosts().contains(name)) {
+        store(user.withoutVhost(name));
+      }
+    }
+    changes.note(vhost.definition(), null);
     onAccessChanged(true);
     return CommandResult.DONE;
   }
@@ -356,9 +366,13 @@ final class CatalogState {
     if (user.revision() != revision && user.revision() != UserDefinition.FIRST) {
       return Refusals.changed("user", user.name());
     }
-    users.put(user.name(), user.withRevision(accessVersion + 1));
+    store(user);
     onAccessChanged(true);
     return CommandResult.DONE;
+  }
+
+  private void store(UserDefinition user) {
+    changes.note(users.put(user.name(), user.withRevision(accessVersion + 1)), user);
   }
 
   private CommandResult putMembership(Membership changed) {

@@ -3,6 +3,8 @@ package io.quorate.raftqueue.catalog;
 import com.google.protobuf.MessageLite;
 import io.quorate.log.v1.CatalogOperation;
 import io.quorate.log.v1.CatalogProposal;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.Catalog.Effect;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.RefusedException;
@@ -23,6 +25,9 @@ final class ChangeChecks {
 
   /** Of virtual hosts without their own; null for classic. */
   volatile @Nullable String defaultQueueType;
+
+  /** Null if this node publishes no events. */
+  volatile @Nullable String eventsVhost;
 
   ChangeChecks(LocalCatalog catalog, long maxBytes) {
     this.catalog = catalog;
@@ -45,6 +50,24 @@ final class ChangeChecks {
       proposal.setVerdict(catalog.read(s -> Validity.judge(complete, s)).encode());
     }
     return requireFit(proposal.build());
+  }
+
+  /** Every virtual host has the event exchange, since apply must not depend on a setting. */
+  boolean isHidden(String vhost, String exchange) {
+    return exchange.equals(BrokerObserver.EXCHANGE) && !vhost.equals(eventsVhost);
+  }
+
+  private void requireNoHiddenExchange(CatalogChange change) {
+    if (change instanceof CatalogChange.Bind c) {
+      BindingDefinition binding = c.binding();
+      if (isHidden(binding.vhost(), binding.source())
+          || (!binding.toQueue() && isHidden(binding.vhost(), binding.destination()))) {
+        throw Refusals.noExchange(binding.vhost(), BrokerObserver.EXCHANGE).toException();
+      }
+    } else if (change instanceof CatalogChange.DeclareExchange c
+        && isHidden(c.exchange().vhost(), c.exchange().name())) {
+      throw Refusals.reservedExchange(BrokerObserver.EXCHANGE).toException();
+    }
   }
 
   private boolean isAddition(CatalogChange change) {
@@ -74,6 +97,7 @@ final class ChangeChecks {
 
   private CatalogOperation encodeSupported(CatalogChange change, CatalogState state) {
     RequestCheck.require(change, transformationProblem);
+    requireNoHiddenExchange(change);
     if (!hasVerdicts(state) && change instanceof CatalogChange.DeclareQueue declare) {
       // Release 0.1.0 refused the arguments of streams before the log, so the rules of level 1 let
       // them pass.

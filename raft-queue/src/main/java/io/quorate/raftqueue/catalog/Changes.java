@@ -1,8 +1,13 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.BrokerObserver.Change;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Counts the changes of the catalog and collects the deleted and the redefined queues. */
 final class Changes {
@@ -10,6 +15,41 @@ final class Changes {
   private List<QueueDefinition> deletedQueues = new ArrayList<>();
   private final List<QueueDefinition> redefinedQueues = new ArrayList<>();
   private long count;
+  private @Nullable List<Change> collected;
+
+  /** Sets the list that {@link #note} adds to; null if nobody wants to know. */
+  void collectInto(@Nullable List<Change> list) {
+    collected = list;
+  }
+
+  boolean isCollecting() {
+    return collected != null;
+  }
+
+  /** Only tells of a change: it does not count it. */
+  void note(@Nullable Object before, @Nullable Object after) {
+    if (collected != null && (before != null || after != null)) {
+      collected.add(new Change(before, after));
+    }
+  }
+
+  void notePolicies(Policies before, Policies after) {
+    if (isCollecting()) {
+      Map<List<Object>, PolicyDefinition> gone = new LinkedHashMap<>();
+      before.definitions().forEach(policy -> gone.put(key(policy), policy));
+      for (PolicyDefinition policy : after.definitions()) {
+        PolicyDefinition earlier = gone.remove(key(policy));
+        if (!policy.equals(earlier)) {
+          note(earlier, policy);
+        }
+      }
+      gone.values().forEach(policy -> note(policy, null));
+    }
+  }
+
+  private static List<Object> key(PolicyDefinition policy) {
+    return List.of(policy.vhost(), policy.name(), policy.operator());
+  }
 
   void add() {
     count++;
@@ -18,6 +58,7 @@ final class Changes {
   void addDeletedQueue(QueueDefinition queue) {
     count++;
     deletedQueues.add(queue);
+    note(queue, null);
   }
 
   /** An existing queue has this definition now. */

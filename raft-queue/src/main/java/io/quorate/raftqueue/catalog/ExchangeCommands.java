@@ -36,6 +36,7 @@ final class ExchangeCommands {
       return refused;
     }
     vhost.routes().add(new ExchangeNode(declared));
+    changes.note(null, declared);
     changes.add();
     return CommandResult.DONE;
   }

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.CatalogProposal;
 import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.BrokerObserver.Change;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
@@ -81,6 +82,11 @@ public final class LocalCatalog implements Catalog {
     onQueueRedefined = listener;
   }
 
+  /** Lets the clients of this node find the event exchange of a virtual host. */
+  public void showEventExchange(String vhost) {
+    checks.eventsVhost = vhost;
+  }
+
   /** Sets how {@link #propose} checks transformations. */
   public void checkTransformations(Function<String, @Nullable String> problem) {
     checks.transformationProblem = problem;
@@ -128,11 +134,20 @@ public final class LocalCatalog implements Catalog {
    * @return a result for each proposal
    */
   public List<CommandResult> applyProposals(long index, List<CatalogProposal> entry) {
+    return applyProposals(index, entry, Map.of());
+  }
+
+  /**
+   * @param observed for some proposals, by their place in the entry, a list that gets their changes
+   */
+  public List<CommandResult> applyProposals(
+      long index, List<CatalogProposal> entry, Map<Integer, List<Change>> observed) {
     List<CatalogChange> changes =
         entry.stream().map(proposal -> CatalogCodec.decode(proposal.getOperation())).toList();
     return apply(
         index,
         changes,
+        observed,
         i ->
             entry.get(i).hasVerdict()
                 ? Verdict.decode(entry.get(i).getVerdict())
@@ -141,11 +156,14 @@ public final class LocalCatalog implements Catalog {
 
   /** As {@link #applyProposals}, for changes that are in no log: this release judges them. */
   public List<CommandResult> apply(long index, List<CatalogChange> entry) {
-    return apply(index, entry, i -> ChangeChecks.judge(entry.get(i), state));
+    return apply(index, entry, Map.of(), i -> ChangeChecks.judge(entry.get(i), state));
   }
 
   private List<CommandResult> apply(
-      long index, List<CatalogChange> entry, IntFunction<Verdict> verdicts) {
+      long index,
+      List<CatalogChange> entry,
+      Map<Integer, List<Change>> observed,
+      IntFunction<Verdict> verdicts) {
     List<CommandResult> results = new ArrayList<>(entry.size());
     List<QueueDefinition> deletedQueues;
     List<QueueDefinition> redefinedQueues;
@@ -157,8 +175,10 @@ public final class LocalCatalog implements Catalog {
             "entry " + index + " comes after entry " + state.appliedIndex() + " was applied");
       }
       for (int i = 0; i < entry.size(); i++) {
+        state.changes().collectInto(observed.get(i));
         results.add(state.apply(index, entry.get(i), verdicts.apply(i)));
       }
+      state.changes().collectInto(null);
       deletedQueues = state.changes().takeDeletedQueues();
       redefinedQueues = state.changes().takeRedefinedQueues();
     } finally {
@@ -217,6 +237,16 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
+  public boolean hasBindings(String vhost, String exchange) {
+    return read(
+        s -> {
+          Vhost host = s.vhosts().get(vhost);
+          ExchangeNode source = host == null ? null : host.routes().exchange(exchange);
+          return host != null && source != null && host.bindings().hasSource(source);
+        });
+  }
+
+  @Override
   public Membership membership() {
     return state.membership();
   }
@@ -231,7 +261,7 @@ public final class LocalCatalog implements Catalog {
   public @Nullable ExchangeDefinition exchange(String vhost, String name) {
     Vhost host = state.vhosts().get(vhost);
     ExchangeNode exchange = host == null ? null : host.routes().exchange(name);
-    return exchange == null ? null : exchange.definition();
+    return exchange == null || checks.isHidden(vhost, name) ? null : exchange.definition();
   }
 
   @Override
@@ -369,6 +399,7 @@ public final class LocalCatalog implements Catalog {
               : host.routes().exchanges().stream()
                   .map(ExchangeNode::definition)
                   .filter(exchange -> !exchange.name().equals(Vhost.TRACE)) // nothing traces
+                  .filter(exchange -> !checks.isHidden(vhost, exchange.name()))
                   .sorted(Comparator.comparing(ExchangeDefinition::name))
                   .toList();
         });

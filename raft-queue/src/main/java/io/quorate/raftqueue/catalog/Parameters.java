@@ -52,6 +52,7 @@ final class Parameters {
       return Refusals.changed(parameter.component(), parameter.name());
     }
     restore(parameter.withRevision(Math.max(index, revision + 1)));
+    changes.note(existing, parameter);
     changes.add();
     return CommandResult.DONE;
   }
@@ -65,6 +66,7 @@ final class Parameters {
       return Refusals.changed(command.component(), command.name());
     }
     all.remove(new Key(command.vhost(), command.component(), command.name()));
+    changes.note(existing, null);
     changes.add();
     return CommandResult.DONE;
   }
@@ -73,7 +75,10 @@ final class Parameters {
     return expected == ParameterDefinition.ANY || expected == revision;
   }
 
-  void deleteVhost(String vhost) {
+  void deleteVhost(String vhost, Changes changes) {
+    list().stream()
+        .filter(one -> one.vhost().equals(vhost))
+        .forEach(one -> changes.note(one, null));
     all.keySet().removeIf(key -> key.vhost().equals(vhost));
   }
 

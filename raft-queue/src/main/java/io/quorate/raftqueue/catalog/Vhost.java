@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -41,11 +42,15 @@ final class Vhost {
   /** Where RabbitMQ sends copies while it traces. Programs can bind to it, and get nothing. */
   static final String TRACE = "amq.rabbitmq.trace";
 
+  private static final List<String> OF_LEVEL_2 = List.of(TRACE, BrokerObserver.EXCHANGE);
+
+  private final Changes changes;
   private volatile VhostDefinition definition;
   private final RoutingTable routes = new RoutingTable();
-  private final BindingTable bindings = new BindingTable();
+  private final BindingTable bindings = new BindingTable(this::onUnbound);
 
-  Vhost(VhostDefinition definition, int level) {
+  Vhost(VhostDefinition definition, int level, Changes changes) {
+    this.changes = changes;
     this.definition = definition;
     PREDECLARED.forEach(
         (exchange, type) ->
@@ -58,15 +63,34 @@ final class Vhost {
 
   /** Adds what a feature level brings. Earlier, bindings to it were refused, also in a replay. */
   void predeclare(int level) {
-    if (level >= Release.LEVEL_2 && routes.exchange(TRACE) == null) {
-      routes.add(
-          new ExchangeNode(
-              new ExchangeDefinition(name(), TRACE, "topic", true, false, true, Map.of())));
+    for (String name : OF_LEVEL_2) {
+      if (level >= Release.LEVEL_2 && routes.exchange(name) == null) {
+        routes.add(
+            new ExchangeNode(
+                new ExchangeDefinition(name(), name, "topic", true, false, true, Map.of())));
+      }
     }
   }
 
   static boolean isPredeclared(String exchange) {
-    return PREDECLARED.containsKey(exchange) || exchange.equals(TRACE);
+    return PREDECLARED.containsKey(exchange) || OF_LEVEL_2.contains(exchange);
+  }
+
+  private void onUnbound(Binding binding) {
+    if (changes.isCollecting()) {
+      changes.note(definition(binding), null);
+    }
+  }
+
+  /** Tells of the exchanges and bindings that come or go with the virtual host. */
+  void noteContents(boolean isCreated) {
+    bindings.forEach(this::onUnbound); // a new one has none
+    for (ExchangeNode exchange : routes.exchanges()) {
+      if (!OF_LEVEL_2.contains(exchange.name())) {
+        ExchangeDefinition one = exchange.definition();
+        changes.note(isCreated ? null : one, isCreated ? one : null);
+      }
+    }
   }
 
   String name() {
@@ -146,6 +170,7 @@ final class Vhost {
           removed.add(source);
         }
       }
+      changes.note(next.definition(), null);
     }
   }
 

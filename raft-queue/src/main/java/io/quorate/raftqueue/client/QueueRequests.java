@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests to a shard that need no state in the {@link ShardClient}, and what their replies
@@ -77,14 +78,21 @@ public final class QueueRequests {
 
   /** Decides the deletion of a queue; completes with its figures at that moment. */
   public CompletableFuture<QueueStats> delete(QueueRef queue, DeleteCondition condition) {
-    return requestStats(
-        queue,
-        Request.newBuilder()
-            .setDelete(
-                DeleteRequest.newBuilder()
-                    .setIfUnused(condition.ifUnused())
-                    .setIfEmpty(condition.ifEmpty())
-                    .setIfHadConsumer(condition.ifHadConsumer())));
+    return delete(queue, condition, null);
+  }
+
+  /** With the user whom the event of the deletion names. */
+  public CompletableFuture<QueueStats> delete(
+      QueueRef queue, DeleteCondition condition, @Nullable String user) {
+    DeleteRequest.Builder delete =
+        DeleteRequest.newBuilder()
+            .setIfUnused(condition.ifUnused())
+            .setIfEmpty(condition.ifEmpty())
+            .setIfHadConsumer(condition.ifHadConsumer());
+    if (user != null) {
+      delete.setUser(user);
+    }
+    return requestStats(queue, Request.newBuilder().setDelete(delete));
   }
 
   /**

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,8 @@ public final class PublisherFlowControl {
 
   /** Tasks of {@link #whenOpen}. */
   private final Queue<Runnable> waiting = new ArrayDeque<>();
+
+  private volatile BiConsumer<Alarm, Boolean> onOwnAlarm = (alarm, isOn) -> {};
 
   public PublisherFlowControl(long maxInFlightBytes) {
     this(maxInFlightBytes, System::nanoTime);
@@ -75,12 +78,25 @@ public final class PublisherFlowControl {
     runWaiting();
   }
 
+  /** Sets who learns that an alarm of this node begins or ends. It must not block. */
+  public void onOwnAlarm(BiConsumer<Alarm, Boolean> listener) {
+    onOwnAlarm = listener;
+  }
+
+  private void tellIfChanged(int node, Alarm alarm, boolean isOn) {
+    if (alarms(node).kinds().contains(alarm) != isOn) {
+      onOwnAlarm.accept(alarm, isOn);
+    }
+  }
+
   public void setMemoryAlarm(int node, boolean isOn) {
+    tellIfChanged(node, Alarm.MEMORY, isOn);
     change(node, before -> before.with(Alarm.MEMORY, isOn));
   }
 
   /** {@code onlyShards} are the {@link NodeAlarms#shardsWithoutRoom}. */
   public void setDiskAlarm(int node, boolean isOn, Set<Integer> onlyShards) {
+    tellIfChanged(node, Alarm.DISK, isOn);
     change(node, before -> new NodeAlarms(before.with(Alarm.DISK, isOn).kinds(), onlyShards));
   }
 

@@ -86,6 +86,11 @@ public final class Access {
         : new Access(catalog, user, vhost, permissions, clientId);
   }
 
+  /** Empty for the operator. */
+  String userName() {
+    return user.name();
+  }
+
   // ---- exchanges
 
   public void declareExchange(String exchange, Map<String, ?> arguments) {

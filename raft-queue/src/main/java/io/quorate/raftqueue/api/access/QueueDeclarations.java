@@ -36,9 +36,16 @@ public final class QueueDeclarations {
   public record Declared(QueueDefinition queue, QueueStats stats, boolean isNew) {}
 
   private final Broker broker;
+  private final @Nullable String user;
 
   public QueueDeclarations(Broker broker) {
+    this(broker, null);
+  }
+
+  /** With the user whom the events of declarations name. */
+  public QueueDeclarations(Broker broker, @Nullable String user) {
     this.broker = broker;
+    this.user = user;
   }
 
   /**
@@ -111,7 +118,7 @@ public final class QueueDeclarations {
 
   private CompletableFuture<Declared> create(DeclareQueue declaration) {
     return broker
-        .changeCatalog(declaration)
+        .changeCatalog(declaration, user)
         .thenCompose(
             result -> {
               CatalogResult.Queue declared = (CatalogResult.Queue) result;

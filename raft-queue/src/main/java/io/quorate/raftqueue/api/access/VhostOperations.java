@@ -39,7 +39,12 @@ public final class VhostOperations {
    * @param connection as in {@link QueueDefinition#owner}; null for the admin APIs
    */
   public VhostOperations(Broker broker, Access access, String vhost, @Nullable String connection) {
-    this(broker, access, vhost, connection, broker::changeCatalog);
+    this(
+        broker,
+        access,
+        vhost,
+        connection,
+        change -> broker.changeCatalog(change, access.userName()));
   }
 
   /**
@@ -139,7 +144,7 @@ public final class VhostOperations {
   }
 
   private CompletableFuture<Declared> declare(NewQueue queue) {
-    QueueDeclarations declarations = new QueueDeclarations(broker);
+    QueueDeclarations declarations = new QueueDeclarations(broker, access.userName());
     return declarations.declare(declarations.place(vhost, queue, connection));
   }
 
@@ -233,14 +238,21 @@ public final class VhostOperations {
             found ->
                 found.isEmpty()
                     ? CompletableFuture.completedFuture(Optional.<Long>empty())
-                    : delete(broker, found.get(), condition).thenApply(Optional::of));
+                    : delete(broker, found.get(), condition, access.userName())
+                        .thenApply(Optional::of));
   }
 
   /** Deletes a queue without a check of rights. A refusal names the queue and the condition. */
   public static CompletableFuture<Long> delete(
       Broker broker, QueueDefinition queue, DeleteCondition condition) {
+    return delete(broker, queue, condition, null);
+  }
+
+  /** With the user whom the event names. */
+  public static CompletableFuture<Long> delete(
+      Broker broker, QueueDefinition queue, DeleteCondition condition, @Nullable String user) {
     return broker
-        .delete(queue.ref(), condition)
+        .delete(queue.ref(), condition, user)
         .exceptionallyCompose(
             error ->
                 RefusedException.is(error, Reason.PRECONDITION_FAILED)

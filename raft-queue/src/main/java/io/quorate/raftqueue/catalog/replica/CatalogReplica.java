@@ -4,6 +4,7 @@ import io.quorate.link.v1.CatalogReply;
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.log.v1.AppliedRequests;
 import io.quorate.log.v1.CatalogProposal;
+import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.Membership;
@@ -27,7 +28,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -88,6 +91,7 @@ public final class CatalogReplica implements ReplicatedState {
   private final ProposalFilter filter = new ProposalFilter();
   private final ProposalBatcher batcher;
   private volatile @Nullable RaftGroup group;
+  private volatile @Nullable BrokerObserver observer;
   private volatile boolean leading;
   private long epoch;
 
@@ -124,10 +128,21 @@ public final class CatalogReplica implements ReplicatedState {
     return catalog;
   }
 
+  public void observe(BrokerObserver given) {
+    catalog.showEventExchange(given.vhost());
+    observer = given;
+  }
+
   // ---- requests of this node
 
   /** Changes the catalog. Fails with {@link RefusedException} if the change is refused. */
   public CompletableFuture<CatalogResult> changeCatalog(CatalogChange change) {
+    return changeCatalog(change, null);
+  }
+
+  /** With the user whom the observer is told. */
+  public CompletableFuture<CatalogResult> changeCatalog(
+      CatalogChange change, @Nullable String user) {
     CompletableFuture<CatalogResult> future = new CompletableFuture<>();
     CatalogProposal proposal;
     try {
@@ -141,7 +156,7 @@ public final class CatalogReplica implements ReplicatedState {
     }
     // A client that recovers declares what the end of its old connection is about to delete.
     LocalCatalog.Unchanged unchanged = removals.get() > 0 ? null : catalog.findUnchanged(proposal);
-    Runnable propose = () -> callbacks.sendToLeader(pending.add(proposal, future));
+    Runnable propose = () -> callbacks.sendToLeader(pending.add(proposal, user, future));
     if (unchanged == null) {
       propose.run();
     } else if (isLatest(unchanged.index())) {
@@ -246,8 +261,19 @@ public final class CatalogReplica implements ReplicatedState {
       }
     }
     if (!admitted.isEmpty()) {
-      List<CommandResult> results = catalog.applyProposals(index, admitted);
+      BrokerObserver current = observer;
+      Map<Integer, List<BrokerObserver.Change>> observed = new HashMap<>();
+      for (int i = 0; current != null && i < admitted.size(); i++) {
+        if (pending.isOwn(admitted.get(i))) {
+          observed.put(i, new ArrayList<>());
+        }
+      }
+      List<CommandResult> results = catalog.applyProposals(index, admitted, observed);
       for (int i = 0; i < results.size(); i++) {
+        List<BrokerObserver.Change> changes = observed.get(i);
+        if (current != null && changes != null) {
+          current.onChanged(pending.userOf(admitted.get(i)), changes);
+        }
         pending.onApplied(admitted.get(i), results.get(i));
       }
     }

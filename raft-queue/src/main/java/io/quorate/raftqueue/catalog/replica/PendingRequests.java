@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
 
 /** The requests of this node to change the catalog that are not answered yet. Thread-safe. */
 final class PendingRequests {
@@ -20,6 +21,7 @@ final class PendingRequests {
    */
   private record Pending(
       CatalogRequest request,
+      @Nullable String user,
       CompletableFuture<CatalogResult> future,
       CompletableFuture<Void> propagated) {
 
@@ -43,7 +45,8 @@ final class PendingRequests {
   }
 
   /** Numbers a request. It is pending until {@code future} completes. */
-  CatalogRequest add(CatalogProposal unnumbered, CompletableFuture<CatalogResult> future) {
+  CatalogRequest add(
+      CatalogProposal unnumbered, @Nullable String user, CompletableFuture<CatalogResult> future) {
     CatalogRequest request;
     synchronized (this) { // A request must be pending before a later one can report it as answered.
       long id = ++lastId;
@@ -56,7 +59,7 @@ final class PendingRequests {
               .setAnsweredBelow(oldest == null ? id : oldest.getKey())
               .build();
       request = CatalogRequest.newBuilder().setId(id).setEntry(proposal.toByteString()).build();
-      byId.put(id, new Pending(request, future, new CompletableFuture<>()));
+      byId.put(id, new Pending(request, user, future, new CompletableFuture<>()));
     }
     future.whenComplete((result, failure) -> byId.remove(request.getId()));
     return request;
@@ -71,9 +74,20 @@ final class PendingRequests {
     return byId.values().stream().map(pending -> pending.request).toList();
   }
 
+  /** Whether this run of the node has made a proposal. */
+  boolean isOwn(CatalogProposal proposal) {
+    return proposal.getNode() == node && proposal.getIncarnation() == incarnation;
+  }
+
+  /** Who has asked for a proposal of this node; null also after its timeout. */
+  @Nullable String userOf(CatalogProposal own) {
+    Pending pending = byId.get(own.getRequest());
+    return pending == null ? null : pending.user;
+  }
+
   /** This replica has applied a proposal of any node. */
   void onApplied(CatalogProposal proposal, CommandResult result) {
-    if (proposal.getNode() == node && proposal.getIncarnation() == incarnation) {
+    if (isOwn(proposal)) {
       Pending pending = byId.get(proposal.getRequest());
       if (pending != null) {
         pending.onApplied(result);

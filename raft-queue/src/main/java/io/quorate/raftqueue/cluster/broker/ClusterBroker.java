@@ -6,6 +6,7 @@ import io.quorate.log.v1.Session;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
@@ -145,7 +146,19 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<CatalogResult> changeCatalog(CatalogChange change) {
-    return withTimeout(catalog.changeCatalog(change));
+    return changeCatalog(change, null);
+  }
+
+  @Override
+  public CompletableFuture<CatalogResult> changeCatalog(
+      CatalogChange change, @Nullable String user) {
+    return withTimeout(catalog.changeCatalog(change, user));
+  }
+
+  @Override
+  public void observe(BrokerObserver observer) {
+    catalog.observe(observer);
+    flowControl.onOwnAlarm((alarm, isOn) -> observer.onAlarm(alarm.label(), isOn));
   }
 
   @Override
@@ -330,7 +343,13 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Long> delete(QueueRef queue, DeleteCondition condition) {
-    return request(queue, client -> client.requests().delete(queue, condition))
+    return delete(queue, condition, null);
+  }
+
+  @Override
+  public CompletableFuture<Long> delete(
+      QueueRef queue, DeleteCondition condition, @Nullable String user) {
+    return request(queue, client -> client.requests().delete(queue, condition, user))
         .thenApply(QueueStats::ready)
         .exceptionallyCompose(
             failure -> {
@@ -343,7 +362,8 @@ public final class ClusterBroker implements Broker {
             })
         .thenCompose(
             ready ->
-                changeCatalog(new CatalogChange.DeleteQueue(queue.id())).thenApply(done -> ready));
+                changeCatalog(new CatalogChange.DeleteQueue(queue.id()), user)
+                    .thenApply(done -> ready));
   }
 
   @Override

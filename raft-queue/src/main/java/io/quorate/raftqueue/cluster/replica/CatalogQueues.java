@@ -65,8 +65,13 @@ public final class CatalogQueues implements QueueDefinitions {
 
   @Override
   public void delete(long queueId) {
+    delete(queueId, null);
+  }
+
+  @Override
+  public void delete(long queueId, @Nullable String user) {
     replica
-        .changeCatalog(new CatalogChange.DeleteQueue(queueId))
+        .changeCatalog(new CatalogChange.DeleteQueue(queueId), user)
         .whenComplete(
             (done, failure) -> {
               if (failure != null) {

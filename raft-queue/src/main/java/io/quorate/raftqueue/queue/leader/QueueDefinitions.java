@@ -35,6 +35,11 @@ public interface QueueDefinitions {
   /** Deletes the definition of a queue, later. */
   void delete(long queueId);
 
+  /** With the user whom the event of the deletion names. */
+  default void delete(long queueId, @Nullable String user) {
+    delete(queueId);
+  }
+
   default boolean exists(long queueId) {
     return find(queueId) != null;
   }

@@ -7,6 +7,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.SetHadConsumer;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a queue is deleted, where that depends on its messages or consumers. The decision
@@ -32,6 +33,7 @@ final class QueueDeletion {
   private Proposed proposed = Proposed.NONE;
   private boolean creationProposed;
   private boolean closing;
+  private @Nullable String requester;
 
   /** How often the queue has lost its last consumer. */
   private long removals;
@@ -109,6 +111,7 @@ final class QueueDeletion {
       QueueState state = queue.state();
       long next = state == null ? 1 : state.nextPosition();
       close(
+          delete.hasUser() ? delete.getUser() : null,
           CloseQueue.newBuilder()
               .setIfNextPosition(delete.getIfEmpty() ? next : 0)
               .setRequest(frontend.idInLog(request))
@@ -123,7 +126,13 @@ final class QueueDeletion {
     return true;
   }
 
-  private void close(CloseQueue.Builder close) {
+  /** The user who has closed the queue; null if the broker has, or an earlier leader. */
+  @Nullable String requester() {
+    return requester;
+  }
+
+  private void close(@Nullable String user, CloseQueue.Builder close) {
+    requester = user;
     closing = true;
     createIfMissing();
     context.append(Operation.newBuilder().setCloseQueue(close.setQueueId(queue.id())));
@@ -132,7 +141,7 @@ final class QueueDeletion {
   /** Closes a queue that was not used for the time that its settings allow. */
   void closeUnused() {
     if (!isClosed() && !closing && !queue.isSetAside()) {
-      close(CloseQueue.newBuilder());
+      close(null, CloseQueue.newBuilder());
     }
   }
 
@@ -166,7 +175,7 @@ final class QueueDeletion {
         && queue.consumers().count() == 0
         && !closing
         && proposed != Proposed.HAD_NONE) {
-      close(CloseQueue.newBuilder());
+      close(null, CloseQueue.newBuilder());
     }
   }
 

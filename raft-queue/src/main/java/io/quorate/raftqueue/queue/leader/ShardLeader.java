@@ -219,6 +219,11 @@ public final class ShardLeader implements ApplyListener {
     queues.suspendDelivery(suspend);
   }
 
+  private void deleteDefinition(long queueId) {
+    QueueLeader queue = queues.find(queueId);
+    definitions.delete(queueId, queue == null ? null : queue.deletion().requester());
+  }
+
   /** At the end of each burst: runs the requests that can run, and delivers. */
   public void deliver() {
     queues.beginBurst();
@@ -230,7 +235,7 @@ public final class ShardLeader implements ApplyListener {
         queues.touchWaiting(frontend.takeWaitingQueues());
       }
     }
-    closed.forEach(definitions::delete); // after the replies, which tell what was deleted
+    closed.forEach(this::deleteDefinition); // after the replies, which tell what was deleted
     closed.clear();
     queues.deliver();
     queues.peeks.run();
