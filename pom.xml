@@ -49,6 +49,7 @@
     <netty.version>4.2.20.Final</netty.version>
     <micrometer.version>1.17.2</micrometer.version>
     <prometheus-metrics.version>1.7.0</prometheus-metrics.version> <!-- that of Micrometer -->
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <vertx.version>5.2.3</vertx.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -103,6 +104,13 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-bom</artifactId>
         <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-bom</artifactId>
+        <version>${opentelemetry.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -134,6 +134,10 @@
                   <shadedPattern>io.quorate.shaded.io.netty</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.opentelemetry</pattern>
+                  <shadedPattern>io.quorate.shaded.io.opentelemetry</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.perfmark</pattern>
                   <shadedPattern>io.quorate.shaded.io.perfmark</shadedPattern>
                 </relocation>

@@ -121,7 +121,7 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
   /** The session has ended on both sides: its channel is free. */
   void removeSession(int channel, Session session) {
     if (sessions.remove(channel, session)) {
-      owner().removeChannel();
+      endpoint.removeChannel(channel);
     }
   }
 
@@ -224,7 +224,7 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
           channel,
           channelMax());
     }
-    endpoint.addChannel(() -> sessions.put(channel, new Session(this, channel, begin)));
+    endpoint.addChannel(channel, () -> sessions.put(channel, new Session(this, channel, begin)));
   }
 
   @Override
@@ -238,9 +238,13 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
   }
 
   @Override
+  public String protocolName() {
+    return "AMQP 1.0";
+  }
+
+  @Override
   public ClientConnection describe() {
     return endpoint.describe(
-        "AMQP 1.0",
         channelMax(),
         maxFrameSize(),
         (int) (opened.idleTimeOut() / 1_000),
@@ -396,10 +400,11 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
   @Override
   public CompletableFuture<?> release() {
     List<CompletableFuture<?>> all = new ArrayList<>();
-    for (Session session : sessions.values()) {
-      all.add(session.release());
-      owner().removeChannel();
-    }
+    sessions.forEach(
+        (channel, session) -> {
+          all.add(session.release());
+          endpoint.removeChannel(channel);
+        });
     sessions.clear();
     return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
   }

@@ -118,7 +118,9 @@ final class ConsumerLink extends Link {
 
   private void consume(QueueDefinition found, Terminus source) {
     origin.requireRight(found);
-    Subscription started = new Subscription(context, events, found);
+    ClientConsumer asked =
+        new ClientConsumer(0, name(), found.name(), isSettled, false, 0, 0, Map.of());
+    Subscription started = new Subscription(session.connection(), found, session.channel(), asked);
     subscription = started;
     Terminus filtered =
         found.isStream() ? StreamFilters.apply(attach, source, started) : Selector.inEffect(source);

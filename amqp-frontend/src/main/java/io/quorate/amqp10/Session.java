@@ -83,6 +83,10 @@ final class Session {
     return connection;
   }
 
+  int channel() {
+    return channel;
+  }
+
   EventQueue events() {
     return connection.events();
   }

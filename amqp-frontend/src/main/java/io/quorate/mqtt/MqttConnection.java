@@ -236,6 +236,11 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
   }
 
   @Override
+  public String protocolName() {
+    return isVersion5 ? "MQTT 5-0" : "MQTT 3-1-1";
+  }
+
+  @Override
   public ClientConnection describe() {
     Deliveries deliveries = session().deliveries();
     ClientChannel channel =
@@ -251,12 +256,7 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
             0,
             session().describe());
     return endpoint.describe(
-        isVersion5 ? "MQTT 5-0" : "MQTT 3-1-1",
-        1,
-        maxPacketBytes(),
-        keepAliveSeconds,
-        Map.of("client_id", clientId),
-        List.of(channel));
+        1, maxPacketBytes(), keepAliveSeconds, Map.of("client_id", clientId), List.of(channel));
   }
 
   // ---- connect

@@ -28,7 +28,19 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
       Deliveries deliveries,
       QueueDefinition queue,
       @Nullable Subscription shared) {
-    super(connection.context(), connection.events(), queue);
+    super(
+        connection,
+        queue,
+        1,
+        new ClientConsumer(
+            0,
+            queue.name(),
+            queue.name(),
+            false,
+            shared == null,
+            deliveries.maxUnacked(),
+            0,
+            Map.of()));
     this.connection = connection;
     this.deliveries = deliveries;
     this.shared = shared;

@@ -303,10 +303,14 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
   // ---- administration, and the end
 
   @Override
+  public String protocolName() {
+    return "stream";
+  }
+
+  @Override
   public ClientConnection describe() {
     return endpoint
         .describe(
-            "stream",
             0,
             handshake.frameMax(),
             handshake.heartbeatSeconds(),

@@ -6,8 +6,10 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.StreamFilter;
 import io.quorate.raftqueue.api.StreamStart;
 import io.quorate.raftqueue.api.access.SuperStreams;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,6 +38,7 @@ final class Subscriber {
   private @Nullable CompletableFuture<GroupMember> member;
   private Supplier<CompletableFuture<?>> leave = () -> CompletableFuture.completedFuture(null);
   private @Nullable CompletableFuture<?> ended;
+  private Runnable reportEnd = () -> {};
   private boolean isActive;
 
   /** Counts the beginnings and ends of turns, so that a late answer starts nothing. */
@@ -128,6 +131,10 @@ final class Subscriber {
     List<Runnable> told = Objects.requireNonNull(early);
     early = null;
     connection.context().metrics().consumerStarted();
+    String tag = "stream.subid-" + id; // as in RabbitMQ
+    ClientConsumer asked =
+        new ClientConsumer(0, tag, stream.name(), true, false, 0, 0, new HashMap<>(properties));
+    reportEnd = connection.endpoint().reportConsumer(0, asked);
     told.forEach(this::handle);
   }
 
@@ -202,6 +209,7 @@ final class Subscriber {
   void end() {
     if (isAccepted()) {
       connection.context().metrics().consumerEnded();
+      reportEnd.run();
     }
     sender.stop();
     ended = leave.get();

@@ -94,7 +94,10 @@ final class Topology {
     request.await(
         connection
             .findStream(name)
-            .thenCompose(stream -> VhostOperations.delete(broker, stream, DeleteCondition.NONE)),
+            .thenCompose(
+                stream ->
+                    VhostOperations.delete(
+                        broker, stream, DeleteCondition.NONE, connection.owner().name())),
         records -> onDeleted(request));
   }
 

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.frontend.core.ClientSocket;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.Monitoring;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.core.UsageCounts;
 import io.quorate.frontend.transform.Transformations;
@@ -42,7 +43,8 @@ final class StubbedStreamClient implements ClientSocket {
         nanoClock,
         prefix -> prefix + "1",
         new UsageCounts(),
-        new Transformations(1_000));
+        new Transformations(1_000),
+        Monitoring.NONE);
   }
 
   /** One read from the socket. Returns the frames that it has caused, each from its key on. */

@@ -6,6 +6,10 @@ import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.bridge.BridgeService;
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.EventExchange;
+import io.quorate.frontend.core.MessageTracer;
+import io.quorate.frontend.core.Monitoring;
+import io.quorate.frontend.core.MonitoringSettings;
 import io.quorate.frontend.message.DeathHeaders;
 import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.transform.Transformation;
@@ -168,9 +172,18 @@ final class NodeAssembly implements AutoCloseable {
     } catch (IOException e) {
       throw new StartException(ExitCode.DATA_DIRECTORY, String.valueOf(e.getMessage()));
     }
-    ClusterMember member = ClusterMember.open(cluster, metrics.registry(), new DeathHeaders());
+    MessageTracer tracer = startTracer(node, metrics);
+    DeathHeaders deaths = new DeathHeaders(MonitoringSettings.arrivalTimes(settings.settings()));
+    ClusterMember member =
+        ClusterMember.open(
+            cluster, metrics.registry(), tracer == null ? deaths : tracer.tracing(deaths));
     started("cluster member", member);
     member.checkTransformations(Transformation::problem);
+    EventExchange events =
+        EventExchange.start(member.broker(), settings.settings(), name(node), metrics.registry());
+    if (events != null) {
+      started("events", events);
+    }
     member.failed().whenComplete((nothing, failure) -> onMemberFailed(failure));
     health.memberStarted(member::ready, member::unreadyReplicas, member.status());
     ShardMetrics shardMetrics = new ShardMetrics(member.status(), metrics.registry());
@@ -192,8 +205,16 @@ final class NodeAssembly implements AutoCloseable {
     if (new ClusterReadiness(member, bridges, health, settings).await(stop)) {
       FrontendServer amqp =
           FrontendServer.start(
-              settings.amqpHost(), settings.settings(), tls, member.broker(), metrics.registry());
+              settings.amqpHost(),
+              settings.settings(),
+              tls,
+              member.broker(),
+              metrics.registry(),
+              new Monitoring(events, tracer));
       started("AMQP", amqp);
+      if (events != null) {
+        events.warnIfMissing();
+      }
       bridges.start(amqp.context());
       started("bridges", bridges);
       amqpPort = amqp.port();
@@ -227,6 +248,10 @@ final class NodeAssembly implements AutoCloseable {
         .map(Setting::name)
         .findFirst()
         .orElse(NodeSettings.RAFT_PORT.name());
+  }
+
+  private String name(int node) {
+    return ClusterStatus.Node.name(node, settings.thisNode().host());
   }
 
   private String displayName() {
@@ -298,9 +323,7 @@ final class NodeAssembly implements AutoCloseable {
 
   private void startHttp(int node, String host, @Nullable ServerTls tls, NodeMetrics metrics)
       throws IOException {
-    RabbitMqMetrics rabbitMq =
-        new RabbitMqMetrics(
-            ClusterStatus.Node.name(node, settings.thisNode().host()), displayName());
+    RabbitMqMetrics rabbitMq = new RabbitMqMetrics(name(node), displayName());
     boolean hasFormerLabels = settings.get(NodeSettings.METRICS_FORMER_LABELS).equals("true");
     HttpServer http =
         HttpServer.start(
@@ -322,6 +345,22 @@ final class NodeAssembly implements AutoCloseable {
                 "/health/ready", health::readyPage));
     started("HTTP", http);
     httpPort = http.port();
+  }
+
+  /** Null without {@code otel.endpoint}. */
+  private @Nullable MessageTracer startTracer(int node, NodeMetrics metrics) throws StartException {
+    if (settings.get(MonitoringSettings.OTEL_ENDPOINT).isEmpty()) {
+      return null;
+    }
+    SpanExport export;
+    try {
+      export = new SpanExport(settings.settings(), displayName(), name(node), metrics.registry());
+    } catch (IllegalArgumentException e) {
+      throw new StartException(ExitCode.CONFIGURATION, "otel.endpoint: " + e.getMessage());
+    }
+    started("export of spans", export);
+    return new MessageTracer(
+        export::add, settings.settings(), metrics.registry(), System::nanoTime);
   }
 
   private QueueMetrics queueMetrics(ClusterMember member, NodeMetrics metrics) {

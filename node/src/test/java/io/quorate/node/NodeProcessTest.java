@@ -83,6 +83,24 @@ class NodeProcessTest {
   }
 
   @Test
+  void aNodeWithoutACollectorLoadsNothingOfOpenTelemetry() throws Exception {
+    Path classes = directory.resolve("classes");
+    Process node =
+        start(
+            List.of("env", "JDK_JAVA_OPTIONS=-Xlog:class+load:file=" + classes),
+            "--data-dir",
+            directory.resolve("data").toString(),
+            "--raft-port",
+            freePort());
+
+    readUntil(node.inputReader(), " is ready: ", new StringBuilder());
+
+    assertThat(Files.readAllLines(classes))
+        .anyMatch(line -> line.contains("FrontendServer"))
+        .noneMatch(line -> line.contains("io.opentelemetry."));
+  }
+
+  @Test
   void invalidSettingsHaveTheirExitCodeAndOneLineEach() throws Exception {
     Process node = start("--amqp-port", "x", "--log-level", "loud");
     String output = rest(node.inputReader());

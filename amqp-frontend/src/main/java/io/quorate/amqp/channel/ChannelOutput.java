@@ -22,6 +22,10 @@ final class ChannelOutput {
     this.number = number;
   }
 
+  int number() {
+    return number;
+  }
+
   void write(Method method) {
     transport.writeMethod(number, method);
   }

@@ -48,8 +48,13 @@ final class Consumer extends Subscription {
    * @param description as the client has asked for it
    * @param prefetch maximum unacknowledged deliveries
    */
-  Consumer(Connection connection, ClientConsumer description, QueueDefinition queue, int prefetch) {
-    super(connection.context(), connection.events(), queue);
+  Consumer(
+      Connection connection,
+      int channel,
+      ClientConsumer description,
+      QueueDefinition queue,
+      int prefetch) {
+    super(connection, queue, channel, description);
     this.tag = description.tag();
     this.description = description;
     this.autoAck = description.autoAck();

@@ -113,6 +113,7 @@ final class Consumers {
     Consumer consumer =
         new Consumer(
             connection,
+            output.number(),
             new ClientConsumer(
                 0,
                 tag,

@@ -39,6 +39,7 @@ import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.MessageTracer;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.Subscription;
 import io.quorate.frontend.core.Transaction;
@@ -228,6 +229,10 @@ final class MethodDispatcher {
       metrics.gotNothing();
       methods.reply(new BasicGetEmpty());
       return;
+    }
+    MessageTracer tracer = context.monitoring().tracer();
+    if (tracer != null) {
+      tracer.onDelivered(queue, delivery);
     }
     BasicGetOk ok = deliveries.addFetched(queue.ref(), result, delivery, method.noAck());
     Message message =

@@ -102,7 +102,7 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
   /** The channel is closed on both sides: its number is free. */
   public void removeChannel(int number, ChannelEndpoint channel) {
     if (channels.remove(number, channel)) {
-      endpoint.owner().removeChannel();
+      endpoint.removeChannel(number);
     }
   }
 
@@ -235,6 +235,7 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
       throw Errors.tooManyChannels(handshake.channelMax());
     }
     endpoint.addChannel(
+        number,
         () -> {
           channels.put(number, channelFactory.open(this, number));
           transport.writeMethod(number, new ChannelOpenOk());
@@ -279,6 +280,11 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
   @Override
   public void onAccessChanged() {
     channels.values().forEach(ChannelEndpoint::onAccessChanged);
+  }
+
+  @Override
+  public String protocolName() {
+    return "AMQP 0-9-1";
   }
 
   @Override
@@ -336,10 +342,11 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
   @Override
   public CompletableFuture<?> release() {
     List<CompletableFuture<?>> all = new ArrayList<>();
-    for (ChannelEndpoint channel : channels.values()) {
-      all.add(channel.release());
-      endpoint.owner().removeChannel();
-    }
+    channels.forEach(
+        (number, channel) -> {
+          all.add(channel.release());
+          endpoint.removeChannel(number);
+        });
     channels.clear();
     return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
   }

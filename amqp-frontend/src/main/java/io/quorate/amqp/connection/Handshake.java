@@ -76,8 +76,7 @@ final class Handshake {
 
   /** What administrators see of an open connection. */
   ClientConnection describe(List<ClientChannel> channels) {
-    return endpoint.describe(
-        "AMQP 0-9-1", channelMax, frameMax, heartbeatSeconds, clientProperties, channels);
+    return endpoint.describe(channelMax, frameMax, heartbeatSeconds, clientProperties, channels);
   }
 
   /** Whether the client announced a capability. */

@@ -146,7 +146,13 @@ public final class AdminMessages implements Messages {
     CompletableFuture<Outcome> answer =
         queues.isEmpty()
             ? CompletableFuture.completedFuture(Outcome.UNROUTED)
-            : await(done -> broker.publish(message, options, queues, done));
+            : await(
+                done ->
+                    broker.publish(
+                        MonitoringSettings.arrivalTimes(settings).stamp(message),
+                        options,
+                        queues,
+                        done));
     return answer.thenApply(
         outcome -> {
           if (outcome == Outcome.REJECTED) {

@@ -2,6 +2,7 @@ package io.quorate.frontend.core;
 
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -92,6 +93,9 @@ public final class ClientEndpoint {
 
     void onTokenExpired();
 
+    /** Such as {@code AMQP 0-9-1}. */
+    String protocolName();
+
     /** Ends the channels. The future completes when their deliveries are requeued. */
     CompletableFuture<?> release();
   }
@@ -107,6 +111,7 @@ public final class ClientEndpoint {
   private final ConnectionQueues queues;
   private final ConnectionUser owner;
   private final ClientLogin login;
+  private final @Nullable ClientEvents reports;
   private final List<Runnable> flushRequests = new ArrayList<>();
   private State state = State.HANDSHAKE;
 
@@ -126,6 +131,8 @@ public final class ClientEndpoint {
     this.owner = new ConnectionUser(context, peer, socket, this::onTokenExpired);
     this.queues = new ConnectionQueues(context, owner, socket);
     this.login = new ClientLogin(this, context, peer);
+    EventExchange exchange = context.monitoring().events();
+    this.reports = exchange == null ? null : new ClientEvents(exchange, this);
     socket.schedule(
         context.settings().millis(AmqpSettings.HANDSHAKE_TIMEOUT), this::onHandshakeTimeout);
   }
@@ -170,6 +177,24 @@ public final class ClientEndpoint {
   public void onOpened() {
     state = State.OPEN;
     log.info("connection {} opened: user '{}', vhost '{}'", protocol, owner.name(), owner.vhost());
+    if (reports != null) {
+      reports.onOpened(protocol.describe());
+    }
+  }
+
+  void onLoginChecked(String user, boolean isAccepted) {
+    if (reports != null) {
+      reports.onLogin(user, isAccepted, protocol.protocolName(), socket.figures());
+    }
+  }
+
+  /**
+   * Tells of a consumer that its queue has accepted. Returns what tells of its end.
+   *
+   * @param channel its number, in a protocol that has channels
+   */
+  public Runnable reportConsumer(int channel, ClientConsumer consumer) {
+    return reports == null ? () -> {} : reports.onConsumerStarted(channel, consumer);
   }
 
   private void onHandshakeTimeout() {
@@ -228,13 +253,23 @@ public final class ClientEndpoint {
   }
 
   /** Counts a channel or a session, then opens it. The connection fails if a limit is reached. */
-  public void addChannel(Runnable open) {
+  public void addChannel(int number, Runnable open) {
     awaitUnlessDone(
         owner.reserveChannel(),
         isWithinLimit -> {
           owner.addChannel(isWithinLimit);
+          if (reports != null) {
+            reports.onChannelOpened(number);
+          }
           open.run();
         });
+  }
+
+  public void removeChannel(int number) {
+    owner.removeChannel();
+    if (reports != null) {
+      reports.onChannelClosed(number);
+    }
   }
 
   // ---- bursts
@@ -288,7 +323,6 @@ public final class ClientEndpoint {
 
   /** Adds what connections of all protocols have. */
   public ClientConnection describe(
-      String protocolName,
       int channelMax,
       int frameMax,
       int heartbeatSeconds,
@@ -296,12 +330,11 @@ public final class ClientEndpoint {
       List<ClientChannel> channels) {
     ClientSocket.SocketFigures figures = socket.figures();
     return new ClientConnection(
-        "%s:%d -> %s:%d"
-            .formatted(figures.peerHost(), figures.peerPort(), figures.host(), figures.port()),
+        figures.name(),
         owner.name(),
         owner.vhost(),
         flowControl.isBlocked() ? "blocked" : "running",
-        protocolName,
+        protocol.protocolName(),
         login.mechanism(),
         peer.encrypted(),
         figures.host(),
@@ -431,6 +464,9 @@ public final class ClientEndpoint {
     flowControl.stop();
     CompletableFuture<?> released = protocol.release();
     owner.release();
+    if (reports != null) {
+      reports.onClosed();
+    }
     return CompletableFuture.allOf(released, queues.deleteExclusive());
   }
 

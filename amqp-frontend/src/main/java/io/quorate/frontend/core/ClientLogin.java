@@ -153,6 +153,7 @@ public final class ClientLogin {
       return Result.UNAVAILABLE;
     }
     UserDefinition known = login.user();
+    endpoint.onLoginChecked(known == null ? user : known.name(), known != null);
     if (known == null) {
       context.metrics().loginRefused();
       log.warn("connection {}: login of user '{}' refused", peer.address(), user);

@@ -37,7 +37,12 @@ public interface ClientSocket extends Executor {
       int peerPort,
       long connectedAtMs,
       QueueStats.Traffic receivedBytes,
-      QueueStats.Traffic sentBytes) {}
+      QueueStats.Traffic sentBytes) {
+    /** Of the connection, as RabbitMQ has it. */
+    String name() {
+      return "%s:%d -> %s:%d".formatted(peerHost, peerPort, host, port);
+    }
+  }
 
   /** Switches reading from the socket on or off. */
   void setReading(boolean reading);

@@ -47,7 +47,7 @@ public final class ConnectionQueues {
 
   /** Declares one of the {@link ProtocolQueues}. Thread-safe, unless the queue is exclusive. */
   public CompletableFuture<Declared> declareForProtocol(NewQueue queue) {
-    QueueDeclarations unchecked = new QueueDeclarations(broker);
+    QueueDeclarations unchecked = new QueueDeclarations(broker, user.name());
     return register(queue, unchecked.declare(unchecked.place(user.vhost(), queue, owner)));
   }
 
@@ -81,18 +81,21 @@ public final class ConnectionQueues {
       return CompletableFuture.completedFuture(null);
     }
     declarations = null;
-    return declared.thenCompose(done -> delete(broker, timer, owner));
+    return declared.thenCompose(done -> delete(broker, timer, owner, user.name()));
   }
 
   // static: a retry must not reference the connection
-  private static CompletableFuture<?> delete(Broker broker, ClientSocket timer, String owner) {
+  private static CompletableFuture<?> delete(
+      Broker broker, ClientSocket timer, String owner, String user) {
     return broker
-        .changeCatalog(new CatalogChange.ConnectionClosed(owner))
+        .changeCatalog(new CatalogChange.ConnectionClosed(owner), user)
         .handle(
             (done, error) -> {
               if (error != null) {
                 timer.execute(
-                    () -> timer.scheduleBeyondClose(RETRY_MS, () -> delete(broker, timer, owner)));
+                    () ->
+                        timer.scheduleBeyondClose(
+                            RETRY_MS, () -> delete(broker, timer, owner, user)));
               }
               return null;
             });

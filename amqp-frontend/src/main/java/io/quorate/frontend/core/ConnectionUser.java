@@ -249,7 +249,7 @@ public final class ConnectionUser {
     context.metrics().channelOpened();
   }
 
-  public void removeChannel() {
+  void removeChannel() {
     context.metrics().channelClosed();
     context.usage().remove(channelsOfUser());
     context.usage().remove(CHANNELS);

@@ -18,7 +18,8 @@ public record FrontendContext(
     LongSupplier nanoClock,
     NameGenerator names,
     UsageCounts usage,
-    Transformations transformations) {
+    Transformations transformations,
+    Monitoring monitoring) {
 
   public ProtocolQueues protocolQueues() {
     return new ProtocolQueues(broker);

@@ -1,5 +1,6 @@
 package io.quorate.frontend.core;
 
+import io.quorate.frontend.message.ArrivalTimes;
 import io.quorate.frontend.message.Publication;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
@@ -34,6 +35,8 @@ public final class Publishing {
   private final MessageCounts.OfVhost counts;
   private final InboundFlowControl flowControl;
   private final Router router;
+  private final ArrivalTimes arrivals;
+  private final @Nullable MessageTracer tracer;
   private final boolean hasCredit;
   private boolean isCounted;
 
@@ -51,6 +54,8 @@ public final class Publishing {
     this.counts = broker.messageCounts().of(user.vhost());
     this.flowControl = connection.flowControl();
     this.router = new Router(broker, context.settings(), user.vhost(), context.nanoClock());
+    this.arrivals = MonitoringSettings.arrivalTimes(context.settings());
+    this.tracer = context.monitoring().tracer();
     this.hasCredit = hasCredit;
   }
 
@@ -101,6 +106,7 @@ public final class Publishing {
     private final Publishing publishing;
     private final long startNanos;
     private boolean isConfirmable;
+    private @Nullable Completion span;
     private volatile Outcome outcome = Outcome.UNKNOWN;
 
     protected InFlight(Publishing publishing) {
@@ -117,6 +123,9 @@ public final class Publishing {
     }
 
     private void count(Outcome result) {
+      if (span != null) {
+        span.done(result);
+      }
       if (result == Outcome.UNROUTED) {
         publishing.counts.onUnroutable(isReturned());
       }
@@ -171,15 +180,19 @@ public final class Publishing {
     metrics.published(message.getBody().size(), queues.size(), isConfirmable);
     counts.onPublished(message.getExchange(), queues.size());
     answer.isConfirmable = isConfirmable;
+    if (tracer != null) {
+      answer.span = tracer.onPublish(user.vhost(), message, queues.size());
+    }
     if (queues.isEmpty()) {
       answer.count(Outcome.UNROUTED);
       answer.onUnroutable();
       return;
     }
     pauseIfBrokerIsFull();
-    Completion then = answer.completion(message, queues);
-    if (!answer.takeOver(message, options, queues, then)) {
-      broker.publish(message, options, queues, then);
+    Message stamped = arrivals.stamp(message);
+    Completion then = answer.completion(stamped, queues);
+    if (!answer.takeOver(stamped, options, queues, then)) {
+      broker.publish(stamped, options, queues, then);
     }
     flowControl.charge(message, queues);
   }
@@ -226,7 +239,7 @@ public final class Publishing {
         counts.onUnroutable(held.mandatory());
         onUnroutable.accept(held);
       } else {
-        routed.add(new Commit.Publish(held.message(), held.options(), queues));
+        routed.add(new Commit.Publish(arrivals.stamp(held.message()), held.options(), queues));
         bytes += held.sizeBytes();
       }
     }
@@ -240,6 +253,9 @@ public final class Publishing {
     int acked = transaction.acceptedCount();
     CompletableFuture<Void> committed = broker.commit(commit);
     flowControl.charge(commit);
+    if (tracer != null) {
+      tracer.onCommit(user.vhost(), routed, committed);
+    }
     events.post(
         committed,
         (done, error) -> {

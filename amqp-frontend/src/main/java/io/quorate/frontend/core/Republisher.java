@@ -3,6 +3,7 @@ package io.quorate.frontend.core;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.frontend.message.AddedAnnotations;
+import io.quorate.frontend.message.ArrivalTimes;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.message.v1.Message;
@@ -26,12 +27,14 @@ public final class Republisher {
   private final Broker broker;
   private final String vhost;
   private final Router router;
+  private final ArrivalTimes arrivals;
   private final int maxBodyBytes;
 
   public Republisher(FrontendContext context, String vhost) {
     this.broker = context.broker();
     this.vhost = vhost;
     this.router = new Router(broker, context.settings(), vhost, context.nanoClock());
+    this.arrivals = MonitoringSettings.arrivalTimes(context.settings());
     this.maxBodyBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
   }
 
@@ -81,7 +84,7 @@ public final class Republisher {
         basic.getBody());
   }
 
-  private static Commit.Publish stored(
+  private Commit.Publish stored(
       Message message, PublishedMessage published, PublishOptions options, List<QueueRef> queues) {
     Message stored = published.toStored(options);
     if (message.getFormat() != Message.Format.AMQP_0_9_1) {
@@ -93,7 +96,7 @@ public final class Republisher {
               .setBody(own.getBody())
               .build();
     }
-    return new Commit.Publish(stored, options, queues);
+    return new Commit.Publish(arrivals.stamp(stored), options, queues);
   }
 
   /** For the rates of the virtual host and the exchange. */

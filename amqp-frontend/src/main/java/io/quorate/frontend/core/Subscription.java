@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,8 @@ public class Subscription {
 
   private final FrontendContext context;
   private final EventQueue events;
+  private final @Nullable MessageTracer tracer;
+  private final Supplier<Runnable> reportStart;
   private final QueueDefinition queue;
   private final CreditWindow window;
   private final MessageCounts.OfVhost counts;
@@ -38,15 +42,24 @@ public class Subscription {
   private @Nullable ConsumerHandle handle;
   private @Nullable AckBatch acks;
   private StreamOptions streamOptions = StreamOptions.DEFAULT;
+  private @Nullable Runnable reportEnd;
   private boolean isAutoAck;
   private boolean isQueueDeleted;
 
   /**
    * @param queue one that the client may read
+   * @param channel its number, in a protocol that has channels
+   * @param asked the consumer as the client has asked for it
    */
-  public Subscription(FrontendContext context, EventQueue events, QueueDefinition queue) {
-    this.context = context;
-    this.events = events;
+  public Subscription(
+      ClientEndpoint.Protocol connection,
+      QueueDefinition queue,
+      int channel,
+      ClientConsumer asked) {
+    this.context = connection.context();
+    this.events = connection.events();
+    this.reportStart = () -> connection.endpoint().reportConsumer(channel, asked);
+    this.tracer = context.monitoring().tracer();
     this.queue = queue;
     this.counts = context.broker().messageCounts().of(queue.vhost());
     this.window = CreditWindow.of(context.settings());
@@ -135,6 +148,7 @@ public class Subscription {
     handle = accepted;
     acks = new AckBatch(accepted.queue(), accepted.id(), this);
     context.metrics().consumerStarted();
+    reportEnd = reportStart.get();
   }
 
   public final boolean isAccepted() {
@@ -209,6 +223,9 @@ public class Subscription {
     window.written(MessageSize.payload(delivery.getMessage()));
     context.metrics().delivered(isSettled, delivery.getRedelivered());
     counts.onDelivered(false, isSettled, delivery.getRedelivered());
+    if (tracer != null) {
+      tracer.onDelivered(queue, delivery);
+    }
   }
 
   /**
@@ -246,6 +263,7 @@ public class Subscription {
    * @param then runs at the very end
    */
   public final void cancel(Runnable requeue, Runnable then) {
+    reportEnd(); // before the end of its channel, which does not wait for the queue
     events.post(
         handle().cancel(),
         (done, error) -> {
@@ -264,5 +282,13 @@ public class Subscription {
   /** Instead of {@link #cancel}, for a consumer that has ended with its queue. */
   public final void onEnded() {
     context.metrics().consumerEnded();
+    reportEnd();
+  }
+
+  private void reportEnd() {
+    if (reportEnd != null) {
+      reportEnd.run();
+      reportEnd = null;
+    }
   }
 }

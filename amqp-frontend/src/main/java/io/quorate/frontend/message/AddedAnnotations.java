@@ -79,8 +79,8 @@ public final class AddedAnnotations {
       all.putAll(added);
       merged = source.sectionsWith(all);
     } else {
-      plain = BasicFormat.convert(plain);
-      BasicProperties properties = BasicFormat.properties(plain);
+      plain = BasicFormat.convertKeepingArrival(plain);
+      BasicProperties properties = BasicFormat.propertiesWithoutArrival(plain);
       Map<String, @Nullable Object> headers = new LinkedHashMap<>();
       if (properties.headers() != null) {
         headers.putAll(properties.headers());

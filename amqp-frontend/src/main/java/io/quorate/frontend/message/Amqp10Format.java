@@ -42,13 +42,14 @@ public final class Amqp10Format {
     Message message = delivery.getMessage();
     return message.getFormat() == Message.Format.AMQP_1_0
         ? write(out, delivery, Amqp10Message.of(message))
-        : write(out, delivery, BasicFormat.properties(message));
+        : write(out, delivery, BasicFormat.propertiesWithoutArrival(message));
   }
 
   private static ByteString write(WireWriter out, Delivery delivery, Amqp10Message message) {
     Header header = message.header();
     Map<Object, @Nullable Object> annotations = new LinkedHashMap<>(message.annotations());
     writeHeader(out, delivery, header.durable(), header.priority(), header.ttl(), annotations);
+    ArrivalTimes.annotate(delivery.getMessage(), Map.of(), annotations);
     writeAnnotations(out, delivery, annotations);
     out.putBytes(message.bareSections().asReadOnlyByteBuffer());
     return message.body();
@@ -90,6 +91,7 @@ public final class Amqp10Format {
     if (basic.type() != null && !isEncoded) {
       annotations.put(new Symbol(BasicFormat.TYPE), HeaderValues.toAmqp10(basic.type()));
     }
+    ArrivalTimes.annotate(delivery.getMessage(), headers, annotations);
     writeAnnotations(out, delivery, annotations);
     properties(basic, replyToTopic).write(out);
     writeApplicationProperties(out, headers);
@@ -102,7 +104,7 @@ public final class Amqp10Format {
       return Amqp10Message.of(message);
     }
     ByteArrayWriter out = new ByteArrayWriter(256);
-    writeSections(out, delivery, BasicFormat.properties(message), false);
+    writeSections(out, delivery, BasicFormat.propertiesWithoutArrival(message), false);
     return Amqp10Message.read(ByteString.copyFrom(out.toByteBuffer()));
   }
 

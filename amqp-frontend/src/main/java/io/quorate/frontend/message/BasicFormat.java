@@ -51,8 +51,13 @@ public final class BasicFormat {
         || name.startsWith("x-last-death-");
   }
 
-  /** The message itself, if it was published with AMQP 0-9-1 and no consumer has annotated it. */
-  public static Message convert(Message annotated) {
+  /** The message itself, if it was published with AMQP 0-9-1 and nothing travels beside it. */
+  public static Message convert(Message stored) {
+    return ArrivalTimes.intoProperties(convertKeepingArrival(stored));
+  }
+
+  /** On the way to another protocol, which has its own form for the time of arrival. */
+  static Message convertKeepingArrival(Message annotated) {
     Message message = AddedAnnotations.merge(annotated);
     return switch (message.getFormat()) {
       case AMQP_1_0 -> ofAmqp10(message);
@@ -64,6 +69,12 @@ public final class BasicFormat {
   /** The properties that consumers of AMQP 0-9-1 see. */
   public static BasicProperties properties(Message message) {
     return ContentHeader.of(0, convert(message).getProperties().toByteArray()).properties();
+  }
+
+  /** As {@link #convertKeepingArrival}. */
+  static BasicProperties propertiesWithoutArrival(Message message) {
+    return ContentHeader.of(0, convertKeepingArrival(message).getProperties().toByteArray())
+        .properties();
   }
 
   private static Message ofAmqp10(Message message) {

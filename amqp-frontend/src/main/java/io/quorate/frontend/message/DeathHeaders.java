@@ -25,17 +25,30 @@ public final class DeathHeaders implements DeadLetterFormat {
 
   private static final String DEATHS = PublishHeaders.DEATHS;
 
+  private final ArrivalTimes arrivals;
+
+  public DeathHeaders() {
+    this(ArrivalTimes.OFF);
+  }
+
+  /**
+   * @param arrivals for wills, which arrive when they are published
+   */
+  public DeathHeaders(ArrivalTimes arrivals) {
+    this.arrivals = arrivals;
+  }
+
   @Override
   public Letter format(Message dead, Death death) {
     if (MqttFormat.isWill(dead)) {
-      return published(MqttFormat.publishWill(dead, death.timeMs()));
+      return published(arrivals.stamp(MqttFormat.publishWill(dead, death.timeMs())));
     }
     // MQTT has no place for the headers
     Message message =
         dead.getFormat() == Message.Format.MQTT
-            ? BasicFormat.convert(dead)
+            ? BasicFormat.convertKeepingArrival(dead)
             : AddedAnnotations.merge(dead);
-    BasicProperties properties = BasicFormat.properties(message);
+    BasicProperties properties = BasicFormat.propertiesWithoutArrival(message);
     Map<String, @Nullable Object> headers = new LinkedHashMap<>();
     if (properties.headers() != null) {
       headers.putAll(properties.headers());

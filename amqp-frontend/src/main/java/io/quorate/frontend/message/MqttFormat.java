@@ -243,7 +243,7 @@ public final class MqttFormat {
       return null;
     }
     if (message.getFormat() != Message.Format.MQTT) {
-      return ofBasic(topic, BasicFormat.convert(message));
+      return ofBasic(topic, BasicFormat.convertKeepingArrival(message));
     }
     Stored stored = Stored.of(message);
     return new Publish(
@@ -283,7 +283,7 @@ public final class MqttFormat {
   }
 
   private static Publish ofBasic(String topic, Message message) {
-    BasicProperties basic = BasicFormat.properties(message);
+    BasicProperties basic = BasicFormat.propertiesWithoutArrival(message);
     Map<String, @Nullable Object> headers = basic.headers() == null ? Map.of() : basic.headers();
     Properties properties = Properties.NONE;
     String contentType =

@@ -82,7 +82,8 @@ public final class PropertyEncoder {
         properties,
         headers.isEmpty() ? null : headers,
         properties.replyTo(),
-        properties.expiration());
+        properties.expiration(),
+        properties.timestamp());
   }
 
   /** Encodes properties with other headers and another {@code reply-to}. */
@@ -99,20 +100,29 @@ public final class PropertyEncoder {
     return encode(properties, headers, properties.replyTo(), null);
   }
 
+  static ByteString encodeWithTimestamp(
+      BasicProperties properties, Map<String, @Nullable Object> headers, long seconds) {
+    return UnsafeByteOperations.unsafeWrap(
+        ContentHeader.encode(
+            copy(properties, headers, properties.replyTo(), properties.expiration(), seconds)));
+  }
+
   private static ByteString encode(
       BasicProperties properties,
       @Nullable Map<String, @Nullable Object> headers,
       @Nullable String replyTo,
       @Nullable String expiration) {
     return UnsafeByteOperations.unsafeWrap(
-        ContentHeader.encode(copy(properties, headers, replyTo, expiration)));
+        ContentHeader.encode(
+            copy(properties, headers, replyTo, expiration, properties.timestamp())));
   }
 
   private static BasicProperties copy(
       BasicProperties properties,
       @Nullable Map<String, @Nullable Object> headers,
       @Nullable String replyTo,
-      @Nullable String expiration) {
+      @Nullable String expiration,
+      @Nullable Long timestamp) {
     return new BasicProperties(
         properties.contentType(),
         properties.contentEncoding(),
@@ -123,7 +133,7 @@ public final class PropertyEncoder {
         replyTo,
         expiration,
         properties.messageId(),
-        properties.timestamp(),
+        timestamp,
         properties.type(),
         properties.userId(),
         properties.appId(),

@@ -85,7 +85,7 @@ public final class StreamEntries {
           .addAllAnnotations(AddedAnnotations.encode(Map.of(new Symbol(OFFSET), offset)))
           .build();
     }
-    Message basic = BasicFormat.convert(message);
+    Message basic = BasicFormat.convertKeepingArrival(message);
     return basic.toBuilder()
         .setProperties(PropertyEncoder.withStreamOffset(basic.getProperties(), offset))
         .build();

@@ -23,6 +23,7 @@ import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.Monitoring;
 import io.quorate.frontend.core.UsageCounts;
 import io.quorate.frontend.transform.Transformations;
 import io.quorate.mqtt.MqttNode;
@@ -78,7 +79,8 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
       SettingValues settings,
       @Nullable ServerTls tls,
       Broker broker,
-      MeterRegistry registry)
+      MeterRegistry registry,
+      Monitoring monitoring)
       throws IOException {
     this.host = host;
     this.settings = settings;
@@ -97,7 +99,8 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
             System::nanoTime,
             new RandomNames(),
             new UsageCounts(),
-            new Transformations(settings.size(AmqpSettings.TRANSFORM_MAX_BYTES)));
+            new Transformations(settings.size(AmqpSettings.TRANSFORM_MAX_BYTES)),
+            monitoring);
     broker.reportUsage(context.usage()::count);
     this.mqtt = new MqttNode(context);
     try {
@@ -134,9 +137,10 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
       SettingValues settings,
       @Nullable ServerTls tls,
       Broker broker,
-      MeterRegistry registry)
+      MeterRegistry registry,
+      Monitoring monitoring)
       throws IOException {
-    return new FrontendServer(host, settings, tls, broker, registry);
+    return new FrontendServer(host, settings, tls, broker, registry, monitoring);
   }
 
   private static EventLoopGroup loopGroup(int threads, String name, long longestPauseNanos) {

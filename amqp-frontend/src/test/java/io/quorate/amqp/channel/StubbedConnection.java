@@ -14,6 +14,7 @@ import io.quorate.amqp.protocol.method.ConnectionStartOk;
 import io.quorate.amqp.protocol.method.ConnectionTuneOk;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.Monitoring;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.core.UsageCounts;
 import io.quorate.frontend.transform.Transformations;
@@ -112,7 +113,8 @@ final class StubbedConnection {
             System::nanoTime,
             prefix -> prefix + "1",
             new UsageCounts(),
-            new Transformations(1_000));
+            new Transformations(1_000),
+            Monitoring.NONE);
     connection =
         new Connection(
             context,

@@ -30,6 +30,7 @@ import io.quorate.amqp.protocol.method.QueueDeclareOk;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.Monitoring;
 import io.quorate.frontend.core.UsageCounts;
 import io.quorate.frontend.transform.Transformations;
 import io.quorate.mqtt.MqttNode;
@@ -189,7 +190,8 @@ class HandshakeTest {
             System::nanoTime,
             new RandomNames(),
             new UsageCounts(),
-            new Transformations(1_000));
+            new Transformations(1_000),
+            Monitoring.NONE);
     EmbeddedChannel socket =
         new EmbeddedChannel(
             new SocketHandler(context, new MqttNode(context), new PendingLogins(1), null)) {

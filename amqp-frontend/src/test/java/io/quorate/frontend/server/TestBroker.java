@@ -4,6 +4,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.Monitoring;
 import io.quorate.frontend.message.DeathHeaders;
 import io.quorate.frontend.transform.Transformation;
 import io.quorate.raftqueue.api.Broker;
@@ -75,13 +76,23 @@ final class TestBroker implements AutoCloseable {
     putUser("guest", Set.of(UserDefinition.ADMINISTRATOR), Map.of("/", Permissions.ALL));
     server =
         FrontendServer.start(
-            "127.0.0.1", settings.apply(defaults()), null, store.broker(), registry);
+            "127.0.0.1",
+            settings.apply(defaults()),
+            null,
+            store.broker(),
+            registry,
+            Monitoring.NONE);
   }
 
   /** A further server on this store, which reaches the store through another broker. */
   FrontendServer serverWith(UnaryOperator<Broker> between) throws Exception {
     return FrontendServer.start(
-        "127.0.0.1", defaults(), null, between.apply(store.broker()), new SimpleMeterRegistry());
+        "127.0.0.1",
+        defaults(),
+        null,
+        between.apply(store.broker()),
+        new SimpleMeterRegistry(),
+        Monitoring.NONE);
   }
 
   /** Creates or replaces a user, whose password is its name. */

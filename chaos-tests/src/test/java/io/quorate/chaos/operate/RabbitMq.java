@@ -28,7 +28,7 @@ public final class RabbitMq implements AutoCloseable {
   /** Debian's other script changes the user. */
   private static final Path DEBIAN = Path.of("/usr/lib/rabbitmq/bin/rabbitmq-server");
 
-  private static final String LOGIN =
+  static final String LOGIN =
       "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));
 
   private final Path home;
@@ -87,6 +87,14 @@ public final class RabbitMq implements AutoCloseable {
    * @param home an empty directory
    */
   public static RabbitMq start(Path home) throws IOException {
+    return start(
+        home,
+        "rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_shovel_management,rabbitmq_federation,rabbitmq_federation_management",
+        "");
+  }
+
+  /** With other plugins beside that for management, and more lines in its configuration. */
+  static RabbitMq start(Path home, String plugins, String lines) throws IOException {
     RabbitMq broker = new RabbitMq(home);
     try {
       Files.writeString(
@@ -96,10 +104,9 @@ public final class RabbitMq implements AutoCloseable {
           management.tcp.ip = 127.0.0.1
           management.tcp.port = %d
           """
-              .formatted(broker.amqpPort, broker.httpPort));
-      Files.writeString(
-          home.resolve("plugins"),
-          "[rabbitmq_management,rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_shovel_management,rabbitmq_federation,rabbitmq_federation_management].\n");
+                  .formatted(broker.amqpPort, broker.httpPort)
+              + lines);
+      Files.writeString(home.resolve("plugins"), "[rabbitmq_management," + plugins + "].\n");
       broker.run("epmd", "-address", "127.0.0.1", "-port", Integer.toString(broker.epmdPort));
       broker.runServer();
       return broker;

@@ -5,6 +5,7 @@ import io.quorate.admin.service.AdminSettings;
 import io.quorate.bridge.BridgeSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.LoginSettings;
+import io.quorate.frontend.core.MonitoringSettings;
 import io.quorate.frontend.server.ProxySettings;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -33,6 +34,7 @@ public final class Settings {
           new Area("Stream clients", StreamClientSettings.all()),
           new Area("Logins", LoginSettings.all()),
           new Area("Proxies", ProxySettings.all()),
+          new Area("Events and traces", MonitoringSettings.all()),
           new Area("Flow control and alarms", LimitSettings.all()),
           new Area("Cluster", ClusterSettings.all()),
           new Area("Tokens", TokenSettings.all()),

@@ -48,6 +48,11 @@ public interface DeadLetterFormat {
 
   Letter format(Message message, Death death);
 
+  /** What wants to learn the end of a dead letter that is about to be forwarded; mostly nothing. */
+  default @Nullable Completion watch(QueueDefinition from, Message dead, String reason) {
+    return null;
+  }
+
   /** A published retained will, for MQTT sessions that subscribed while it was on its way. */
   default Message lateCopy(Message will) {
     return will;

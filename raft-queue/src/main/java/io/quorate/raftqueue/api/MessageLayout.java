@@ -8,13 +8,16 @@ import io.quorate.message.v1.Message;
  * A {@link Message} in a block. Protobuf does not promise the same bytes on all replicas and in all
  * releases, so it has a layout of its own: the numbers format, flags, failures and filter hash; the
  * texts exchange, routing key and properties; the number of annotations, and the name and value of
- * each; then the body. A number has seven bits in each byte, lowest first, and a text is its length
- * and its bytes. Blind keys are left out: nothing routes a record again.
+ * each; the time of arrival in two numbers if a flag says so; then the body. A number has seven
+ * bits in each byte, lowest first, and a text is its length and its bytes. Blind keys are left out:
+ * nothing routes a record again.
  */
 final class MessageLayout {
 
   private static final int PUBLISHED_DEATHS = 1;
   private static final int REKEYED = 2;
+  private static final int HAS_ARRIVAL = 4;
+  private static final int ARRIVAL_FORCED = 8;
 
   private final ByteString bytes;
   private int position;
@@ -25,9 +28,12 @@ final class MessageLayout {
 
   /** Writes an entry, with its length. */
   static void write(Message message, BlockData out) {
+    long arrivalMs = message.getArrivalMs();
     int flags =
         (message.getHasPublishedDeaths() ? PUBLISHED_DEATHS : 0)
-            | (message.getIsRekeyed() ? REKEYED : 0);
+            | (message.getIsRekeyed() ? REKEYED : 0)
+            | (arrivalMs != 0 ? HAS_ARRIVAL : 0)
+            | (message.getIsArrivalForced() ? ARRIVAL_FORCED : 0);
     ByteString exchange = message.getExchangeBytes();
     ByteString routingKey = message.getRoutingKeyBytes();
     int length =
@@ -39,6 +45,7 @@ final class MessageLayout {
             + size(routingKey)
             + size(message.getProperties())
             + size(message.getAnnotationsCount())
+            + (arrivalMs == 0 ? 0 : size((int) (arrivalMs >>> 32)) + size((int) arrivalMs))
             + message.getBody().size();
     for (Annotation annotation : message.getAnnotationsList()) {
       length += size(annotation.getNameBytes()) + size(annotation.getValue());
@@ -57,6 +64,10 @@ final class MessageLayout {
     for (Annotation annotation : message.getAnnotationsList()) {
       write(annotation.getNameBytes(), out);
       write(annotation.getValue(), out);
+    }
+    if (arrivalMs != 0) {
+      write((int) (arrivalMs >>> 32), out);
+      write((int) arrivalMs, out);
     }
     out.add(message.getBody());
   }
@@ -100,6 +111,11 @@ final class MessageLayout {
     for (int left = in.number(); left > 0; left--) {
       message.addAnnotations(
           Annotation.newBuilder().setName(in.text().toStringUtf8()).setValue(in.text()));
+    }
+    if ((flags & HAS_ARRIVAL) != 0) {
+      message
+          .setArrivalMs((long) in.number() << 32 | Integer.toUnsignedLong(in.number()))
+          .setIsArrivalForced((flags & ARRIVAL_FORCED) != 0);
     }
     return message.setBody(content.substring(in.position)).build();
   }

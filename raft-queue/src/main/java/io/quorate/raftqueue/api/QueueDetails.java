@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param residentMessages those in the leader's memory; the others are paged out
  * @param memory what the resident messages take
  * @param headProperties of the oldest message, as AMQP 0-9-1 encodes them. Empty if it is paged
- *     out, has another protocol, or has very long ones
+ *     out, has another protocol, or has very long ones. Only the timestamp if that is its arrival
  * @param quietMs since a message has entered the queue, was delivered or was acknowledged
  * @param events since the leader began to lead, by {@link MessageEvent#label}; without those that
  *     have not happened

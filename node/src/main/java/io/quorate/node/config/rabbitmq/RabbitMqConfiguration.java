@@ -81,6 +81,8 @@ public final class RabbitMqConfiguration {
     translateMqtt();
     translateLimits();
     translateLog();
+    to.take("message_interceptors.incoming.set_header_timestamp.overwrite")
+        .ifPresent(one -> to.set("amqp.timestamps", one.is("true") ? "overwrite" : "keep", one));
     to.copy("cluster.display-name", "cluster_name");
     to.take("default_queue_type")
         .ifPresent(
@@ -104,6 +106,10 @@ public final class RabbitMqConfiguration {
       }
       if (plugin.name().equals("rabbitmq_trust_store")) {
         to.refuse(plugin, "it demands certificates. Use ssl_options.verify = verify_peer instead");
+      } else if (plugin.name().equals("rabbitmq_event_exchange")) {
+        translateEvents(plugin);
+      } else if (plugin.name().equals("rabbitmq_message_timestamp")) {
+        to.set("amqp.timestamps", "keep", plugin);
       } else if (plugin.name().equals("rabbitmq_web_mqtt")) {
         translateWebMqtt(plugin);
       } else if (!plugin.name().equals("rabbitmq_mqtt")
@@ -111,6 +117,15 @@ public final class RabbitMqConfiguration {
         to.warn(plugin, "has no effect here: Quorate has no such plugin");
       }
     }
+  }
+
+  private void translateEvents(Entry plugin) {
+    Optional<Entry> vhost =
+        to.take("event_exchange.vhost", "default_vhost", RabbitMqFiles.BITNAMI + "vhost");
+    to.set("events.vhost", vhost.map(Entry::value).orElse("/"), vhost.orElse(plugin));
+    to.take("event_exchange.protocol")
+        .filter(protocol -> !protocol.is("amqp_0_9_1"))
+        .ifPresent(one -> to.warn(one, "has no effect here: events have headers of AMQP 0-9-1"));
   }
 
   /** As in RabbitMQ, pages of every origin may connect unless some are listed. */
@@ -271,6 +286,8 @@ public final class RabbitMqConfiguration {
 
   private void translateLog() {
     to.take("log.console"); // the log is always on the console
+    to.take("log.console.formatter", "log.file.formatter")
+        .ifPresent(format -> to.set("log.format", format.is("json") ? "json" : "text", format));
     to.take("log.console.level", "log.default.level")
         .ifPresent(
             level ->

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.log.v1.Drop;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.Outcome;
@@ -57,7 +58,9 @@ public final class DeadLetterForwarder {
     }
     QueueDefinition source = catalog.queue(letter.queueId());
     if (source == null || !isRetainedWill(source)) {
-      forward(letter, done, false);
+      Completion watcher =
+          source == null ? null : format.watch(source, letter.message(), reason(letter.reason()));
+      forward(letter, watcher == null ? done : done.andThen(fate -> tell(watcher, fate)), false);
       return;
     }
     // The node of the will's client may be gone, so only this node can declare what was deleted.
@@ -70,6 +73,17 @@ public final class DeadLetterForwarder {
                 forward(letter, done, false);
               }
             });
+  }
+
+  private static void tell(Completion watcher, Fate fate) {
+    switch (fate) {
+      case TAKEN -> watcher.done(Outcome.ACCEPTED);
+      case REFUSED -> watcher.done(Outcome.REJECTED);
+      case CYCLE, UNROUTABLE -> watcher.done(Outcome.UNROUTED);
+      default -> {
+        // it is forwarded again
+      }
+    }
   }
 
   private boolean isRetainedWill(QueueDefinition source) {

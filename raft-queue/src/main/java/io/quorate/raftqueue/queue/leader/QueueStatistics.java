@@ -12,6 +12,7 @@ import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import io.quorate.raftqueue.queue.storage.Residence;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -25,6 +26,9 @@ final class QueueStatistics implements QueueLeader.Statistics {
 
   /** A reply has the figures of hundreds of queues. */
   private static final int MAX_HEAD_BYTES = 4 << 10;
+
+  /** Among the property flags of AMQP 0-9-1. */
+  private static final short TIMESTAMP_FLAG = 0x40;
 
   private final FifoLeader queue;
   private final LeaderContext context;
@@ -202,11 +206,23 @@ final class QueueStatistics implements QueueLeader.Statistics {
 
   private static ByteString headProperties(QueueMessages messages) {
     QueuedMessage head = messages.count() == 0 ? null : messages.get(messages.firstFrom(0));
-    return head != null
-            && head.message().getFormat() == Message.Format.AMQP_0_9_1
-            && head.message().getProperties().size() <= MAX_HEAD_BYTES
-        ? head.message().getProperties()
-        : ByteString.EMPTY;
+    if (head == null) {
+      return ByteString.EMPTY;
+    }
+    Message message = head.message();
+    ByteString own =
+        message.getFormat() == Message.Format.AMQP_0_9_1
+            ? message.getProperties()
+            : ByteString.EMPTY;
+    boolean hasOwnTime = own.size() > 1 && (own.byteAt(1) & TIMESTAMP_FLAG) != 0;
+    if (message.getArrivalMs() != 0 && (message.getIsArrivalForced() || !hasOwnTime)) {
+      return ByteString.copyFrom(
+          ByteBuffer.allocate(Short.BYTES + Long.BYTES)
+              .putShort(TIMESTAMP_FLAG)
+              .putLong(message.getArrivalMs() / 1_000)
+              .array());
+    }
+    return own.size() <= MAX_HEAD_BYTES ? own : ByteString.EMPTY;
   }
 
   private long idleMs() {
