@@ -7,7 +7,15 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** What a client commits: all of it takes effect, or nothing. */
-public record Commit(List<Publish> messages, List<Release> releases, List<Offset> offsets) {
+public record Commit(
+    List<Publish> messages,
+    List<Release> releases,
+    List<Offset> offsets,
+    List<Withdrawal> withdrawals) {
+  public Commit(List<Publish> messages, List<Release> releases, List<Offset> offsets) {
+    this(messages, releases, offsets, List.of());
+  }
+
   public Commit(List<Publish> messages, List<Release> releases) {
     this(messages, releases, List.of());
   }
@@ -18,6 +26,14 @@ public record Commit(List<Publish> messages, List<Release> releases, List<Offset
    * @param expected what is stored now; empty if nothing is
    */
   public record Offset(QueueRef stream, String name, long offset, OptionalLong expected) {}
+
+  /**
+   * Removes messages that no consumer has, from level 2 on. The commit is refused unless each of
+   * them is ready or delayed.
+   *
+   * @param isMove whether the commit publishes them again; it only decides how they are counted
+   */
+  public record Withdrawal(QueueRef queue, List<Long> positions, boolean isMove) {}
 
   /** A message for queues, as {@link Broker#publish} takes it. */
   public record Publish(Message message, PublishOptions options, List<QueueRef> queues) {}

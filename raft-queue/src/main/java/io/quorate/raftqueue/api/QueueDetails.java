@@ -29,7 +29,9 @@ public record QueueDetails(
     long quietMs,
     Map<String, QueueStats.Traffic> events,
     long freeCredit,
-    @Nullable StreamStats stream) {
+    @Nullable StreamStats stream,
+    boolean isPaused,
+    QueueAges ages) {
 
   /** Of a queue that is no stream. */
   public QueueDetails(
@@ -53,7 +55,9 @@ public record QueueDetails(
         quietMs,
         events,
         0,
-        null);
+        null,
+        false,
+        QueueAges.NONE);
   }
 
   public QueueStats.Traffic count(MessageEvent event) {

@@ -172,6 +172,14 @@ public record QueueStats(
     return details == null ? bytes : details.memory();
   }
 
+  public boolean isPaused() {
+    return details != null && details.isPaused();
+  }
+
+  public QueueAges ages() {
+    return details == null ? QueueAges.NONE : details.ages();
+  }
+
   /** All messages, whatever they wait for. */
   public long messages() {
     return ready + unacked + delayed + deadLetters;

@@ -13,6 +13,7 @@ import io.quorate.log.v1.Drop;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
+import io.quorate.raftqueue.api.QueueAges;
 import io.quorate.raftqueue.api.QueueDetails;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
@@ -161,7 +162,13 @@ public final class QueueRequests {
         details.getQuietMs(),
         events,
         details.getFreeCredit(),
-        details.hasStream() ? StreamRequests.stats(details.getStream()) : null);
+        details.hasStream() ? StreamRequests.stats(details.getStream()) : null,
+        details.getPaused(),
+        new QueueAges(
+            details.getOldestAtMs(),
+            details.getOldestMs(),
+            details.getTimeCountsList(),
+            details.getTimeSumMs()));
   }
 
   private static QueueStats.Dropped.Rates dropped(List<Double> byReason) {

@@ -32,7 +32,7 @@ final class EntryApplier {
     this.state = state;
     this.listener = listener;
     this.streams = new StreamApplier(state, listener, timeMs);
-    this.messages = new MessageApplier(state, listener, streams);
+    this.messages = new MessageApplier(state, listener, streams, timeMs);
   }
 
   static void apply(Batch batch, ShardState state, ApplyListener listener) {
@@ -85,6 +85,14 @@ final class EntryApplier {
         if (queue != null) {
           queue.setHadConsumer(operation.getSetHadConsumer().getHadConsumer());
         }
+      }
+      case SET_PAUSED -> {
+        QueueState queue = state.reach(operation.getSetPaused().getQueueId());
+        if (queue == null) {
+          return Outcome.UNROUTED;
+        }
+        queue.setPaused(operation.getSetPaused().getPaused());
+        listener.of(queue).onWatermarkRaised(queue);
       }
       case CREATE_QUEUE ->
           state.createQueue(

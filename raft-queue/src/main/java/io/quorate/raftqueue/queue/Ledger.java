@@ -39,6 +39,8 @@ public final class Ledger {
     REPLACED(Side.LEFT),
     DELIVERY_LIMIT(Side.LEFT),
     PURGED(Side.LEFT),
+    DELETED(Side.LEFT),
+    MOVED(Side.LEFT),
     RETENTION(Side.LEFT),
     QUEUE_DELETED(Side.LEFT),
     DEAD_LETTERED(Side.LEFT),
@@ -78,6 +80,8 @@ public final class Ledger {
         case CYCLE -> DEAD_LETTER_CYCLE;
         case UNROUTABLE -> DEAD_LETTER_UNROUTABLE;
         case REFUSED -> DEAD_LETTER_REFUSED;
+        case DELETED -> DELETED;
+        case MOVED -> MOVED;
       };
     }
 

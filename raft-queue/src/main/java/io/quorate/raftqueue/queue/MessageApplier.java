@@ -25,8 +25,10 @@ final class MessageApplier {
   private final ShardState state;
   private final ApplyListener listener;
   private final StreamApplier streams;
+  private final long timeMs;
 
-  MessageApplier(ShardState state, ApplyListener listener, StreamApplier streams) {
+  MessageApplier(ShardState state, ApplyListener listener, StreamApplier streams, long timeMs) {
+    this.timeMs = timeMs;
     this.state = state;
     this.listener = listener;
     this.streams = streams;
@@ -70,7 +72,7 @@ final class MessageApplier {
           if (DeadLetter.isProducer(enqueue.getProducer().getName())) {
             queue.producers().take(enqueue.getProducer());
           }
-          long position = queue.messages().append(content);
+          long position = append(queue, content);
           if (!isSetAside) {
             queue.makeLetter(position, Drop.Reason.LENGTH, state.lettersAbove());
             listener.of(queue).onLetterAdded(queue, position);
@@ -93,7 +95,7 @@ final class MessageApplier {
         streams.append(queue, stream, enqueue.getMessage(), Item.of(enqueue));
         continue;
       }
-      long position = queue.messages().append(content);
+      long position = append(queue, content);
       state.ledger().add(queue.id(), Item.of(enqueue), 1);
       if (!isSetAside) {
         setValue(queue, Column.EXPIRES_AT, position, placement.getExpiresAtMs());
@@ -104,6 +106,12 @@ final class MessageApplier {
       listener.of(queue).onEnqueued(queue, position);
     }
     return outcome;
+  }
+
+  private long append(QueueState queue, MessageStore.Content content) {
+    long position = queue.messages().append(content);
+    queue.arrivals().onArrived(queue.messages(), position, timeMs);
+    return position;
   }
 
   /**

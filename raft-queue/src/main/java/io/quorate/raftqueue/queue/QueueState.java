@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("EnumOrdinal") // snapshots have the counts in the order of Removal
 public final class QueueState {
 
+  /** In the digest it follows all columns that a message will ever have. */
+  static final int PAUSED_COLUMN = 200;
+
   private final long id;
   private final QueueMessages messages;
   private final @Nullable StreamState stream;
@@ -24,6 +27,8 @@ public final class QueueState {
   private long deliveryWatermark;
   private boolean hadConsumer;
   private boolean closed;
+  private boolean isPaused;
+  private final Arrivals arrivals;
 
   private final Producers producers;
   private final Annotations annotations;
@@ -54,6 +59,8 @@ public final class QueueState {
     this.deliveryWatermark = record.getDeliveryWatermark();
     this.hadConsumer = record.getHadConsumer();
     this.closed = record.getClosed();
+    this.isPaused = record.getPaused();
+    this.arrivals = new Arrivals(record.getArrivals());
     for (int i = 0; i < Math.min(dropped.length, record.getDroppedCount()); i++) {
       dropped[i] = record.getDropped(i);
     }
@@ -73,6 +80,7 @@ public final class QueueState {
             .setDeliveryWatermark(deliveryWatermark)
             .setHadConsumer(hadConsumer)
             .setClosed(closed)
+            .setPaused(isPaused)
             .setLastLetter(lastLetter)
             .setSkippedLetters(skippedLetters)
             .addAllAnnotated(annotations.toRecords())
@@ -83,11 +91,15 @@ public final class QueueState {
     if (stream != null) {
       record.setStream(stream.toRecord());
     }
+    if (!arrivals.isEmpty()) {
+      record.setArrivals(arrivals.toRecord());
+    }
     return record.build();
   }
 
   private long hash() {
-    return Digest.queue(id, deliveryWatermark, hadConsumer, closed);
+    return Digest.queue(id, deliveryWatermark, hadConsumer, closed)
+        + (isPaused ? Digest.value(id, 0, PAUSED_COLUMN, 1) : 0);
   }
 
   public long id() {
@@ -126,6 +138,15 @@ public final class QueueState {
   /** Whether its deletion is decided: it accepts no message and no consumer. */
   public boolean closed() {
     return closed;
+  }
+
+  /** Whether it delivers nothing until an operator resumes it. */
+  public boolean isPaused() {
+    return isPaused;
+  }
+
+  public Arrivals arrivals() {
+    return arrivals;
   }
 
   Producers producers() {
@@ -234,6 +255,12 @@ public final class QueueState {
   void setHadConsumer(boolean hadConsumer) {
     digest.add(-hash());
     this.hadConsumer = hadConsumer;
+    digest.add(hash());
+  }
+
+  void setPaused(boolean paused) {
+    digest.add(-hash());
+    isPaused = paused;
     digest.add(hash());
   }
 

@@ -26,6 +26,7 @@ import io.quorate.log.v1.Retain;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SetHadConsumer;
+import io.quorate.log.v1.SetPaused;
 import io.quorate.log.v1.StoreOffset;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
@@ -63,7 +64,8 @@ final class BatchMaker {
     RECOVER,
     APPEND,
     STORE_OFFSET,
-    RETAIN
+    RETAIN,
+    PAUSE
   }
 
   /** The queue with this id is a stream. */
@@ -134,7 +136,7 @@ final class BatchMaker {
         switch (step.kind()) {
           case OPEN, WATERMARK, CONSUMED, END, PURGE, CREATE, DELETE, FORGET -> true;
           case DROP, PARK, RECOVER -> true;
-          case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE -> step.session() == 0;
+          case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE, PAUSE -> step.session() == 0;
           case TRANSACTION, HOLD, END_HOLD, CANCEL, APPEND, STORE_OFFSET, RETAIN ->
               step.session() == 0;
         };
@@ -295,7 +297,7 @@ final class BatchMaker {
                   .setQueueId(queue)
                   .addAllPositions(positions)
                   .setRejected(positions.size() == 2)
-                  .setCauseValue((int) position % 6));
+                  .setCause(DeliveredMessages.Cause.values()[(int) position % 8]));
       case REQUEUE ->
           operation.setRequeue(
               DeliveredMessages.newBuilder()
@@ -313,6 +315,9 @@ final class BatchMaker {
       case WATERMARK ->
           operation.setDeliveryWatermark(
               DeliveryWatermark.newBuilder().setQueueId(queue).setPosition(position));
+      case PAUSE ->
+          operation.setSetPaused(
+              SetPaused.newBuilder().setQueueId(queue).setPaused(position % 2 == 1));
       case CONSUMED ->
           operation.setSetHadConsumer(
               SetHadConsumer.newBuilder().setQueueId(queue).setHadConsumer(step.skew() == 0));

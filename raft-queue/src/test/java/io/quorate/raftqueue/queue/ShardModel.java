@@ -92,6 +92,7 @@ final class ShardModel {
     long watermark;
     boolean hadConsumer;
     boolean closed;
+    boolean paused;
     long letters;
     @Nullable StreamModel stream;
 
@@ -214,7 +215,13 @@ final class ShardModel {
                   "dead_letter_cycle",
                   "dead_letter_unroutable",
                   "dead_letter_refused");
-          count(ack.getQueueId(), reasons.get(ack.getCauseValue()), before - queue.messages.size());
+          String reason =
+              switch (ack.getCause()) {
+                case DELETED -> "deleted";
+                case MOVED -> "moved";
+                default -> reasons.get(ack.getCauseValue());
+              };
+          count(ack.getQueueId(), reason, before - queue.messages.size());
         }
       }
       case REQUEUE -> {
@@ -303,6 +310,13 @@ final class ShardModel {
         if (queue != null) {
           queue.hadConsumer = operation.getSetHadConsumer().getHadConsumer();
         }
+      }
+      case SET_PAUSED -> {
+        Queue queue = queues.get(operation.getSetPaused().getQueueId());
+        if (queue == null) {
+          return Outcome.UNROUTED;
+        }
+        queue.paused = operation.getSetPaused().getPaused();
       }
       case CLOSE_QUEUE -> {
         Queue queue = queues.get(operation.getCloseQueue().getQueueId());
@@ -628,6 +642,7 @@ final class ShardModel {
       List<ShardDump.MessageDump> messages = new ArrayList<>();
       long bytes = 0;
       digest += Digest.queue(entry.getKey(), queue.watermark, queue.hadConsumer, queue.closed);
+      digest += queue.paused ? Digest.value(entry.getKey(), 0, QueueState.PAUSED_COLUMN, 1) : 0;
       digest += queue.next * Digest.position(entry.getKey());
       for (Map.Entry<String, Set<Long>> producer : queue.taken.entrySet()) {
         if (!producer.getKey().isEmpty() && !producer.getValue().isEmpty()) {
@@ -679,6 +694,7 @@ final class ShardModel {
               queue.watermark,
               queue.hadConsumer,
               queue.closed,
+              queue.paused,
               messages.size(),
               bytes,
               List.of(queue.dropped),

@@ -57,6 +57,7 @@ class ShardStatePropertyTest {
             Tuple.of(1, Kind.PURGE),
             Tuple.of(2, Kind.WATERMARK),
             Tuple.of(1, Kind.CONSUMED),
+            Tuple.of(2, Kind.PAUSE),
             Tuple.of(1, Kind.END),
             Tuple.of(1, Kind.CREATE),
             Tuple.of(1, Kind.DELETE),

@@ -92,7 +92,7 @@ final class LeaderChecker {
               Receiver receiver = consumers.get(key);
               for (Delivery delivery : list.getDeliveriesList()) {
                 sim.check(receiver != null, "", "a delivery for an unknown consumer %s", key);
-                sentDelivery(sender, key, Objects.requireNonNull(receiver), delivery);
+                sentDelivery(leader, sender, key, Objects.requireNonNull(receiver), delivery);
               }
             });
     message.getRepliesList().stream()
@@ -100,7 +100,7 @@ final class LeaderChecker {
         .forEach(
             reply -> {
               Receiver receiver = Objects.requireNonNull(gets.get(to + "/" + reply.getId()));
-              sentDelivery(sender, to + "/get", receiver, reply.getGet().getDelivery());
+              sentDelivery(leader, sender, to + "/get", receiver, reply.getGet().getDelivery());
             });
   }
 
@@ -129,7 +129,8 @@ final class LeaderChecker {
     }
   }
 
-  private void sentDelivery(String sender, String to, Receiver receiver, Delivery delivery) {
+  private void sentDelivery(
+      SimProcess leader, String sender, String to, Receiver receiver, Delivery delivery) {
     String payload = SimMessages.name(delivery.getMessage());
     String tag = TrackedMessages.tag(receiver.queue(), delivery.getPosition());
     TrackedMessage message = messages.find(receiver.queue(), delivery.getPosition());
@@ -147,6 +148,9 @@ final class LeaderChecker {
       return;
     }
     deliveries++;
+    if (!receiver.autoAck()) { // else it was decided before its ack was applied
+      sim.operator().checkMayDeliver(leader, receiver.queue(), tag);
+    }
     check(sender, to, receiver, delivery, message);
     message.timesSent++;
     message.autoAcked = receiver.autoAck();

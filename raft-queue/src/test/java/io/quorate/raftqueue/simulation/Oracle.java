@@ -46,6 +46,7 @@ final class Oracle implements ApplyListener, QueueListener {
 
   private final Set<Long> purged = new HashSet<>();
   private boolean closesIfEmpty;
+  private Operation applied = Operation.getDefaultInstance();
 
   /** Whether the operation that is applied belongs to a transaction. */
   private boolean inTransaction;
@@ -109,6 +110,7 @@ final class Oracle implements ApplyListener, QueueListener {
       Run.Builder one = run.toBuilder().clearOperations();
       for (Operation operation : run.getOperationsList()) {
         inTransaction = operation.hasTransaction() || operation.hasEndHold();
+        applied = operation;
         closesIfEmpty = operation.getCloseQueue().getIfNextPosition() > 0;
         state.apply(empty.toBuilder().addRuns(one.clone().addOperations(operation)).build(), this);
       }
@@ -135,6 +137,7 @@ final class Oracle implements ApplyListener, QueueListener {
         position);
     boolean first = messages.add(message);
     sim.check(first, tag, "%s is queued twice", payload);
+    sim.operator().onEnqueued(payload);
     if (SimTransaction.isResult(payload)) {
       long ofResult = SimTransaction.epoch(queue.messages().get(position).message());
       sim.check(ofResult >= epoch, tag, "%s is queued after epoch %d had ended", payload, ofResult);
@@ -157,6 +160,11 @@ final class Oracle implements ApplyListener, QueueListener {
       return;
     }
     message.removed = true;
+    if (SimOperator.isWithdrawal(applied)) {
+      message.exit = sim.operator().onWithdrawn(message, applied.getTransaction());
+      checkNotUnacked(message, "withdrawn");
+      return;
+    }
     message.exit = fromClient ? Exit.RELEASED : Exit.WITHOUT_ACK;
     message.committed = inTransaction;
     sim.log(message.tag(), "acked by %s", fromClient ? "its consumer" : "the leader");
@@ -303,6 +311,7 @@ final class Oracle implements ApplyListener, QueueListener {
 
   @Override
   public void onWatermarkRaised(QueueState queue) {
+    sim.operator().onApplied(queue, index);
     sim.log(
         "q" + queue.id(),
         "delivery watermark of queue %d: %d",

@@ -242,6 +242,8 @@ final class ShardScript {
       case "purge" ->
           reply("purge", frontend(first).client.requests().purge(QUEUE), Object::toString);
       case "delete" -> delete(first, words);
+      case "pause", "resume", "withdraw", "ages" ->
+          OperatorCommands.run(frontend(first).client, command, words, events::add);
       default -> throw new IllegalArgumentException("unknown command");
     }
   }
@@ -411,7 +413,7 @@ final class ShardScript {
   }
 
   /** Of node n1. */
-  private static TransactionId transaction(long number) {
+  static TransactionId transaction(long number) {
     return TransactionId.newBuilder()
         .setSession(Session.newBuilder().setNode(1).setIncarnation(1))
         .setNumber(number)
@@ -438,7 +440,7 @@ final class ShardScript {
         .build();
   }
 
-  private static Operation publishing(String message) {
+  static Operation publishing(String message) {
     return Operation.newBuilder().setEnqueue(message(message)).build();
   }
 

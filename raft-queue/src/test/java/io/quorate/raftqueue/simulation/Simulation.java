@@ -3,6 +3,7 @@ package io.quorate.raftqueue.simulation;
 import io.quorate.log.v1.Batch;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardDump;
 import io.quorate.raftqueue.queue.ShardState;
@@ -145,6 +146,7 @@ final class Simulation implements AutoCloseable {
   private final LinkMutator linkMutator;
   private final SimStreams streams;
   private final Oracle oracle;
+  private final SimOperator operator;
   private final SimRaft raft;
   private final OtherShard otherShard = new OtherShard(this);
 
@@ -173,6 +175,7 @@ final class Simulation implements AutoCloseable {
         new SimStreams(
             this, features.streams() && (mutation == Mutation.NONE || mutation.isOfStreams()));
     this.oracle = new Oracle(this);
+    this.operator = new SimOperator(this);
     this.logMutator = new LogMutator(mutation);
     this.linkMutator = new LinkMutator(mutation);
     this.tracing = tracing;
@@ -208,6 +211,9 @@ final class Simulation implements AutoCloseable {
     workload.start();
     faults.start();
     streams.start();
+    if (features.level() >= Release.LEVEL_2 && seed % 5 < 2 && mutation == Mutation.NONE) {
+      operator.start(); // not drawn, so that the other seeds stay as they are
+    }
     FanOut fanOut = new FanOut(this);
     boolean fansOutEarly = time.oneIn(2);
     if (fansOutEarly) {
@@ -217,6 +223,7 @@ final class Simulation implements AutoCloseable {
     faulty = false;
     faults.heal();
     workload.stop();
+    operator.stop();
     streams.stop();
     time.pass(4_000_000);
     resting = true;
@@ -233,6 +240,7 @@ final class Simulation implements AutoCloseable {
       time.pass(3_000_000); // reading pages from a slow disk takes long
     }
     workload.checkDrained();
+    operator.checkMoved();
     streams.checkAtRest();
     checkReplicas();
   }
@@ -353,6 +361,10 @@ final class Simulation implements AutoCloseable {
 
   SimRaft raft() {
     return raft;
+  }
+
+  SimOperator operator() {
+    return operator;
   }
 
   Oracle oracle() {

@@ -404,6 +404,7 @@ final class Workload {
     sim.check(stats.isDone(), "q" + queue, "no stats of queue %d", queue);
     sim.check(peek.isDone(), "q" + queue, "no messages of queue %d", queue);
     checkPeeked(queue, stats.join(), peek.join());
+    sim.operator().checkOldest(queue, stats.join());
     long unacked = sim.oracle().unacked(queue);
     long ready = sim.oracle().count(queue) - unacked;
     checkExclusive(queue);

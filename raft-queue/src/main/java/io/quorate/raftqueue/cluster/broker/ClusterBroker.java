@@ -1,8 +1,10 @@
 package io.quorate.raftqueue.cluster.broker;
 
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Session;
+import io.quorate.log.v1.SetPaused;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
@@ -364,6 +366,17 @@ public final class ClusterBroker implements Broker {
             ready ->
                 changeCatalog(new CatalogChange.DeleteQueue(queue.id()), user)
                     .thenApply(done -> ready));
+  }
+
+  @Override
+  public void setPaused(QueueRef queue, boolean isPaused, Completion completion) {
+    ShardClient client = clients.get(queue.shard());
+    if (client == null) {
+      completion.done(Outcome.UNROUTED);
+    } else {
+      SetPaused.Builder change = SetPaused.newBuilder().setQueueId(queue.id()).setPaused(isPaused);
+      client.send(Operation.newBuilder().setSetPaused(change).build(), completion);
+    }
   }
 
   @Override

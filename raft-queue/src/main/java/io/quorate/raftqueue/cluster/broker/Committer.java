@@ -96,16 +96,18 @@ final class Committer {
     Transaction.Builder transaction = Transaction.newBuilder();
     commit.offsets().forEach(offset -> transaction.addOperations(operation(offset)));
     Map<Integer, Hold.Builder> holds = new LinkedHashMap<>();
-    for (Commit.Release release : commit.releases()) {
-      int shard = release.queue().shard();
-      if (shard == home) {
-        transaction.addOperations(operation(release));
-      } else if (shards.containsKey(shard)) {
-        holds
-            .computeIfAbsent(shard, key -> Hold.newBuilder().setHome(home))
-            .addOperations(operation(release));
-      }
-    }
+    BiConsumer<Integer, Operation> end =
+        (shard, operation) -> {
+          if (shard == home) {
+            transaction.addOperations(operation);
+          } else if (shards.containsKey(shard)) {
+            holds
+                .computeIfAbsent(shard, key -> Hold.newBuilder().setHome(home))
+                .addOperations(operation);
+          }
+        };
+    commit.releases().forEach(one -> end.accept(one.queue().shard(), operation(one)));
+    commit.withdrawals().forEach(one -> end.accept(one.queue().shard(), operation(one)));
     long now = clock.millis();
     long queues = 0;
     for (Commit.Publish publish : commit.messages()) {
@@ -156,6 +158,9 @@ final class Committer {
       weights.merge(
           release.queue().shard(), (long) release.positions().size() * MAX_BYTES, Long::sum);
     }
+    for (Commit.Withdrawal one : commit.withdrawals()) {
+      weights.merge(one.queue().shard(), (long) one.positions().size() * MAX_BYTES, Long::sum);
+    }
     for (Commit.Publish publish : commit.messages()) {
       for (QueueRef queue : publish.queues()) {
         weights.merge(queue.shard(), MessageSize.payload(publish.message()), Long::sum);
@@ -205,6 +210,19 @@ final class Committer {
                 .setName(offset.name())
                 .setOffset(offset.offset())
                 .setExpectedOffset(offset.expected().orElse(NO_OFFSET)))
+        .build();
+  }
+
+  private static Operation operation(Commit.Withdrawal withdrawal) {
+    return Operation.newBuilder()
+        .setAck(
+            DeliveredMessages.newBuilder()
+                .setQueueId(withdrawal.queue().id())
+                .addAllPositions(withdrawal.positions())
+                .setCause(
+                    withdrawal.isMove()
+                        ? DeliveredMessages.Cause.MOVED
+                        : DeliveredMessages.Cause.DELETED))
         .build();
   }
 

@@ -5,6 +5,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
@@ -91,6 +92,13 @@ final class Decisions {
         }
         if (operation.hasAppend() && context.state().quarantines().has(streamId(operation))) {
           decided = refusal(operation);
+        }
+      }
+      case SET_PAUSED -> {
+        if (definitions.level() < Release.LEVEL_2) {
+          decided = refusal(operation);
+        } else if (!createIfMissing(operation.getSetPaused().getQueueId())) {
+          return false;
         }
       }
       case TRANSACTION, HOLD -> {

@@ -138,6 +138,11 @@ final class Delays {
     }
   }
 
+  /** A message that may have been delayed is gone long before its time. */
+  void onRemoved(long position) {
+    delivered.remove(position);
+  }
+
   /**
    * Makes the messages ready whose delay has passed, and returns their number.
    *

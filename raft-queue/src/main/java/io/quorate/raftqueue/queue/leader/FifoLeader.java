@@ -38,6 +38,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   final Deliverer deliverer;
   final QueueRules rules;
   final DeadLetters deadLetters;
+  final Withdrawals withdrawals = new Withdrawals(this);
   private final QueueConsumers consumers = new QueueConsumers();
   private final QueueDeletion deletion;
   private final FifoReleases releases;
@@ -56,6 +57,9 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
    */
   boolean purging;
 
+  /** As in the state, which each delivery would have to look up. */
+  private boolean isPaused;
+
   FifoLeader(long id, LeaderContext context, QueueLeaders leaders) {
     super(id, context, leaders);
     this.deletion = new QueueDeletion(this, context, leaders);
@@ -68,6 +72,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     this.deadLetters = new DeadLetters(this);
     QueueState state = state();
     if (state != null) {
+      isPaused = state.isPaused();
       rules.begin(state.messages());
       deadLetters.list(state.messages());
       ready.addPriorities(state.messages());
@@ -120,7 +125,9 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
 
   Dispatch dispatch() {
     QueueSettings now = settings();
-    return now.messageGroups() ? BY_GROUP : now.singleActiveConsumer() ? SINGLE : ROUND_ROBIN;
+    Dispatch usual =
+        now.messageGroups() ? BY_GROUP : now.singleActiveConsumer() ? SINGLE : ROUND_ROBIN;
+    return isPaused ? new Paused(usual) : usual;
   }
 
   MessageGroups groups() {
@@ -142,6 +149,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   public boolean isIdle() {
     return !touched
         && !purging
+        && !withdrawals.stopsDeliveries()
         && consumers.isEmpty()
         && unacked.notReady() == 0
         && rules.length.proposed() == 0
@@ -155,7 +163,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     long[] totals = statistics.totals();
     return totals.length == 0 && watermark.isAsNew()
         ? null
-        : new Memo(watermark.redeliveredUpTo(), statistics.activeNanos(), totals);
+        : new Memo(watermark.redeliveredUpTo(), statistics.activeNanos(), totals, statistics.times());
   }
 
   @Override
@@ -288,7 +296,10 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   public boolean deliverPending() {
     leaders.deliverAllOf(this);
     boolean waitsForLease = touched && context.isWaking() && anyCanReceive();
-    return !purging && !waitsForLease && !deliverer.waitsForWatermark();
+    return !purging
+        && !withdrawals.anyProposed()
+        && !waitsForLease
+        && !deliverer.waitsForWatermark();
   }
 
   @Override
@@ -301,7 +312,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     if (isSetAside()) {
       return 0;
     }
-    if (deletion.isPending() || purging) {
+    if (deletion.isPending() || purging || withdrawals.stopsDeliveries()) {
       return 0; // the operation in the log names the ready messages
     }
     int released = rules.delays.release(state.messages(), maxSteps);
@@ -334,7 +345,11 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   public void onAcked(QueueState state, long position) {
     Unacked message = release(position);
     ready.remove(position);
-    statistics.onAcked();
+    if (message == null && withdrawals.onApplied(position)) {
+      rules.delays.onRemoved(position);
+    } else {
+      statistics.onAcked(state, position);
+    }
     if (message != null) {
       deliverer.sendIfAutoAcked(message);
     }
@@ -409,6 +424,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
 
   @Override
   public void onWatermarkRaised(QueueState state) {
+    isPaused = state.isPaused();
     touch();
   }
 
@@ -421,5 +437,38 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   @Override
   public void stop() {
     deliverer.countUndelivered();
+  }
+
+  /** No message is ready for consumers and gets. The rules go on dropping messages. */
+  private record Paused(Dispatch usual) implements Dispatch {
+    @Override
+    public long credit(FifoLeader queue) {
+      return 0;
+    }
+
+    @Override
+    public boolean anyCanReceive(FifoLeader queue) {
+      return false;
+    }
+
+    @Override
+    public long first(FifoLeader queue, QueueMessages messages) {
+      return -1;
+    }
+
+    @Override
+    public long oldest(FifoLeader queue, QueueMessages messages) {
+      return usual.oldest(queue, messages);
+    }
+
+    @Override
+    public @Nullable Consumer choose(FifoLeader queue, QueueMessages messages, long position) {
+      return null;
+    }
+
+    @Override
+    public boolean allowsExclusive() {
+      return usual.allowsExclusive();
+    }
   }
 }

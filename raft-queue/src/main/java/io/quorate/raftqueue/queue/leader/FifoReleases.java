@@ -24,6 +24,11 @@ final class FifoReleases implements QueueLeader.Releases {
   @Override
   public Operation decide(FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
     DeliveredMessages messages = Decisions.released(operation);
+    QueueState state = Withdrawals.isWithdrawal(messages) ? queue.state() : null;
+    if (state != null && queue.withdrawals.hasAll(messages.getPositionsList())) {
+      queue.withdrawals.propose(state.messages(), messages.getPositionsList());
+      return operation;
+    }
     List<Long> valid =
         queue.unacked.decideRelease(frontend, messages, meant, operation.hasRequeue());
     if (messages.getRejected() && queue.settings().deadLetterExchange() != null) {
@@ -70,7 +75,9 @@ final class FifoReleases implements QueueLeader.Releases {
   @Override
   public boolean hasAll(
       FrontendSession frontend, DeliveredMessages released, Predicate<Unacked> meant) {
-    return queue.state() != null && queue.unacked.hasAll(frontend, released, meant);
+    return Withdrawals.isWithdrawal(released)
+        ? queue.withdrawals.hasAll(released.getPositionsList())
+        : queue.state() != null && queue.unacked.hasAll(frontend, released, meant);
   }
 
   @Override
@@ -80,6 +87,10 @@ final class FifoReleases implements QueueLeader.Releases {
 
   @Override
   public void end(List<Long> positions) {
+    QueueState state = queue.state();
+    if (state != null && queue.withdrawals.anyProposed()) {
+      positions.forEach(position -> queue.withdrawals.undo(state.messages(), position));
+    }
     requeue(new ArrayList<>(positions.stream().filter(queue.unacked::endRequeue).toList()));
   }
 
@@ -114,6 +125,7 @@ final class FifoReleases implements QueueLeader.Releases {
   public void onHeld(List<Long> positions) {
     QueueState state = queue.state();
     for (long position : positions) {
+      queue.withdrawals.onApplied(position);
       if (state != null && state.messages().has(position)) {
         queue.rules.delays.onHandedOver(state.messages(), position);
         queue.unacked.hold(position, state.messages().payload(position));

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import org.jspecify.annotations.Nullable;
 /**
  * What stays of the leader of an idle queue until this leadership ends: clients would notice if it
  * were lost. A queue without traffic in this leadership has none.
@@ -7,6 +8,7 @@ package io.quorate.raftqueue.queue.leader;
  * @param redeliveredUpTo see {@link Watermark}
  * @param activeNanos when the queue last had traffic
  * @param totals its counters, in an order that only its statistics know
+ * @param times likewise its {@link TimeInQueue}; null without one
  */
 @SuppressWarnings("ArrayRecordComponent") // a list would take several times the memory
-record Memo(long redeliveredUpTo, long activeNanos, long[] totals) {}
+record Memo(long redeliveredUpTo, long activeNanos, long[] totals, long @Nullable [] times) {}

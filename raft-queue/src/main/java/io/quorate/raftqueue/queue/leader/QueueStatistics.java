@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.PrimitiveIterator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The statistics of one queue at its leader. */
 final class QueueStatistics implements QueueLeader.Statistics {
@@ -44,6 +45,9 @@ final class QueueStatistics implements QueueLeader.Statistics {
   private final Map<MessageEvent, Throughput> events = new EnumMap<>(MessageEvent.class);
 
   private long activeNanos;
+
+  /** Null before the first ack. */
+  private @Nullable TimeInQueue times;
 
   QueueStatistics(FifoLeader queue, LeaderContext context) {
     this.queue = queue;
@@ -74,7 +78,12 @@ final class QueueStatistics implements QueueLeader.Statistics {
     return Arrays.copyOf(totals, length);
   }
 
+  long @Nullable [] times() {
+    return times == null ? null : times.toMemo();
+  }
+
   void recall(Memo memo) {
+    times = memo.times() == null ? null : TimeInQueue.ofMemo(memo.times());
     activeNanos = memo.activeNanos();
     PrimitiveIterator.OfLong totals =
         LongStream.concat(LongStream.of(memo.totals()), LongStream.generate(() -> 0)).iterator();
@@ -105,7 +114,11 @@ final class QueueStatistics implements QueueLeader.Statistics {
   }
 
   /** Also for a delivery without acks, and for a rejection without a dead letter. */
-  void onAcked() {
+  void onAcked(QueueState state, long position) {
+    if (times == null) {
+      times = new TimeInQueue();
+    }
+    times.onAcked(state, position, context);
     acked.add(1, context.burstNanos());
   }
 
@@ -200,6 +213,18 @@ final class QueueStatistics implements QueueLeader.Statistics {
           .setResidentBytes(Math.max(0, residence.payload()))
           .setMemory(residence.bytes())
           .setHeadProperties(headProperties(messages));
+      if (state.isPaused()) {
+        details.setPaused(true).clearFreeCredit(); // so federation pulls nothing for it
+      }
+      long oldestAtMs = messages.count() == 0 ? 0 : state.arrivals().timeMs(messages.firstFrom(0));
+      if (oldestAtMs != 0) {
+        details
+            .setOldestAtMs(oldestAtMs)
+            .setOldestMs(Math.max(0, context.clusterTimeMs() - oldestAtMs));
+      }
+    }
+    if (times != null) {
+      times.addTo(details);
     }
     return ofQueue().toBuilder().setDetails(details).build();
   }
@@ -241,9 +266,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
     StatsReply.Builder stats = StatsReply.newBuilder();
     Map<Consumer, Long> oldest = queue.unacked.oldestNanos();
     Consumer active =
-        queue.dispatch() instanceof Dispatch.SingleActive
-            ? queue.consumers().activeOrLeaving()
-            : null;
+        queue.settings().singleActiveConsumer() ? queue.consumers().activeOrLeaving() : null;
     if (active != null) {
       oldest.putIfAbsent(active, context.nanoTime());
     }

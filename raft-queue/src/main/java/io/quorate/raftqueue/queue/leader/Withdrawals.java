@@ -1,0 +1,117 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Messages that an operator deletes or moves: a transaction acks them although no consumer has
+ * them. It is refused unless all of them are ready or delayed, and then leaves no trace.
+ *
+ * <p>Invariant: nothing is delivered while such a transaction is in the log. If it is lost with
+ * this leader, later messages must not have overtaken those that it was to remove.
+ */
+final class Withdrawals {
+  /** How long deliveries wait for the second attempt of an operator. */
+  static final long RETRY_MS = 500;
+
+  private final FifoLeader queue;
+
+  /** Positions whose withdrawal is not applied yet, and whether each was delayed. */
+  private final Map<Long, Boolean> proposed = new HashMap<>();
+
+  private boolean awaitsRetry;
+  private long retries;
+
+  Withdrawals(FifoLeader queue) {
+    this.queue = queue;
+  }
+
+  static boolean isWithdrawal(DeliveredMessages ack) {
+    return ack.getCause() == DeliveredMessages.Cause.DELETED
+        || ack.getCause() == DeliveredMessages.Cause.MOVED;
+  }
+
+  boolean anyProposed() {
+    return !proposed.isEmpty();
+  }
+
+  boolean stopsDeliveries() {
+    return awaitsRetry || anyProposed();
+  }
+
+  /** Whether these messages can be withdrawn now, each once. */
+  boolean hasAll(List<Long> positions) {
+    QueueState state = queue.state();
+    if (state == null
+        || !queue.leaders.isDelivering() // a new leader does not know yet what consumers have
+        || queue.purging
+        || queue.isSetAside()
+        || queue.context.definitions().level() < Release.LEVEL_2) {
+      return false;
+    }
+    long waiting = positions.stream().distinct().filter(at -> waits(state.messages(), at)).count();
+    if (waiting > 0 && waiting < positions.size()) {
+      awaitRetry();
+    }
+    return waiting == positions.size();
+  }
+
+  private boolean waits(QueueMessages messages, long position) {
+    return messages.has(position)
+        && !queue.unacked.has(position)
+        && !messages.isDeadLetter(position);
+  }
+
+  /** Else busy consumers would always take one of the messages that the operator has just read. */
+  private void awaitRetry() {
+    awaitsRetry = true;
+    long retry = ++retries;
+    queue.leaders.schedule(
+        queue,
+        () -> {
+          awaitsRetry &= retry != retries;
+          queue.touch();
+        },
+        RETRY_MS);
+  }
+
+  /** After {@link #hasAll}. */
+  void propose(QueueMessages messages, List<Long> positions) {
+    awaitsRetry = false;
+    for (long position : positions) {
+      proposed.put(position, queue.rules.delays.isDelayed(messages, position));
+      queue.rules.delays.onHandedOver(messages, position);
+      queue.leave(position);
+    }
+  }
+
+  /** A transaction has no effect: a message that it was to withdraw is as it was. */
+  void undo(QueueMessages messages, long position) {
+    Boolean wasDelayed = proposed.remove(position);
+    if (wasDelayed == null) {
+      return;
+    }
+    long readyAtMs = messages.value(Column.READY_AT, position);
+    if (wasDelayed && queue.rules.delays.delay(messages, position, readyAtMs)) {
+      queue.unacked.remove(position);
+      queue.touch();
+    } else {
+      queue.makeReady(position);
+    }
+  }
+
+  /** A message is gone, or held for another shard. Returns whether it was withdrawn. */
+  boolean onApplied(long position) {
+    if (proposed.remove(position) == null) {
+      return false;
+    }
+    queue.touch();
+    return true;
+  }
+}
