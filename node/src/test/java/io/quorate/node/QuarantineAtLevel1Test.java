@@ -28,7 +28,11 @@ class QuarantineAtLevel1Test {
         assertThat(quorate(nodes, "queue quarantine " + queue, 1))
             .isEqualTo("quorate: this change needs feature level 2\n");
       }
+      for (String repair : List.of("queue pause kept-1", "message delete kept-1 --all")) {
+        assertThat(quorate(nodes, repair, 1)).contains("this change needs feature level 2");
+      }
       quorate(nodes, "cluster upgrade", 0);
+      quorate(nodes, "queue pause kept-1", 0);
       assertThat(quorate(nodes, "queue quarantine kept-1", 1))
           .contains("is not down because of this queue");
     }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -51,6 +52,7 @@ class SameRulesTest {
           new Rule("headers: producer", ALL, Case::numberCountsOnceAndIsHidden),
           new Rule("headers: of the application", ALL, Case::ownHeadersPass),
           new Rule("headers: delay", ALL, Case::delayedMessageIsOvertaken),
+          new Rule("pause", PROTOCOLS, Case::pausedQueueDeliversAfterItsResume),
           new Rule("stream: filter value and transformation", ALL, Case::streamTakesAnyMessage),
           new Rule("transformation: of any publisher", ALL, Case::anyMessageIsTransformed),
           new Rule("transformation: for consumers only", ALL, Case::consumersGetTransformation));
@@ -114,6 +116,22 @@ class SameRulesTest {
       assertRefused(() -> publish("reader", key, "no"), "write access to exchange");
       publish("writer", key, "yes");
       assertQueueHas("yes");
+    }
+
+    void pausedQueueDeliversAfterItsResume() throws Exception {
+      declare(Map.of());
+      String queue = Way.queue(key);
+      CommandCalls quorate = new CommandCalls(nodes.node(1));
+      quorate.succeed("queue pause " + queue);
+      put("waited");
+      FutureTask<String> received = new FutureTask<>(() -> way.receive(guest, key));
+      new Thread(received).start();
+      while (channel.consumerCount(queue) == 0 && !received.isDone()) {
+        Thread.sleep(10); // the test has a timeout
+      }
+      assertThat(channel.messageCount(queue)).isEqualTo(1);
+      quorate.succeed("queue resume " + queue);
+      assertThat(received.get()).contains("waited");
     }
 
     void publishNeedsItsTopic() throws Exception {

@@ -15,6 +15,7 @@ import io.quorate.admin.v1.PolicySetting;
 import io.quorate.admin.v1.PublishMessageRequest;
 import io.quorate.admin.v1.PublishMessageResponse;
 import io.quorate.admin.v1.ReleaseMode;
+import io.quorate.admin.v1.RepairAction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -224,6 +225,38 @@ final class MessageCommand extends CommandGroup {
       reply = client.callOnce(MessageServiceGrpc.getGetMessagesMethod(), request);
     }
     root.print(reply, out -> MessageText.print(reply.getMessagesList(), out));
+  }
+
+  @Command(
+      name = "delete",
+      description = "Delete ready or delayed messages. They do not become dead letters.",
+      footer = "  quorate message delete orders --position 17,20")
+  void delete(
+      @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String queue,
+      @Mixin MessageRepair messages) {
+    messages.run(this, RepairAction.REPAIR_ACTION_DELETE, queue, "");
+  }
+
+  @Command(
+      name = "move",
+      description =
+          "Move ready or delayed messages to the end of a queue. None is lost or doubled.",
+      footer = "  quorate message move orders orders.parked --position 17")
+  void move(
+      @Parameters(paramLabel = "FROM", description = "The queue that has them.") String queue,
+      @Parameters(paramLabel = "TO", description = "The queue that gets them.") String target,
+      @Mixin MessageRepair messages) {
+    messages.run(this, RepairAction.REPAIR_ACTION_MOVE, queue, target);
+  }
+
+  @Command(
+      name = "retry",
+      description = "Move dead letters back to the queues that have dropped them.",
+      footer = "  quorate message retry orders.dead --all")
+  void retry(
+      @Parameters(paramLabel = "QUEUE", description = "The queue that has them.") String queue,
+      @Mixin MessageRepair messages) {
+    messages.run(this, RepairAction.REPAIR_ACTION_RETRY, queue, "");
   }
 
   @Command(

@@ -12,6 +12,7 @@ import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.MoveMessagesRequest;
+import io.quorate.admin.v1.PauseQueueRequest;
 import io.quorate.admin.v1.PeekMessagesRequest;
 import io.quorate.admin.v1.PeekMessagesResponse;
 import io.quorate.admin.v1.PeekedMessage;
@@ -74,8 +75,8 @@ final class QueueCommand extends CommandGroup {
               description = {
                 "Only queues for which all of these hold, such as 'ready>1000 consumers=0'.",
                 "Figures with >, <, >=, <=, = or !=: messages, ready, unacked, consumers, bytes, in"
-                    + " and out (messages per second).",
-                "Texts with : or !=: vhost, type, policy, state (running, down).",
+                    + " and out (messages per second), oldest (seconds).",
+                "Texts with : or !=: vhost, type, policy, state (running, paused, down).",
                 "Another word is a part of the name."
               })
           String filter,
@@ -329,6 +330,38 @@ final class QueueCommand extends CommandGroup {
                 ? null
                 : "remove %s of queue %s".formatted(count(plan.getMessages(), "message"), name),
         reply -> "queue %s is purged of %s".formatted(name, count(reply.getMessages(), "message")));
+  }
+
+  @Command(
+      name = "pause",
+      description = {
+        "Stop the deliveries of a queue, until it is resumed.",
+        "",
+        "Consumers stay connected, and can acknowledge what they have. Publishers go on."
+      })
+  void pause(
+      @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
+      @Mixin VhostOption vhost) {
+    setPaused(name, vhost, true);
+  }
+
+  @Command(name = "resume", description = "Let a paused queue deliver again.")
+  void resume(
+      @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
+      @Mixin VhostOption vhost) {
+    setPaused(name, vhost, false);
+  }
+
+  private void setPaused(String name, VhostOption vhost, boolean isPaused) {
+    PauseQueueRequest request =
+        PauseQueueRequest.newBuilder()
+            .setVhost(vhost.name)
+            .setName(name)
+            .setResume(!isPaused)
+            .build();
+    root.printLine(
+        root.call(QueueServiceGrpc.getPauseQueueMethod(), request),
+        "queue " + name + (isPaused ? " is paused" : " is running"));
   }
 
   @Command(

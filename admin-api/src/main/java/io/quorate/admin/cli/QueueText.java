@@ -5,6 +5,7 @@ import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueStats;
 import io.quorate.admin.v1.StreamStats;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,6 +57,11 @@ final class QueueText {
       if (queue.getStats().getDelayed() > 0) {
         out.println("Delayed:   " + queue.getStats().getDelayed());
       }
+      if (queue.getStats().hasOldestMs()) {
+        out.println(
+            "Oldest:    " + Durations.text(Duration.ofMillis(queue.getStats().getOldestMs())));
+      }
+      printTimes(queue.getStats(), out);
       out.println("Consumers: " + queue.getStats().getConsumers());
       out.println("Bytes:     " + queue.getStats().getBytes());
       printDropped(queue.getStats(), out);
@@ -82,6 +88,25 @@ final class QueueText {
     out.println("Consumers: " + stats.getConsumers());
     out.println("Bytes:     " + stats.getBytes());
     out.println("Segments:  " + stream.getSegments());
+  }
+
+  /** The buckets of the histogram that have messages. */
+  private static void printTimes(QueueStats stats, PrintWriter out) {
+    String times =
+        stats.getTimeInQueueList().stream()
+            .filter(bucket -> bucket.getMessages() > 0)
+            .map(
+                bucket ->
+                    bucket.getMessages()
+                        + (bucket.hasMaxMs() ? " within " + bound(bucket.getMaxMs()) : " later"))
+            .collect(Collectors.joining(", "));
+    if (!times.isEmpty()) {
+      out.println("Acked:     " + times);
+    }
+  }
+
+  private static String bound(long ms) {
+    return ms % 1000 == 0 ? Durations.text(Duration.ofMillis(ms)) : ms + "ms";
   }
 
   /** Only what has happened: most queues keep all messages. */

@@ -5,6 +5,7 @@ import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.Structs;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.GetMessagesRequest;
 import io.quorate.admin.v1.GetMessagesResponse;
@@ -19,11 +20,15 @@ import io.quorate.admin.v1.PeekedMessage;
 import io.quorate.admin.v1.PublishMessageRequest;
 import io.quorate.admin.v1.PublishMessageResponse;
 import io.quorate.admin.v1.ReleaseMode;
+import io.quorate.admin.v1.RepairAction;
+import io.quorate.admin.v1.RepairMessagesRequest;
+import io.quorate.admin.v1.RepairMessagesResponse;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.Repair;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -149,6 +154,39 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
   }
 
   @Override
+  public void repairMessages(
+      RepairMessagesRequest request, StreamObserver<RepairMessagesResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          requireQueue(request.getQueue());
+          String vhost = Replies.vhost(request.getVhost());
+          Repair repair =
+              new Repair(
+                  action(request.getAction()),
+                  request.getTo(),
+                  request.getPositionsList(),
+                  request.getAll(),
+                  request.getFromPosition(),
+                  request.getLastPosition(),
+                  request.getPlan());
+          return new QueueRepairs(services, call.asClient(vhost), vhost, request.getQueue())
+              .repair(repair, isAwaited(call))
+              .thenApply(MessageServiceImpl::toMessage);
+        });
+  }
+
+  private static Repair.Action action(RepairAction action) {
+    return switch (action) {
+      case REPAIR_ACTION_DELETE -> Repair.Action.DELETE;
+      case REPAIR_ACTION_MOVE -> Repair.Action.MOVE;
+      case REPAIR_ACTION_RETRY -> Repair.Action.RETRY;
+      case REPAIR_ACTION_UNSPECIFIED, UNRECOGNIZED ->
+          throw Replies.invalid("missing action: expected delete, move or retry");
+    };
+  }
+
+  @Override
   public void getTransformedMessage(
       GetTransformedMessageRequest request,
       StreamObserver<GetTransformedMessageResponse> observer) {
@@ -222,6 +260,24 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
       message.setOffset(peeked.getOffset()).setTimeMs(peeked.getTimeMs());
     }
     return message.build();
+  }
+
+  private static RepairMessagesResponse toMessage(Repair.Result result) {
+    RepairMessagesResponse.Builder response =
+        RepairMessagesResponse.newBuilder()
+            .setMessages(result.messages())
+            .putAllTargets(result.targets())
+            .setSkippedTotal(result.skippedTotal())
+            .setNextPosition(result.next())
+            .setLastPosition(result.last());
+    for (Repair.Skipped one : result.skipped()) {
+      response
+          .addSkippedBuilder()
+          .setPosition(one.position())
+          .setReason(one.reason())
+          .setText(one.text());
+    }
+    return response.build();
   }
 
   private Message toMessage(Delivery delivery, long bodyBytes) {

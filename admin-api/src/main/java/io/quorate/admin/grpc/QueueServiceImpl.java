@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.admin.Structs;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueProblem;
+import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
@@ -17,6 +18,8 @@ import io.quorate.admin.v1.GetQueueRequest;
 import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
+import io.quorate.admin.v1.PauseQueueRequest;
+import io.quorate.admin.v1.PauseQueueResponse;
 import io.quorate.admin.v1.PurgeQueueRequest;
 import io.quorate.admin.v1.PurgeQueueResponse;
 import io.quorate.admin.v1.QuarantineQueueRequest;
@@ -27,6 +30,7 @@ import io.quorate.admin.v1.Shard;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueAges;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
@@ -150,6 +154,18 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
                               ? noQueue(call.user(), vhost, name)
                               : failure))
               .thenApply(ready -> PurgeQueueResponse.newBuilder().setMessages(ready).build());
+        });
+  }
+
+  @Override
+  public void pauseQueue(PauseQueueRequest request, StreamObserver<PauseQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          String vhost = Replies.vhost(request.getVhost());
+          return new QueueRepairs(services, call.asClient(vhost), vhost, request.getName())
+              .setPaused(!request.getResume())
+              .thenApply(done -> PauseQueueResponse.getDefaultInstance());
         });
   }
 
@@ -320,8 +336,21 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
           .setOverDeliveryLimit(counts.dropped().overDeliveryLimit())
           .setRefused(counts.dropped().refused())
           .setDeadLettered(counts.dropped().deadLettered());
+      addAges(counts.ages(), result.setPaused(counts.isPaused()).getStatsBuilder());
     }
     return result.build();
+  }
+
+  private static void addAges(QueueAges ages, io.quorate.admin.v1.QueueStats.Builder stats) {
+    if (ages.hasOldest()) {
+      stats.setOldestMs(ages.oldestMs());
+    }
+    for (int i = 0; i < ages.counts().size(); i++) {
+      var bucket = stats.addTimeInQueueBuilder().setMessages(ages.counts().get(i));
+      if (i < QueueAges.BOUNDS_MS.size()) {
+        bucket.setMaxMs(QueueAges.BOUNDS_MS.get(i));
+      }
+    }
   }
 
   private String policy(QueueDefinition queue, boolean operator) {

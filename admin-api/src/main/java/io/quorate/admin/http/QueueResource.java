@@ -80,6 +80,7 @@ record QueueResource(Services services, History history) implements Routes.Resou
           Map.entry("messages_unacknowledged", QueueStats::unacked),
           Map.entry("message_bytes", QueueStats::payload),
           Map.entry("memory", QueueStats::memory),
+          Map.entry("oldest_message_seconds", stats -> stats.ages().oldestMs()),
           Map.entry("messages_details.rate", QueueStats::messagesPerSecond),
           Map.entry("messages_ready_details.rate", QueueStats::readyPerSecond),
           Map.entry("messages_unacknowledged_details.rate", QueueStats::unackedPerSecond),

@@ -1,6 +1,5 @@
 package io.quorate.admin.http;
 
-import com.google.protobuf.ByteString;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.QueueProblem;
 import io.quorate.admin.service.QueueStatsCollector;
@@ -8,6 +7,7 @@ import io.quorate.admin.service.Rate;
 import io.quorate.admin.service.Services;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueAges;
 import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueDetails;
@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -67,7 +68,9 @@ record QueueView(
 
   /**
    * @param messagesPersistent all messages of a replicated queue, whatever their delivery mode
-   * @param headMessageTimestamp the property of the oldest message, if that is known
+   * @param headMessageTimestamp the property of the oldest message if that is known, else when it
+   *     has come, in seconds since 1970
+   * @param timeInQueue null before the first ack
    * @param idleSince null while the queue has traffic
    */
   record Storage(
@@ -80,7 +83,27 @@ record QueueView(
       long messagesPersistent,
       long messageBytesPersistent,
       @Nullable Long headMessageTimestamp,
+      @Nullable Double oldestMessageSeconds,
+      @Nullable List<TimeBucket> timeInQueue,
       @Nullable String idleSince) {}
+
+  /**
+   * The acked messages that were in the queue for longer than those of the bucket before.
+   *
+   * @param maxSeconds null in the last one
+   */
+  record TimeBucket(@Nullable Double maxSeconds, long messages) {
+    static @Nullable List<TimeBucket> of(QueueAges ages) {
+      List<TimeBucket> buckets = new ArrayList<>();
+      for (long messages : ages.counts()) {
+        boolean isLast = buckets.size() >= QueueAges.BOUNDS_MS.size();
+        buckets.add(
+            new TimeBucket(
+                isLast ? null : QueueAges.BOUNDS_MS.get(buckets.size()) / 1000.0, messages));
+      }
+      return buckets.isEmpty() ? null : buckets;
+    }
+  }
 
   record Dropped(
       long expired,
@@ -152,7 +175,7 @@ record QueueView(
           queue.exclusive(),
           queue.arguments(),
           node,
-          figures.stats() == null ? "down" : "running",
+          figures.state(),
           stats.consumers(),
           capacity,
           capacity,
@@ -197,19 +220,22 @@ record QueueView(
           details.bytes() - details.residentBytes(),
           isStored ? stats.messages() : 0,
           isStored ? details.bytes() : 0,
-          timestamp(details.headProperties()),
+          timestamp(details),
+          details.ages().hasOldest() ? details.ages().oldestMs() / 1000.0 : null,
+          TimeBucket.of(details.ages()),
           details.quietMs() < IDLE_MS
               ? null
               : TIME.format(
                   OffsetDateTime.now(ZoneOffset.UTC).minus(Duration.ofMillis(details.quietMs()))));
     }
 
-    private @Nullable Long timestamp(ByteString properties) {
-      if (properties.isEmpty()) {
-        return null;
+    private @Nullable Long timestamp(QueueDetails details) {
+      Message head = Message.newBuilder().setProperties(details.headProperties()).build();
+      if (!head.getProperties().isEmpty()
+          && services.messages().properties(head).get("timestamp") instanceof Long at) {
+        return at;
       }
-      Message head = Message.newBuilder().setProperties(properties).build();
-      return services.messages().properties(head).get("timestamp") instanceof Long at ? at : null;
+      return details.ages().hasOldest() ? details.ages().oldestAtMs() / 1000 : null;
     }
 
     private @Nullable Replicas replicas(int shard, String leader) {

@@ -51,6 +51,7 @@ final class Routes {
             new ParameterResource(services, node),
             new BridgeResource(services),
             new QueueResource(services, history),
+            new RepairResource(services),
             new StreamResource(services),
             new ExchangeResource(),
             new BindingResource(),

@@ -31,13 +31,22 @@ public final class QueueFilter {
   private static final Map<String, ToDoubleFunction<QueueStats>> FIGURES =
       new TreeMap<>(
           Map.of(
-              "messages", QueueStats::messages,
-              "ready", QueueStats::ready,
-              "unacked", QueueStats::unacked,
-              "consumers", QueueStats::consumers,
-              "bytes", QueueStats::bytes,
-              "in", stats -> stats.published().perSecond(),
-              "out", stats -> stats.delivered().perSecond()));
+              "messages",
+              QueueStats::messages,
+              "ready",
+              QueueStats::ready,
+              "unacked",
+              QueueStats::unacked,
+              "consumers",
+              QueueStats::consumers,
+              "bytes",
+              QueueStats::bytes,
+              "oldest",
+              stats -> stats.ages().oldestMs() / 1000.0,
+              "in",
+              stats -> stats.published().perSecond(),
+              "out",
+              stats -> stats.delivered().perSecond()));
 
   private static final List<String> TEXTS =
       List.of("vhost", "type", "policy", "state", "problem", "internal");
@@ -145,8 +154,13 @@ public final class QueueFilter {
       return;
     }
     if (field.equals("state")) {
-      boolean isDown = isFirst(word, value, "down", "running");
-      figures.add(queue -> ((queue.stats() == null) == isDown) == isWanted);
+      if (!List.of("down", "paused", "running").contains(value)) {
+        throw new RefusedException(
+            Reason.COMMAND_INVALID,
+            "invalid filter '%s': expected down, paused or running, got '%s'"
+                .formatted(word, value));
+      }
+      figures.add(queue -> queue.state().equals(value) == isWanted);
       return;
     }
     if (field.equals("problem")) {

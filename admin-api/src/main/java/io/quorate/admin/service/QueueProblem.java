@@ -32,7 +32,9 @@ public final class QueueProblem {
     }
     List<String> problems = new ArrayList<>();
     String waiting = stats.ready() > 0 ? " %s.".formatted(waiting(stats.ready())) : "";
-    if (stats.ready() > 0 && stats.consumers() == 0) {
+    if (stats.isPaused()) {
+      problems.add("The queue is paused, and delivers nothing." + waiting);
+    } else if (stats.ready() > 0 && stats.consumers() == 0) {
       problems.add("No consumer reads the queue." + waiting);
     } else if (requeuesAll(stats)) {
       problems.add(

@@ -36,6 +36,11 @@ public final class QueueStatsCollector {
   public record Figures(
       QueueDefinition queue, @Nullable Integer leader, @Nullable QueueStats stats, String problem) {
 
+    /** {@code running}, {@code paused} or {@code down}. */
+    public String state() {
+      return stats == null ? "down" : stats.isPaused() ? "paused" : "running";
+    }
+
     /** Null unless it is a stream with statistics. */
     public @Nullable StreamStats stream() {
       return stats == null || stats.details() == null ? null : stats.details().stream();

@@ -86,9 +86,9 @@ class QueueFilterTest {
       delimiter = '|',
       value = {
         "ready>many | expected a number, got 'many'",
-        "redy>1 | expected one of bytes, consumers, in, messages, out, ready, unacked, got 'redy'",
+        "redy>1 | expected one of bytes, consumers, in, messages, oldest, out, ready, unacked, got 'redy'",
         "vhost>a | expected vhost:VALUE or vhost!=VALUE",
-        "state:up | expected down or running, got 'up'",
+        "state:up | expected down, paused or running, got 'up'",
         "problem:some | expected yes or no, got 'some'"
       })
   void anInvalidConditionSaysWhatIsExpected(String filter, String expected) {

@@ -30,6 +30,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Repair;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
@@ -324,7 +325,7 @@ public final class AdminMessages implements Messages {
     return PropertyNames.decode(BasicFormat.properties(message));
   }
 
-  // ---- replay
+  // ---- replay and repair
 
   @Override
   public CompletableFuture<Replayed> replay(
@@ -365,7 +366,7 @@ public final class AdminMessages implements Messages {
   }
 
   /** As for a dead letter: its priority and its group count again, its times and its number not. */
-  private static PublishOptions replayOptions(Message stored) {
+  static PublishOptions replayOptions(Message stored) {
     BasicProperties properties = BasicFormat.properties(BasicFormat.convert(stored));
     Map<String, @Nullable Object> headers = properties.headers();
     return new PublishOptions(
@@ -374,6 +375,18 @@ public final class AdminMessages implements Messages {
         Objects.requireNonNullElse(properties.priority(), -1),
         null,
         PublishOptions.group(headers == null ? null : headers.get(PublishOptions.GROUP)));
+  }
+
+  @Override
+  public CompletableFuture<Repair.Result> repair(
+      UserDefinition user, QueueDefinition queue, Repair repair, BooleanSupplier hasTime) {
+    return refusing(
+        () -> {
+          Access access = access(user, queue.vhost());
+          access.readQueue(queue.name());
+          return new QueueRepair(broker, access, queue, repair, hasTime, ForkJoinPool.commonPool())
+              .run();
+        });
   }
 
   // ---- in general

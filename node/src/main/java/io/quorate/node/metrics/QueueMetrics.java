@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueStats;
@@ -61,6 +62,7 @@ public final class QueueMetrics implements AutoCloseable {
   private final List<Figure> figures = new ArrayList<>();
   private final MultiGauge dropped;
   private final StreamMetrics streams;
+  private final QueueTimeMetrics times = new QueueTimeMetrics();
 
   /** By the name of the reason. */
   private final Map<String, ToDoubleFunction<QueueStats>> reasons =
@@ -97,7 +99,11 @@ public final class QueueMetrics implements AutoCloseable {
    * @param interval pause between two rounds
    */
   public QueueMetrics(
-      Broker broker, ClusterStatus status, MeterRegistry registry, int limit, Duration interval) {
+      Broker broker,
+      ClusterStatus status,
+      PrometheusMeterRegistry registry,
+      int limit,
+      Duration interval) {
     this.broker = broker;
     this.status = status;
     this.registry = registry;
@@ -118,6 +124,13 @@ public final class QueueMetrics implements AutoCloseable {
         "Dead letters on their way to the queues of their exchange",
         true,
         QueueStats::deadLetters);
+    add("paused", "1 while the queue is paused", true, stats -> stats.isPaused() ? 1 : 0);
+    add(
+        "oldest.seconds",
+        "Age of the oldest message",
+        false,
+        stats -> stats.ages().oldestMs() / 1000.0);
+    registry.getPrometheusRegistry().register(times);
     dropped = gauge("dropped", "Messages that the queue did not keep, by reason");
     total("queues", "Queues that this node leads", m -> m.queues);
     total("messages.ready", "Ready messages in these queues", m -> m.totals.ready());
@@ -159,6 +172,7 @@ public final class QueueMetrics implements AutoCloseable {
     synchronized (registry) {
       figures.forEach(figure -> fill(figure, longest));
       fillDropped(longest);
+      times.report(longest);
     }
     reported = new HashMap<>();
     longest.forEach(entry -> reported.put(entry.getKey().ref().id(), entry.getKey()));

@@ -97,6 +97,14 @@ public interface Messages {
       UserDefinition user, QueueDefinition stream, long from, long before, String queue);
 
   /**
+   * Deletes, moves or retries messages of a queue that is no stream, in transactions.
+   *
+   * @param hasTime whether a further transaction may begin
+   */
+  CompletableFuture<Repair.Result> repair(
+      UserDefinition user, QueueDefinition queue, Repair repair, BooleanSupplier hasTime);
+
+  /**
    * @param nanos the shortest time of ten runs
    */
   record Transformed(Message message, long nanos) {}

@@ -156,6 +156,16 @@ public final class Access {
     requireQueue(Right.CONFIGURE, queue);
   }
 
+  /** Pauses or resumes it, for all its consumers. */
+  public void pauseQueue(String queue) {
+    requireQueue(Right.CONFIGURE, queue);
+  }
+
+  /** Moves messages into it, without an exchange. */
+  public void fillQueue(String queue) {
+    requireQueue(Right.WRITE, queue);
+  }
+
   /** Asks whether it exists, and for its messages and consumers. */
   public void inspectQueue(String queue) {
     requireAny("queue", queue);

@@ -1,0 +1,87 @@
+package io.quorate.admin.http;
+
+import static io.quorate.admin.service.Right.MANAGEMENT;
+
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.service.QueueRepairs;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.Repair;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Pauses queues, by LavinMQ's routes, and deletes, moves or retries their messages. */
+record RepairResource(Services services) implements Routes.Resource {
+
+  /**
+   * @param nextPosition null if the repair is complete
+   */
+  record RepairView(
+      long messages,
+      Map<String, Long> targets,
+      List<Repair.Skipped> skipped,
+      long skippedTotal,
+      @Nullable Long nextPosition,
+      long lastPosition) {}
+
+  @Override
+  public void addTo(Routes routes) {
+    routes
+        .put("/queues/:vhost/:queue/pause", MANAGEMENT, "stops the deliveries of a queue")
+        .done(call -> repairs(call).setPaused(true));
+    routes
+        .put("/queues/:vhost/:queue/resume", MANAGEMENT, "lets a paused queue deliver again")
+        .done(call -> repairs(call).setPaused(false));
+    add(routes, Repair.Action.DELETE, "deletes ready and delayed messages");
+    add(routes, Repair.Action.MOVE, "moves ready and delayed messages to a queue", "to string");
+    add(routes, Repair.Action.RETRY, "moves dead letters to the queues that have dropped them");
+  }
+
+  private void add(Routes routes, Repair.Action action, String summary, String... fields) {
+    routes
+        .post("/quorate/v1/queues/:vhost/:queue/messages/" + action.label(), MANAGEMENT, summary)
+        .body(fields)
+        .body("positions array?", "all boolean?", "plan boolean?")
+        .body("from_position integer?", "last_position integer?")
+        .oneLater(RepairView.class, call -> repair(call, action));
+  }
+
+  private CompletableFuture<RepairView> repair(Call call, Repair.Action action) {
+    JsonItem body = call.body();
+    Repair repair =
+        new Repair(
+            action,
+            body.text("to", ""),
+            positions(body),
+            body.flag("all", false),
+            body.longInteger("from_position", 0),
+            body.longInteger("last_position", 0),
+            body.flag("plan", false));
+    return repairs(call)
+        .repair(repair, call.isAwaited())
+        .thenApply(
+            result ->
+                new RepairView(
+                    result.messages(),
+                    result.targets(),
+                    result.skipped(),
+                    result.skippedTotal(),
+                    result.next() == 0 ? null : result.next(),
+                    result.last()));
+  }
+
+  private static List<Long> positions(JsonItem body) {
+    Object given = body.has("positions") ? body.table().get("positions") : List.of();
+    if (given instanceof List<?> list && list.stream().allMatch(Long.class::isInstance)) {
+      return list.stream().map(Long.class::cast).toList();
+    }
+    throw HttpError.badRequest(
+        "invalid 'positions': expected an array of integers, got "
+            + JsonItem.shortened(body.json().get("positions")));
+  }
+
+  private QueueRepairs repairs(Call call) {
+    return new QueueRepairs(services, call.user(), call.vhost(), call.path("queue"));
+  }
+}

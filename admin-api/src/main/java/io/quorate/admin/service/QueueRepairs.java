@@ -1,0 +1,96 @@
+package io.quorate.admin.service;
+
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.Repair;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.access.AuditLog;
+import io.quorate.raftqueue.api.access.ExclusiveAccess;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/** What a user does to repair one queue. Refusals are thrown at once, or fail the future. */
+public record QueueRepairs(Services services, UserDefinition user, String vhost, String name) {
+
+  /** After this time a call tells where to continue, so that its caller sees progress. */
+  private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** Completes when each later leader of the queue knows it. */
+  public CompletableFuture<?> setPaused(boolean isPaused) {
+    services.access(user, vhost).pauseQueue(name);
+    CompletableFuture<Outcome> answer = new CompletableFuture<>();
+    return find("its readers choose their own pace, so stop them")
+        .thenCompose(
+            queue -> {
+              services.broker().setPaused(queue.ref(), isPaused, answer::complete);
+              return answer;
+            })
+        .thenAccept(
+            outcome -> {
+              if (outcome == Outcome.UNROUTED) {
+                throw RefusedException.noQueue(name, vhost);
+              } else if (outcome != Outcome.ACCEPTED) {
+                throw new RefusedException(
+                    Reason.UNAVAILABLE, "the queue did not confirm the change; try again");
+              }
+            });
+  }
+
+  /**
+   * Deletes, moves or retries messages, for some seconds.
+   *
+   * @param isAwaited whether the caller can still receive the result
+   */
+  public CompletableFuture<Repair.Result> repair(Repair repair, BooleanSupplier isAwaited) {
+    services.access(user, vhost).readQueue(name);
+    long endNanos = System.nanoTime() + CALL_NANOS;
+    BooleanSupplier hasTime = () -> isAwaited.getAsBoolean() && System.nanoTime() - endNanos < 0;
+    return find("its messages stay until it is trimmed, and can be replayed to a queue")
+        .thenCompose(queue -> services.messages().repair(user, queue, repair, hasTime))
+        .thenApply(result -> audit(repair, result));
+  }
+
+  /** The line of the call has only what was asked for. */
+  private Repair.Result audit(Repair repair, Repair.Result result) {
+    if (!repair.isPlan() && result.messages() > 0) {
+      String details =
+          "%s: %d messages of queue '%s' in vhost '%s'%s"
+              .formatted(
+                  repair.action().label(),
+                  result.messages(),
+                  name,
+                  vhost,
+                  result.targets().isEmpty() ? "" : " to " + result.targets());
+      AuditLog.write("repair", "done", user.name(), "", details);
+    }
+    return result;
+  }
+
+  private CompletableFuture<QueueDefinition> find(String ofStream) {
+    return services
+        .broker()
+        .find(
+            () -> services.catalog().queue(vhost, name),
+            () -> RefusedException.noQueue(name, vhost))
+        .thenApply(
+            queue -> {
+              int level = services.catalog().membership().level();
+              require(!queue.isStream(), "expected a queue, got a stream: " + ofStream);
+              require(!queue.isInternal(), "the broker keeps its own state in it");
+              require(level >= Release.LEVEL_2, "this change needs feature level 2");
+              return ExclusiveAccess.require(queue, null);
+            });
+  }
+
+  private void require(boolean holds, String problem) {
+    if (!holds) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "cannot repair queue '%s' in vhost '%s': %s".formatted(name, vhost, problem));
+    }
+  }
+}
