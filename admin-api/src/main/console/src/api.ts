@@ -182,6 +182,9 @@ export interface Queue {
   messages_unacknowledged: number
   messages_unacknowledged_details: Rate
   message_bytes: number
+  oldest_message_seconds?: number
+  /** The last bucket has no maximum. */
+  time_in_queue?: { max_seconds?: number; messages: number }[]
   message_stats: { publish_details: Rate; deliver_get_details: Rate; ack_details: Rate }
   /** Since the queue was declared. */
   dropped: { expired: number; over_length: number; over_delivery_limit: number; refused: number; dead_lettered: number }

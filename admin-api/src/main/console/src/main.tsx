@@ -12,6 +12,7 @@ import { Queue } from './queue'
 import { Queues } from './queues'
 import { link, useRoute } from './route'
 import { Routing } from './routing'
+import './plain'
 import './style.css'
 
 /** Who may see a screen: the users with a tag, or with permissions. */

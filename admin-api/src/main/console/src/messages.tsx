@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { TYPING_MS, call, get, path, query, repeat, save } from './api'
 import { bytes, count, duration, moment, plural } from './format'
 import { Choice, Form, Lines, Problem, Text } from './parts'
+import { type Chosen, MAX_CHOSEN, Selection } from './repair'
 import { link } from './route'
 
 export interface Message {
@@ -250,12 +251,12 @@ function follow(known: Message[], newest: MessagePage, isWanted: (message: Messa
 }
 
 /**
- * The messages of a queue. They stay as they are: nothing is delivered, requeued or flagged.
+ * The messages of a queue. Unless they are chosen for a repair they stay as they are: nothing is delivered, requeued or flagged.
  *
  * @param steps the transformation of the queue; empty without one
  * @param total the messages in the queue, if that is known
  */
-export function Messages({ vhost, queue, steps, total = 0, isStream }: { vhost: string; queue: string; steps: string; total?: number; isStream: boolean }) {
+export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }: { vhost: string; queue: string; steps: string; total?: number; isStream: boolean; onChanged: () => void }) {
   const [from, setFrom] = useState('front')
   const [place, setPlace] = useState('')
   const [text, setText] = useState('')
@@ -265,6 +266,8 @@ export function Messages({ vhost, queue, steps, total = 0, isStream }: { vhost: 
   const [searched, setSearched] = useState(0)
   const [state, setState] = useState<'busy' | 'done'>('busy')
   const [error, setError] = useState<Error>()
+  const [chosen, setChosen] = useState<Chosen>(new Set())
+  const [version, setVersion] = useState(0)
   const run = useRef(0)
   const wanted = text.trim().toLowerCase()
   const isWanted = (message: Message) => !wanted || contains(message, wanted)
@@ -331,7 +334,20 @@ export function Messages({ vhost, queue, steps, total = 0, isStream }: { vhost: 
       run.current++
       clearTimeout(timer)
     }
-  }, [vhost, queue, from, place, text, isLive])
+  }, [vhost, queue, from, place, text, isLive, version])
+
+  // with another search, chosen messages could be out of sight
+  useEffect(() => setChosen(new Set()), [from, text, isLive])
+  const waiting = messages.filter((one) => one.state === 'ready' || one.state === 'delayed').map((one) => one.position)
+  const isChosen = (position: number) => (chosen === 'all' ? waiting.includes(position) : chosen.has(position))
+  const choose = (position: number, isOn: boolean) => {
+    const others = [...(chosen === 'all' ? waiting : chosen)].filter((one) => one !== position)
+    setChosen(new Set((isOn ? [...others, position] : others).slice(0, MAX_CHOSEN)))
+  }
+  const changed = () => {
+    setVersion(version + 1)
+    onChanged()
+  }
 
   const live = (isOn: boolean) => {
     setLive(isOn)
@@ -360,16 +376,25 @@ export function Messages({ vhost, queue, steps, total = 0, isStream }: { vhost: 
       </div>
       <Problem error={error} />
       <div class="messages">
+        {!isStream && waiting.length > 0 && (
+          <label class="check">
+            <input type="checkbox" checked={waiting.every(isChosen)} onChange={(e) => setChosen(new Set(e.currentTarget.checked ? waiting.slice(0, MAX_CHOSEN) : []))} /> Select the listed messages
+          </label>
+        )}
         {messages.map((message) => (
-          <Row key={message.position} vhost={vhost} queue={queue} listed={message} queueSteps={steps} read={async (position, bodyBytes) => (await read({ position, count: 1, body_bytes: bodyBytes })).messages[0]} />
+          <div key={message.position} class="choosable">
+            {!isStream && <input type="checkbox" aria-label={`Select message ${message.position}`} disabled={message.state !== 'ready' && message.state !== 'delayed'} checked={isChosen(message.position)} onChange={(e) => choose(message.position, e.currentTarget.checked)} />}
+            <Row vhost={vhost} queue={queue} listed={message} queueSteps={steps} read={async (position, bodyBytes) => (await read({ position, count: 1, body_bytes: bodyBytes })).messages[0]} />
+          </div>
         ))}
       </div>
+      <Selection vhost={vhost} queue={queue} chosen={chosen} total={total} onChosen={setChosen} onChanged={changed} />
       {messages.length === 0 && state === 'done' && !error && <p class="empty">{wanted ? 'No message has this text.' : place && !isLive ? 'No message is there.' : 'The queue is empty.'}</p>}
       {next !== undefined && state === 'done' && !isLive && <button type="button" onClick={() => more(next, messages)}>{wanted ? 'Search on' : 'More'}</button>}
       <p class="quiet">
         {isLive
           ? `Every ${LIVE_MS / 1000} s the newest ${size} messages are read. Those that have left the queue since then stay in the list as “gone”.`
-          : 'Messages stay in the queue as they are: consumers do not notice.'}
+          : 'Reading leaves messages in the queue as they are: consumers do not notice.'}
       </p>
     </>
   )

@@ -5,6 +5,7 @@ import { bytes, count, duration, rate, settingText } from './format'
 import { Messages, Publish } from './messages'
 import { Chart, Choice, Figure, Form, Problem, Question, Section, Table, Text, rateRows, rows, trend, useRange } from './parts'
 import { Removal } from './queues'
+import { TimeInQueue } from './repair'
 import { link } from './route'
 import { NamedConsumers, StreamFigures, lag } from './stream'
 
@@ -120,6 +121,9 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
     setDialog(undefined)
     queue.refresh()
   }
+  const isPaused = value?.state === 'paused'
+  const [error, setError] = useState<Error>()
+  const pause = () => call('PUT', `queues/${path(vhost, name)}/${isPaused ? 'resume' : 'pause'}`).then(() => setError(undefined), setError).then(queue.refresh)
   const tabs: [string | undefined, string][] = [[undefined, 'State'], ['messages', 'Messages']]
   return (
     <>
@@ -128,18 +132,20 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
         <h1>{name}</h1>
         {value && (
           <div class="actions">
+            {!isStream && <button type="button" class={isPaused ? 'main' : undefined} onClick={pause}>{isPaused ? 'Resume' : 'Pause'}</button>}
             {!isStream && hasTag(me, 'policymaker') && <button type="button" onClick={() => setDialog('move')}>Move messages …</button>}
             {!isStream && <button type="button" onClick={() => setDialog('purge')}>Purge …</button>}
             <button type="button" onClick={() => setDialog('delete')}>Delete …</button>
           </div>
         )}
       </header>
-      <Problem error={queue.error} />
+      <Problem error={error ?? queue.error} />
       {isStream && <StreamFigures stream={value} />}
       {value && !isStream && (
         <dl class="figures">
           <Figure name="Ready" value={count(value.messages_ready)} note={trend(value.messages_ready, value.messages_ready_details.rate)} />
           <Figure name="Unacknowledged" value={count(value.messages_unacknowledged)} />
+          <Figure name="Oldest" value={value.oldest_message_seconds === undefined ? '–' : duration(value.oldest_message_seconds)} />
           <Figure name="In" value={rate(stats!.publish_details.rate)} />
           <Figure name="Out" value={rate(stats!.deliver_get_details.rate)} />
           <Figure name="Consumers" value={count(value.consumers)} />
@@ -152,7 +158,8 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
           <li key={title}><a href={link('queues', vhost, name, ...(part ? [part] : []))} aria-current={part === view ? 'page' : undefined}>{title}</a></li>
         ))}
       </ul>
-      {view === 'messages' && <Messages vhost={vhost} queue={name} steps={transformation(value)} total={value?.messages} isStream={isStream} />}
+      {view && isPaused && <p class="health degraded">The queue is paused.</p>}
+      {view === 'messages' && <Messages key={path(vhost, name)} onChanged={queue.refresh} vhost={vhost} queue={name} steps={transformation(value)} total={value?.messages} isStream={isStream} />}
       {!view && value && (
         <>
           {value.problem && <p class={'health ' + (value.state === 'down' ? 'unavailable' : 'degraded')} role="status">{value.problem}</p>}
@@ -181,6 +188,7 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
               <Chart title="Per second" names={['in', 'out']} samples={rateRows([stats!.publish_details, stats!.deliver_get_details])} age={range.age} format={(n) => count(Math.round(n))} />
             </div>
           </Section>
+          <TimeInQueue buckets={value.time_in_queue} />
           <Section title="Publish a message">
             <Publish vhost={vhost} exchange="" routingKey={name} />
           </Section>

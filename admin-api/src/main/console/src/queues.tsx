@@ -1,16 +1,16 @@
 import { useEffect, useState } from 'preact/hooks'
 import { type Page, type Queue, call, forEach, get, path, query, useFigures } from './api'
-import { count, parseSettings, plural, rate } from './format'
+import { count, duration, parseSettings, plural, rate } from './format'
 import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from './parts'
 import { link, setParameter, useRoute } from './route'
 
-const SHOWN = 'name,vhost,type,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state'
+const SHOWN = 'name,vhost,type,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds'
 
 /** The last five minutes of each queue. */
 const HISTORY = { lengths_age: '300', lengths_incr: '30' }
 
 /** One for each kind of condition; a click adds it to the filter. */
-const EXAMPLES = ['ready>1000', 'consumers=0', 'unacked>0', 'in>100', 'type:quorum', 'type:stream', 'problem:yes']
+const EXAMPLES = ['ready>1000', 'consumers=0', 'unacked>0', 'in>100', 'oldest>60', 'state:paused', 'type:quorum', 'type:stream', 'problem:yes']
 
 /** Whether a filter can be the name of a new queue. */
 const isName = (filter: string) => /^[^\s<>=!]+$/.test(filter)
@@ -127,10 +127,11 @@ export function Queues() {
     ...(vhosts.length > 1 ? [{ name: 'Virtual host', width: '14%', wide: true, cell: (queue: Queue) => queue.vhost }] : []),
     { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => count(queue.messages_ready) },
     { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => count(queue.messages_unacknowledged) },
+    { name: 'Oldest', sort: 'oldest_message_seconds', number: true, wide: true, cell: (queue) => (queue.oldest_message_seconds === undefined ? '–' : duration(queue.oldest_message_seconds)) },
     { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.publish_details.rate) },
     { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.deliver_get_details.rate) },
     { name: 'Consumers', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready > 0 && queue.type !== 'stream' ? <strong class="warning">0</strong> : count(queue.consumers)) },
-    { name: 'Trend', width: '190px', sort: 'messages_details.rate', wide: true, cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details.rate)}</> },
+    { name: 'Trend', width: '190px', sort: 'messages_details.rate', wide: true, cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.state === 'paused' ? <strong class="warning">paused</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details.rate)}</> },
   ]
   const close = (isDone: boolean) => {
     setDialog(undefined)
@@ -150,7 +151,7 @@ export function Queues() {
         {vhosts.length > 1 && (
           <select aria-label="Virtual host" value={filter.vhost} onChange={(e) => setParameter('vhost', e.currentTarget.value)}>
             <option value="">All virtual hosts</option>
-            {vhosts.map((name) => <option key={name}>{name}</option>)}
+            {vhosts.map((name) => <option key={name} value={name}>{name}</option>)}
           </select>
         )}
         <output>{counts && (counts[0] === counts[1] ? plural(counts[1], 'queue') : `${count(counts[0])} of ${plural(counts[1], 'queue')}`)}</output>

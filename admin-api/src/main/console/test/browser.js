@@ -17,8 +17,8 @@ page.on('pageerror', (error) => problems.push(error.message))
 page.on('console', (line) => /Content Security Policy/.test(line.text()) && problems.push(line.text()))
 
 /** No finding of axe, in light and dark; nothing to scroll sideways on a narrow screen. */
-async function check(name) {
-  for (const [width, colorScheme] of [[1200, 'light'], [320, 'dark']]) {
+async function check(name, screens = [[1200, 'light'], [320, 'dark']]) {
+  for (const [width, colorScheme] of screens) {
     await page.setViewportSize({ width, height: 800 })
     await page.emulateMedia({ colorScheme })
     await page.screenshot({ path: `screenshots/${name}-${width}-${colorScheme}.png`, fullPage: true })
@@ -126,7 +126,65 @@ await page.goto(`${address}/#/queues/%2F/console.dead/messages`)
 await text('the first 50 of 51 messages')
 await page.locator('summary').first().click()
 await page.getByText(`${dying}: rejected, `).waitFor()
-await Promise.all([dying, 'console.dead'].map((name) => api('DELETE', `queues/%2F/${name}`)))
+
+// ---- a queue is paused; chosen messages are retried, moved and deleted; names and bodies stay text
+
+const everyScreen = [[1200, 'light'], [1200, 'dark'], [320, 'light'], [320, 'dark']]
+const parked = 'console.<b>parked\u202e\u0007txt'
+const parkedAsShown = 'console.<b>parked\\u202e\\u0007txt'
+const select = (position) => page.getByLabel(`Select message ${position}`, { exact: true }).check()
+await api('PUT', `queues/%2F/${encodeURIComponent(parked)}`, {})
+await button('Pause').click()
+await text('The queue is paused.')
+assert.deepEqual(await api('POST', 'queues/%2F/console.dead/get', { count: 1 }), [])
+await select(1)
+await select(2)
+await check('repair-selection', everyScreen)
+await button('Retry the selected messages …').click()
+await text(`2 messages to ${dying}`)
+await button('Retry 2 messages').click()
+await text('2 messages retried.')
+await button('Close').click()
+await text('49 messages')
+await select(3)
+await select(4)
+await button('Move the selected messages …').click()
+await page.getByLabel('To the queue').fill('console.missing')
+await button('Move 2 messages').click()
+await page.getByText("no queue 'console.missing'").waitFor()
+await page.getByLabel('To the queue').fill(parked)
+await check('repair-move', everyScreen)
+await api('POST', 'quorate/v1/queues/%2F/console.dead/messages/delete', { positions: [4] })
+await button('Move 2 messages').click()
+await text(`1 message to ${parkedAsShown}`)
+await text('Skipped 4: it is not in the queue')
+await check('repair-result', everyScreen)
+await button('Close').click()
+await text('47 messages')
+await select(5)
+await button('Select the whole queue').click()
+await button('Delete the selected messages …').click()
+await focus('Cancel')
+await check('repair-delete', everyScreen)
+await button('Delete 47 messages').click()
+await button('Close').click()
+await text('The queue is empty.')
+await button('Resume').click()
+await button('Pause').waitFor()
+assert.equal((await api('GET', `queues/%2F/${dying}`)).messages, 2)
+
+await api('POST', 'exchanges/%2F/amq.default/publish', { ...letter, routing_key: parked, payload: '<i>pay\u202e001' })
+await api('POST', `queues/%2F/${encodeURIComponent(parked)}/get`, { count: 1, ackmode: 'ack_requeue_false' })
+await page.goto(`${address}/#/queues/%2F/${encodeURIComponent(parked)}`)
+await page.getByRole('heading', { name: parkedAsShown }).waitFor()
+await button('Pause').click()
+await text('The queue is paused, and delivers nothing. 1 message waits.')
+await page.getByRole('table', { name: 'Time in the queue' }).getByRole('img', { name: '100 %' }).waitFor()
+await page.locator('.figure', { hasText: /^Oldest\d+ s$/ }).waitFor()
+await check('repair-paused', everyScreen)
+await page.getByRole('link', { name: 'Messages' }).click()
+await text('<i>pay\\u202e001')
+await Promise.all([dying, 'console.dead', parked].map((name) => api('DELETE', `queues/%2F/${encodeURIComponent(name)}`)))
 
 // ---- the list has a filter with conditions, and says which there are
 await api('PUT', 'queues/%2F/empty.console', {})
