@@ -414,9 +414,11 @@ class QuorateTest {
                 + "\"auto_delete\":false,\"replicated\":true,\"shard\":1,\"leader\":2,"
                 + "\"stats\":{\"ready\":11,\"unacked\":1,\"consumers\":0,\"bytes\":852,"
                 + "\"expired\":0,\"over_length\":0,\"over_delivery_limit\":0,\"refused\":0,"
-                + "\"dead_lettered\":0,\"delayed\":0,\"dead_letters\":0,\"received\":0,\"replaced\":0},"
+                + "\"dead_lettered\":0,\"delayed\":0,\"dead_letters\":0,\"received\":0,\"replaced\":0,"
+                + "\"oldest_ms\":null,\"time_in_queue\":[]},"
                 + "\"stats_error\":\"\",\"policy\":\"\",\"operator_policy\":\"\",\"problem\":"
-                + "\"No consumer reads the queue. 11 messages wait.\",\"type\":\"classic\",\"stream\":null}");
+                + "\"No consumer reads the queue. 11 messages wait.\",\"type\":\"classic\",\"stream\":null,"
+                + "\"paused\":false}");
     assertThat(answer.getAsJsonArray("replicas").get(1).toString())
         .isEqualTo(
             "{\"node\":2,\"reachable\":true,\"role\":\"leader\",\"term\":1,\"commit_index\":22,"

@@ -106,6 +106,12 @@ class HttpRightsTest {
           Map.entry("DELETE /queues/{vhost}/{queue}/contents", List.of("read")),
           Map.entry("POST /queues/{vhost}/{queue}/get", List.of("read")),
           Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/messages", List.of("read")),
+          Map.entry("PUT /queues/{vhost}/{queue}/pause", List.of("configure")),
+          Map.entry("PUT /queues/{vhost}/{queue}/resume", List.of("configure")),
+          Map.entry("POST /quorate/v1/queues/{vhost}/{queue}/messages/delete", List.of("read")),
+          Map.entry("POST /quorate/v1/queues/{vhost}/{queue}/messages/retry", List.of("read")),
+          Map.entry(
+              "POST /quorate/v1/queues/{vhost}/{queue}/messages/move", List.of("read", "write")),
           Map.entry("PUT /stream/super-streams/{vhost}/{name}", PERMISSIONS),
           Map.entry("DELETE /stream/super-streams/{vhost}/{name}", PERMISSIONS),
           Map.entry("PUT /exchanges/{vhost}/{exchange}", List.of("configure")),
@@ -448,6 +454,10 @@ class HttpRightsTest {
       return "";
     } else if (operation.path().contains("super-streams")) {
       return PARTITIONS; // or binding keys, so the page requires neither
+    } else if (operation.path().contains("/messages/")) { // or positions
+      return operation.path().endsWith("move")
+          ? "{\"all\":true,\"to\":\"thing\"}"
+          : "{\"all\":true}";
     }
     JsonObject schema =
         operation

@@ -163,7 +163,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     long[] totals = statistics.totals();
     return totals.length == 0 && watermark.isAsNew()
         ? null
-        : new Memo(watermark.redeliveredUpTo(), statistics.activeNanos(), totals, statistics.times());
+        : new Memo(
+            watermark.redeliveredUpTo(), statistics.activeNanos(), totals, statistics.times());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import org.jspecify.annotations.Nullable;
+
 /**
  * What stays of the leader of an idle queue until this leadership ends: clients would notice if it
  * were lost. A queue without traffic in this leadership has none.

@@ -26,7 +26,9 @@ final class StreamStatistics implements QueueLeader.Statistics {
   }
 
   @Nullable Memo memo() {
-    return published.total() == 0 ? null : new Memo(0, activeNanos, new long[] {published.total()}, null);
+    return published.total() == 0
+        ? null
+        : new Memo(0, activeNanos, new long[] {published.total()}, null);
   }
 
   void recall(Memo memo) {

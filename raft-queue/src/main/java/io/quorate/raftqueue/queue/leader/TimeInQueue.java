@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.queue.leader;
 
-import java.util.stream.LongStream;
 import io.quorate.link.v1.QueueDetails;
 import io.quorate.raftqueue.api.QueueAges;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
 /**
  * How long the messages of one queue were in it until they were acked, since this leader began.
