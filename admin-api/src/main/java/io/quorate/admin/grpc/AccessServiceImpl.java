@@ -355,8 +355,8 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
   private CompletableFuture<DeleteVhostResponse> describe(
       DeleteVhostRequest request, Replies.Call call) {
     List<QueueDefinition> queues =
-        broker.catalog().countedQueues().stream()
-            .filter(queue -> queue.vhost().equals(request.getName()))
+        broker.catalog().queues(request.getName()).stream()
+            .filter(queue -> !queue.isClaim())
             .toList();
     DeleteVhostResponse.Builder response =
         DeleteVhostResponse.newBuilder()

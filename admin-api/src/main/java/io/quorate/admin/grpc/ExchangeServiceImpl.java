@@ -29,6 +29,7 @@ import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** Lists and changes exchanges and bindings, by the rights of AMQP. */
 final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplBase {
@@ -150,11 +151,10 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
         .setMissing(catalog.exchange(vhost, name) == null)
         .setBindings(
             (int)
-                catalog.bindings(vhost).stream()
-                    .filter(
-                        one ->
-                            one.source().equals(name)
-                                || (!one.toQueue() && one.destination().equals(name)))
+                Stream.concat(
+                        catalog.bindingsFrom(vhost, name).stream(),
+                        catalog.bindingsTo(vhost, name).stream())
+                    .distinct()
                     .count())
         .build();
   }

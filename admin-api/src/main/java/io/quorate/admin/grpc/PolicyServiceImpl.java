@@ -94,7 +94,7 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
     }
     Catalog catalog = broker.catalog();
     long queues =
-        catalog.queues().stream()
+        catalog.queues(policy.vhost()).stream()
             .filter(queue -> policy.equals(catalog.policy(queue, policy.operator())))
             .count();
     return DeletePolicyResponse.newBuilder().setQueues((int) queues).build();

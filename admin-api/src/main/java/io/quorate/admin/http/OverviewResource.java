@@ -96,7 +96,7 @@ record OverviewResource(Services services, LocalNode node, History history)
   }
 
   private CompletableFuture<QueueStats> totalsOfVisible(Call call) {
-    if (call.catalog().vhosts().stream().allMatch(vhost -> call.sees(vhost.name()))) {
+    if (seesAll(call)) {
       return totals(call); // to ask for the figures of each queue takes long
     }
     return services
@@ -108,6 +108,10 @@ record OverviewResource(Services services, LocalNode node, History history)
                     figures.stream()
                         .map(one -> one.stats() == null ? QueueStats.EMPTY : one.stats())
                         .toList()));
+  }
+
+  private static boolean seesAll(Call call) {
+    return call.catalog().vhosts().stream().allMatch(vhost -> call.sees(vhost.name()));
   }
 
   private List<QueueDefinition> countedQueues(Call call) {
@@ -146,7 +150,7 @@ record OverviewResource(Services services, LocalNode node, History history)
             nodes.stream().mapToLong(NodeUsage::connections).sum(),
             nodes.stream().mapToLong(NodeUsage::channels).sum(),
             queues.consumers(),
-            countedQueues(call).size(),
+            seesAll(call) ? call.catalog().countQueues(shard -> true) : countedQueues(call).size(),
             call.vhosts()
                 .mapToLong(one -> call.catalog().listedExchanges(one.name()).size())
                 .sum()),

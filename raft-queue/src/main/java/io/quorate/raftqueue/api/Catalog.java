@@ -22,6 +22,11 @@ public interface Catalog {
   /** All queues of all virtual hosts, in order of id. */
   List<QueueDefinition> queues();
 
+  /** The queues of a virtual host, in order of id. */
+  default List<QueueDefinition> queues(String vhost) {
+    return queues().stream().filter(queue -> queue.vhost().equals(vhost)).toList();
+  }
+
   /** The first queues of a shard whose ids are higher than one, in order of id. */
   default List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
     return queues().stream()
@@ -106,6 +111,13 @@ public interface Catalog {
   /** The bindings whose source is an exchange. */
   default List<BindingDefinition> bindingsFrom(String vhost, String exchange) {
     return bindings(vhost).stream().filter(binding -> binding.source().equals(exchange)).toList();
+  }
+
+  /** The bindings whose destination is an exchange. */
+  default List<BindingDefinition> bindingsTo(String vhost, String exchange) {
+    return bindings(vhost).stream()
+        .filter(binding -> !binding.toQueue() && binding.destination().equals(exchange))
+        .toList();
   }
 
   /** The exchanges that lists show: a script that deletes them all must not reach the broker's. */

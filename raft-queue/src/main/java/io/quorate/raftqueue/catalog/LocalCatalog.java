@@ -289,13 +289,24 @@ public final class LocalCatalog implements Catalog {
   @Override
   public List<QueueDefinition> queuesOf(PolicyDefinition policy) {
     Policies alone = Policies.of(List.of(policy));
-    Vhost vhost = state.vhosts().get(policy.vhost());
-    return vhost == null
-        ? List.of()
-        : vhost.routes().queues().stream()
-            .map(QueueDestination::definition)
-            .filter(queue -> alone.find(queue, policy.operator()) != null)
-            .toList();
+    return queues(policy.vhost()).stream()
+        .filter(queue -> alone.find(queue, policy.operator()) != null)
+        .toList();
+  }
+
+  @Override
+  public List<QueueDefinition> queues(String vhost) {
+    return inVhost(
+        vhost, host -> host.routes().queues().stream().map(QueueDestination::definition).toList());
+  }
+
+  /** Empty without that virtual host. */
+  private <T> List<T> inVhost(String name, Function<Vhost, List<T>> reader) {
+    return read(
+        s -> {
+          Vhost vhost = s.vhosts().get(name);
+          return vhost == null ? List.of() : reader.apply(vhost);
+        });
   }
 
   @Override
@@ -407,19 +418,21 @@ public final class LocalCatalog implements Catalog {
 
   @Override
   public List<BindingDefinition> bindings(String vhost) {
-    return read(
-        s -> {
-          Vhost host = s.vhosts().get(vhost);
-          return host == null ? List.of() : host.bindingDefinitions();
-        });
+    return inVhost(vhost, Vhost::bindingDefinitions);
   }
 
   @Override
   public List<BindingDefinition> bindingsFrom(String vhost, String exchange) {
-    return read(
-        s -> {
-          Vhost host = s.vhosts().get(vhost);
-          return host == null ? List.of() : host.bindingDefinitionsFrom(exchange);
+    return inVhost(vhost, host -> host.bindingDefinitionsFrom(exchange));
+  }
+
+  @Override
+  public List<BindingDefinition> bindingsTo(String vhost, String exchange) {
+    return inVhost(
+        vhost,
+        host -> {
+          ExchangeNode destination = host.routes().exchange(exchange);
+          return destination == null ? List.of() : host.bindingDefinitions(destination);
         });
   }
 

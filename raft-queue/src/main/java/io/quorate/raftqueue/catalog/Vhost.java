@@ -127,8 +127,8 @@ final class Vhost {
     return definitions;
   }
 
-  List<BindingDefinition> bindingDefinitions(QueueDestination queue) {
-    return bindings.of(queue).stream().map(this::definition).toList();
+  List<BindingDefinition> bindingDefinitions(Destination destination) {
+    return bindings.of(destination).stream().map(this::definition).toList();
   }
 
   List<BindingDefinition> bindingDefinitionsFrom(String exchange) {

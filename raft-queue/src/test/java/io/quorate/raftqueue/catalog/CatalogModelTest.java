@@ -95,12 +95,41 @@ class CatalogModelTest {
     assertSameRoutes(restored, model);
   }
 
+  /** Each look-up by an index finds what a scan finds. */
+  private static void assertIndexesAgree(LocalCatalog real) {
+    List<QueueDefinition> all = real.queues();
+    long after = real.lastQueueId() / 2;
+    List<QueueDefinition> later = all.stream().filter(queue -> queue.ref().id() > after).toList();
+    assertThat(real.queuesAfter(after)).containsExactlyInAnyOrderElementsOf(later);
+    assertThat(real.countQueues(shard -> true)).isEqualTo(real.countedQueues().size());
+    for (int shard : all.stream().map(queue -> queue.ref().shard()).distinct().toList()) {
+      assertThat(real.queuesOf(shard, after, 2))
+          .isEqualTo(
+              later.stream().filter(queue -> queue.ref().shard() == shard).limit(2).toList());
+    }
+    for (String vhost : real.vhosts().stream().map(one -> one.name()).toList()) {
+      assertThat(real.queues(vhost))
+          .isEqualTo(all.stream().filter(queue -> queue.vhost().equals(vhost)).toList());
+      var bindings = real.bindings(vhost);
+      for (String name : Commands.EXCHANGES) {
+        assertThat(real.bindingsFrom(vhost, name))
+            .isEqualTo(bindings.stream().filter(one -> one.source().equals(name)).toList());
+        assertThat(real.bindingsTo(vhost, name))
+            .containsExactlyInAnyOrderElementsOf(
+                bindings.stream()
+                    .filter(one -> !one.toQueue() && one.destination().equals(name))
+                    .toList());
+      }
+    }
+  }
+
   private static void assertSameCatalog(LocalCatalog real, Model model) {
     assertThat(real.vhosts()).containsExactlyElementsOf(model.vhosts.values());
     assertThat(real.users()).containsExactlyElementsOf(model.users.values());
     assertThat(real.accessVersion()).isEqualTo(model.accessVersion);
     assertThat(real.queues()).isEqualTo(model.queues);
     assertThat(real.lastQueueId()).isEqualTo(model.lastId);
+    assertIndexesAgree(real);
     assertThat(real.capture().bindings()).hasSameSizeAs(model.edges);
     model.incarnations.forEach(
         (node, i) -> assertThat(Commands.incarnation(real, node)).isEqualTo(i));
