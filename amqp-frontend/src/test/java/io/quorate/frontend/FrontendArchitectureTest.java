@@ -23,6 +23,7 @@ import java.util.Set;
       "io.quorate.amqp",
       "io.quorate.amqp10",
       "io.quorate.mqtt",
+      "io.quorate.stomp",
       "io.quorate.streams"
     },
     importOptions = ImportOption.DoNotIncludeTests.class)
@@ -30,7 +31,11 @@ class FrontendArchitectureTest {
 
   private static final String SHARED = "io.quorate.frontend..";
   private static final String[] PROTOCOLS = {
-    "io.quorate.amqp..", "io.quorate.amqp10..", "io.quorate.mqtt..", "io.quorate.streams.."
+    "io.quorate.amqp..",
+    "io.quorate.amqp10..",
+    "io.quorate.mqtt..",
+    "io.quorate.stomp..",
+    "io.quorate.streams.."
   };
 
   private static final Set<String> CALLS_OF_THE_CORE =
@@ -77,6 +82,7 @@ class FrontendArchitectureTest {
               "io.quorate.amqp.connection",
               "io.quorate.amqp10",
               "io.quorate.mqtt",
+              "io.quorate.stomp",
               "io.quorate.streams")
           .layer("core")
           .definedBy("io.quorate.frontend.core")

@@ -43,6 +43,7 @@ import io.quorate.raftqueue.cluster.membership.ClusterJoin;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.settings.Setting;
+import io.quorate.stomp.StompSettings;
 import io.quorate.streams.StreamClientSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -151,6 +152,10 @@ final class NodeAssembly implements AutoCloseable {
         .add("mqtt.websocket-port", settings.amqpHost(), settings.get(MqttSettings.WEBSOCKET_PORT))
         .add("stream.port", settings.amqpHost(), settings.get(StreamClientSettings.PORT))
         .add("stream.tls-port", settings.amqpHost(), tlsPort(StreamClientSettings.TLS_PORT))
+        .add("stomp.port", settings.amqpHost(), settings.get(StompSettings.PORT))
+        .add("stomp.tls-port", settings.amqpHost(), tlsPort(StompSettings.TLS_PORT))
+        .add(
+            "stomp.websocket-port", settings.amqpHost(), settings.get(StompSettings.WEBSOCKET_PORT))
         .add("admin.port", host, settings.get(AdminSettings.PORT))
         .add("http.port", host, settings.get(NodeSettings.HTTP_PORT))
         .add("api.port", host, settings.get(HttpSettings.PORT))
@@ -227,6 +232,9 @@ final class NodeAssembly implements AutoCloseable {
       addListener(running, "http/web-mqtt", settings.get(MqttSettings.WEBSOCKET_PORT));
       addListener(running, "stream", settings.get(StreamClientSettings.PORT));
       addListener(running, "stream/ssl", tlsPort(StreamClientSettings.TLS_PORT));
+      addListener(running, "stomp", settings.get(StompSettings.PORT));
+      addListener(running, "stomp/ssl", tlsPort(StompSettings.TLS_PORT));
+      addListener(running, "http/web-stomp", settings.get(StompSettings.WEBSOCKET_PORT));
       health.serving();
       PortsFile.write(settings, running, this::adminPort, data.path());
       // Testcontainers waits for the first words, which are RabbitMQ's.

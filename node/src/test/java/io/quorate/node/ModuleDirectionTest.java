@@ -36,6 +36,7 @@ class ModuleDirectionTest {
     "io.quorate.amqp..",
     "io.quorate.amqp10..",
     "io.quorate.mqtt..",
+    "io.quorate.stomp..",
     "io.quorate.streams.."
   };
 

@@ -35,7 +35,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SameRulesTest {
 
   private static final Set<Way> ALL = EnumSet.allOf(Way.class);
-  private static final Set<Way> PROTOCOLS = EnumSet.of(Way.AMQP_0_9_1, Way.AMQP_1_0, Way.MQTT);
+  private static final Set<Way> PROTOCOLS =
+      EnumSet.of(Way.AMQP_0_9_1, Way.AMQP_1_0, Way.MQTT, Way.STOMP);
   private static final Set<Way> NAMING_EXCHANGES = EnumSet.complementOf(EnumSet.of(Way.MQTT));
   private static final String ORDER = "{\"id\":\"kept\",\"card\":\"secret\"}";
   private static final Map<String, Object> REMOVE_CARD = Map.of("x-transform", "remove body.card");
@@ -144,7 +145,9 @@ class SameRulesTest {
 
     void bindAndReceiveNeedRead() throws Exception {
       channel.queueDeclare(Way.queue(key), true, false, false, null);
-      assertRefused(() -> way.bind(as("writer"), key), "read access to exchange");
+      // as in RabbitMQ, STOMP declares the queue before it binds
+      String missing = way == Way.STOMP ? "configure access to queue" : "read access to exchange";
+      assertRefused(() -> way.bind(as("writer"), key), missing);
       put("unrouted");
       way.bind(guest, key);
       put("routed-now");
@@ -196,7 +199,10 @@ class SameRulesTest {
       Map<String, Object> invalid =
           Map.of("x-producer", "p", "x-sequence", "next", "x-producer-epoch", 1L);
       assertRefused(() -> way.publish(guest, TOPIC, key, "no", invalid), "invalid header");
-      assertThat(get().getProps().getHeaders()).containsOnlyKeys("x-other");
+      // as in RabbitMQ, a message keeps STOMP's header receipt
+      assertThat(get().getProps().getHeaders().keySet())
+          .filteredOn(name -> way != Way.STOMP || !name.equals("receipt"))
+          .containsOnly("x-other");
       assertQueueHas();
     }
 

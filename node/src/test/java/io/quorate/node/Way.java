@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
 import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
 import org.eclipse.paho.client.mqttv3.MqttCallback;
@@ -227,6 +228,52 @@ enum Way {
         }
       }
       return received;
+    }
+  },
+
+  STOMP {
+    @Override
+    void publish(Login login, String exchange, String key, String body, Map<String, Object> headers)
+        throws IOException {
+      StringBuilder frame = new StringBuilder("SEND\nreceipt:r\n");
+      headers.forEach((name, value) -> frame.append(name + ":" + value + "\n"));
+      ask(
+          login,
+          frame + "destination:/exchange/" + exchange + "/" + key + "\n\n" + body,
+          "RECEIPT");
+    }
+
+    /** Only a subscription binds, and it declares and reads its queue first. */
+    @Override
+    void bind(Login login, String key) throws IOException {
+      ask(
+          login,
+          "SUBSCRIBE\nid:s\nreceipt:r\nack:client\ndurable:true\nauto-delete:false\n"
+              + ("destination:/topic/" + key + "\nx-queue-name:" + queue(key) + "\n\n"),
+          "RECEIPT");
+    }
+
+    @Override
+    String receive(Login login, String key) throws IOException {
+      String destination = "/amq/queue/" + queue(key).replace("/", "%2F");
+      return ask(login, "SUBSCRIBE\nid:s\ndestination:" + destination + "\n\n", "MESSAGE");
+    }
+
+    private String ask(Login login, String frame, String answer) throws IOException {
+      try (Socket socket = new Socket(HOST, login.node().amqpPort())) {
+        socket.setSoTimeout((int) SECONDS.toMillis(WAIT_SECONDS));
+        String connect = "CONNECT\nlogin:" + login.user() + "\npasscode:" + login.user() + "\n\n\0";
+        socket.getOutputStream().write((connect + frame + "\0").getBytes(UTF_8));
+        Scanner frames = new Scanner(socket.getInputStream(), UTF_8).useDelimiter("\0");
+        frames.next(); // CONNECTED
+        String heard = frames.next().strip();
+        if (!heard.startsWith(answer)) {
+          throw new IOException(heard);
+        }
+        socket.getOutputStream().write("DISCONNECT\n\n\0".getBytes(UTF_8));
+        socket.getInputStream().readAllBytes(); // the subscription has ended
+        return heard;
+      }
     }
   },
 

@@ -33,6 +33,7 @@ import io.quorate.raftqueue.api.admin.ClientConnections;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.stomp.StompSettings;
 import io.quorate.streams.StreamClientSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -49,7 +50,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server for the clients of a node: AMQP 0-9-1, AMQP 1.0, MQTT and the stream protocol.
+ * The server for the clients of a node: AMQP 0-9-1, AMQP 1.0, MQTT, STOMP and the stream protocol.
  * Thread-safe.
  */
 public final class FrontendServer implements ClientConnections, AutoCloseable {
@@ -58,6 +59,8 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(128 * 1024, 512 * 1024);
   private static final int BACKLOG = 1024;
+  private static final List<Setting<Integer>> STOMP_PORTS =
+      List.of(StompSettings.PORT, StompSettings.TLS_PORT, StompSettings.WEBSOCKET_PORT);
 
   private final String host;
   private final SettingValues settings;
@@ -111,10 +114,13 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
         listeners.add(bind("amqp", AmqpSettings.TLS_PORT, tls));
         listenIfSet("mqtt", MqttSettings.TLS_PORT, tls);
         listenIfSet("stream", StreamClientSettings.TLS_PORT, tls);
+        listenIfSet("stomp", StompSettings.TLS_PORT, tls);
       }
       listenIfSet("mqtt", MqttSettings.PORT, null);
       listenIfSet("mqtt", MqttSettings.WEBSOCKET_PORT, null);
       listenIfSet("stream", StreamClientSettings.PORT, null);
+      listenIfSet("stomp", StompSettings.PORT, null);
+      listenIfSet("stomp", StompSettings.WEBSOCKET_PORT, null);
     } catch (IOException e) {
       listeners.forEach(Channel::close);
       shutDownThreads();
@@ -215,14 +221,17 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
       channel.pipeline().addLast(new ReadWhenWritable(), tls.newHandler(channel.alloc()));
     }
     boolean isForPages = port.equals(MqttSettings.WEBSOCKET_PORT);
+    boolean isForStomp = STOMP_PORTS.contains(port);
     Setting<Set<String>> origins =
-        isForPages ? MqttSettings.WEBSOCKET_ORIGINS : AmqpSettings.WEBSOCKET_ORIGINS;
+        isForStomp
+            ? StompSettings.WEBSOCKET_ORIGINS
+            : isForPages ? MqttSettings.WEBSOCKET_ORIGINS : AmqpSettings.WEBSOCKET_ORIGINS;
     channel.pipeline().addLast(new WebSockets(settings, origins));
-    if (isForPages || (tls == null && !AmqpSettings.allowsPlain(settings))) {
+    if (isForPages || (tls == null && !isForStomp && !AmqpSettings.allowsPlain(settings))) {
       boolean isForStreams = port.equals(StreamClientSettings.PORT);
       channel.pipeline().addLast(isForStreams ? OneProtocol.streams() : OneProtocol.mqtt());
     }
-    channel.pipeline().addLast(new SocketHandler(context, mqtt, pendingLogins, keys));
+    channel.pipeline().addLast(new SocketHandler(context, mqtt, pendingLogins, keys, isForStomp));
   }
 
   /** Whether there is room for another connection; if not, it is closed. */

@@ -69,9 +69,9 @@ public final class ProxySettings {
       GROUP.declare(
           "amqp.proxy-ports",
           ValueTypes.list(
-              "amqp, mqtt or stream, with commas",
-              ValueTypes.oneOf("amqp", "mqtt", "stream")::parse),
-          "amqp,mqtt,stream",
+              "amqp, mqtt, stream or stomp, with commas",
+              ValueTypes.oneOf("amqp", "mqtt", "stream", "stomp")::parse),
+          "amqp,mqtt,stream,stomp",
           "The ports, with and without TLS, to which amqp.proxies applies.");
 
   private ProxySettings() {}

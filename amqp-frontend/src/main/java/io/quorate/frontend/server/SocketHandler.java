@@ -13,6 +13,7 @@ import io.quorate.frontend.core.Peer;
 import io.quorate.mqtt.MqttNode;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.tls.ServerTls;
+import io.quorate.stomp.StompConnection;
 import io.quorate.streams.protocol.FrameReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,6 +37,7 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
   private final MqttNode mqtt;
   private final PendingLogins pendingLogins;
   private final @Nullable ServerTls keys;
+  private final boolean isForStomp;
   private @Nullable NettyTransport transport;
   private @Nullable Heartbeats heartbeats;
   private @Nullable ClientProtocol protocol;
@@ -48,12 +50,15 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
 
   /**
    * @param keys null without encrypted connections
+   * @param isForStomp whether the port has no other protocol
    */
   SocketHandler(
       FrontendContext context,
       MqttNode mqtt,
       PendingLogins pendingLogins,
-      @Nullable ServerTls keys) {
+      @Nullable ServerTls keys,
+      boolean isForStomp) {
+    this.isForStomp = isForStomp;
     this.context = context;
     this.mqtt = mqtt;
     this.keys = keys;
@@ -141,13 +146,24 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Looks for MQTT, AMQP 1.0 and the stream protocol; everything else is up to AMQP 0-9-1. */
+  /** Looks for the other protocols; everything else is up to AMQP 0-9-1. */
   private void readHeader(ChannelHandlerContext ctx, ByteBuffer octets, NettyTransport socket) {
     int before = header.position();
     while (header.hasRemaining() && octets.hasRemaining()) {
       header.put(octets.get());
     }
     Peer peer = client;
+    if ((isForStomp || (!header.hasRemaining() && StompProtocol.isHeader(header.array())))
+        && protocol instanceof Amqp091Protocol unused
+        && peer != null) {
+      unused.abandon();
+      boolean isWebSocket = WebSockets.isUsed(ctx.pipeline());
+      ClientProtocol spoken =
+          new StompProtocol(new StompConnection(context, socket, peer, isWebSocket));
+      use(spoken);
+      spoken.onInput(header.duplicate().flip().limit(before));
+      return;
+    }
     if (before == 0
         && header.position() > 0
         && MqttProtocol.isFirst(header.get(0))

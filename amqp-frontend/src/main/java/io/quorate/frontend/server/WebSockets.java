@@ -20,6 +20,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolConfig;
@@ -27,9 +28,9 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler;
 import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.mqtt.MqttSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -77,6 +78,10 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
     ctx.fireChannelRead(message);
   }
 
+  static boolean isUsed(ChannelPipeline pipeline) {
+    return pipeline.get(Octets.class) != null;
+  }
+
   /** Any path, and any subprotocol: what is inside says what it is. */
   private WebSocketServerProtocolConfig protocol() {
     return WebSocketServerProtocolConfig.newBuilder()
@@ -119,7 +124,7 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
       String origin = request.headers().get(HttpHeaderNames.ORIGIN);
       return origin == null
               || settings.get(origins).contains(origin)
-              || (origins.equals(MqttSettings.WEBSOCKET_ORIGINS)
+              || (!origins.equals(AmqpSettings.WEBSOCKET_ORIGINS)
                   && settings.get(origins).contains("*"))
               || isProgram(origin, request.headers().get(HttpHeaderNames.HOST), client)
           ? null
@@ -145,9 +150,18 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
   /** Turns frames into octets, and back. */
   private static final class Octets extends ChannelDuplexHandler {
 
+    /** Only STOMP has text frames. Null before the first octet. */
+    private @Nullable Boolean isStomp;
+
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
+      if (isStomp == null
+          && message instanceof WebSocketFrame first
+          && first.content().isReadable()) {
+        isStomp = "CS\r\n".indexOf(first.content().getByte(first.content().readerIndex())) >= 0;
+      }
       if (message instanceof BinaryWebSocketFrame
+          || (message instanceof TextWebSocketFrame && !Boolean.FALSE.equals(isStomp))
           || message instanceof ContinuationWebSocketFrame) {
         ctx.fireChannelRead(((WebSocketFrame) message).content());
       } else {
@@ -171,10 +185,15 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
       ctx.write(
-          message instanceof ByteBuf octets && octets.isReadable()
-              ? new BinaryWebSocketFrame(octets)
-              : message,
+          message instanceof ByteBuf octets && octets.isReadable() ? frame(octets) : message,
           promise);
+    }
+
+    /** Older clients of STOMP read only text, and browsers close at a text that is not UTF-8. */
+    private WebSocketFrame frame(ByteBuf octets) {
+      return Boolean.TRUE.equals(isStomp) && ByteBufUtil.isText(octets, StandardCharsets.UTF_8)
+          ? new TextWebSocketFrame(octets)
+          : new BinaryWebSocketFrame(octets);
     }
   }
 }

@@ -194,7 +194,7 @@ class HandshakeTest {
             Monitoring.NONE);
     EmbeddedChannel socket =
         new EmbeddedChannel(
-            new SocketHandler(context, new MqttNode(context), new PendingLogins(1), null)) {
+            new SocketHandler(context, new MqttNode(context), new PendingLogins(1), null, false)) {
           @Override
           protected SocketAddress remoteAddress0() {
             return new InetSocketAddress("192.0.2.7", 4711);

@@ -5,6 +5,7 @@ import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.stomp.StompSettings;
 import io.quorate.streams.StreamClientSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,6 +37,8 @@ final class Consistency {
         && configuration.get(NodeSettings.TLS_CERTIFICATE).isEmpty()
         && configuration.get(MqttSettings.PORT) == 0
         && configuration.get(StreamClientSettings.PORT) == 0
+        && configuration.get(StompSettings.PORT) == 0
+        && configuration.get(StompSettings.WEBSOCKET_PORT) == 0
         && configuration.get(MqttSettings.WEBSOCKET_PORT) == 0) {
       problems.add(
           "amqp.plain = false (listeners.tcp = none) leaves no port for clients: expected"
@@ -126,10 +129,14 @@ final class Consistency {
       claim(users, configuration.get(MqttSettings.WEBSOCKET_PORT), "mqtt.websocket-port", problems);
       claim(users, configuration.get(MqttSettings.PORT), "mqtt.port", problems);
       claim(users, configuration.get(StreamClientSettings.PORT), "stream.port", problems);
+      claim(users, configuration.get(StompSettings.PORT), "stomp.port", problems);
+      claim(
+          users, configuration.get(StompSettings.WEBSOCKET_PORT), "stomp.websocket-port", problems);
       if (!configuration.get(NodeSettings.TLS_CERTIFICATE).isEmpty()) {
         claim(users, configuration.get(AmqpSettings.TLS_PORT), "amqp.tls-port", problems);
         claim(users, configuration.get(MqttSettings.TLS_PORT), "mqtt.tls-port", problems);
         claim(users, configuration.get(StreamClientSettings.TLS_PORT), "stream.tls-port", problems);
+        claim(users, configuration.get(StompSettings.TLS_PORT), "stomp.tls-port", problems);
       }
       claim(users, configuration.get(AdminSettings.PORT), "admin.port", problems);
       claim(users, configuration.get(NodeSettings.HTTP_PORT), "http.port", problems);

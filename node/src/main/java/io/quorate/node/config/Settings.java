@@ -16,6 +16,7 @@ import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.shard.ShardSettings;
+import io.quorate.stomp.StompSettings;
 import io.quorate.streams.StreamClientSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,7 @@ public final class Settings {
           new Area("AMQP clients", AmqpSettings.all()),
           new Area("MQTT clients", MqttSettings.all()),
           new Area("Stream clients", StreamClientSettings.all()),
+          new Area("STOMP clients", StompSettings.all()),
           new Area("Logins", LoginSettings.all()),
           new Area("Proxies", ProxySettings.all()),
           new Area("Events and traces", MonitoringSettings.all()),
