@@ -12,7 +12,7 @@ spec:
   ports:
     - {name: raft, port: 6671, targetPort: raft}
 ---
-# For clients. Each port serves all protocols; these are the ones that clients of AMQP, MQTT and streams expect.
+# For clients. Each port serves all protocols; these are the ones that clients of AMQP, MQTT, STOMP and streams expect.
 apiVersion: v1
 kind: Service
 metadata:
@@ -23,10 +23,13 @@ spec:
     - {name: amqp, port: 5672, targetPort: amqp}
     - {name: mqtt, port: 1883, targetPort: amqp}
     - {name: stream, port: 5552, targetPort: amqp}
+    - {name: stomp, port: 61613, targetPort: amqp}
+    - {name: web-stomp, port: 15674, targetPort: amqp}
     {{- if .Values.tlsSecret }}
     - {name: amqps, port: 5671, targetPort: amqps}
     - {name: mqtts, port: 8883, targetPort: amqps}
     - {name: streams, port: 5551, targetPort: amqps}
+    - {name: stomps, port: 61614, targetPort: amqps}
     {{- end }}
 ---
 # For administration and metrics, also while the cluster is not ready.

@@ -59,6 +59,10 @@ class RabbitMqConfigurationTest {
         "enabled_plugins|[rabbitmq_message_timestamp].|amqp.timestamps|keep",
         "rabbitmq.conf|message_interceptors.incoming.set_header_timestamp.overwrite = true|amqp.timestamps|overwrite",
         "enabled_plugins|[rabbitmq_web_mqtt].|mqtt.websocket-port|15675",
+        "enabled_plugins|[rabbitmq_stomp].|stomp.port|61613",
+        "enabled_plugins|[rabbitmq_web_stomp].|stomp.websocket-port|15674",
+        "enabled_plugins|[rabbitmq_web_stomp].|stomp.websocket-origins|[*]",
+        "rabbitmq.conf|stomp.listeners.tcp.1 = 61000|stomp.port|61000",
         "rabbitmq.conf|mqtt.topic_alias_maximum = 3|mqtt.max-topic-aliases|3",
         "rabbitmq.conf|default_queue_type = rabbit_quorum_queue|cluster.default-queue-type|quorum",
         "rabbitmq-env.conf|NODE_PORT=5673|amqp.port|5673",
@@ -89,7 +93,7 @@ class RabbitMqConfigurationTest {
       value = {
         "rabbitmq.conf|vm_memory_high_watermark.relative = 0.6|line 1: vm_memory_high_watermark.relative has no effect",
         "rabbitmq.conf|max_message_size = 536870912|amqp.max-message-bytes stays 16MiB",
-        "enabled_plugins|[rabbitmq_stomp].|rabbitmq_stomp has no effect here",
+        "enabled_plugins|[rabbitmq_tracing].|rabbitmq_tracing has no effect here",
         "advanced.config|[{rabbit, [{a, #{<<\"b\">> => 0.5}}]}].|a.b has no effect",
       })
   void aKeyWithoutEffectIsListed(String place, String text, String expected) throws Exception {

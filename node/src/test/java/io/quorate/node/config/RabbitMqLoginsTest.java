@@ -77,6 +77,9 @@ class RabbitMqLoginsTest {
           proxy_protocol = false|amqp.proxies|[]
           proxy_protocol = true|amqp.proxy-ports|[amqp]
           mqtt.proxy_protocol = true|amqp.proxy-ports|[mqtt]
+          stomp.proxy_protocol = true|amqp.proxy-ports|[stomp]
+          stomp.listeners.tcp.1 = 61613;stomp.default_vhost = shop;stomp.default_user = guest|stomp.default-vhost|shop
+          VERIFY;stomp.listeners.ssl.1 = 61614|stomp.tls-port|61614
           auth_oauth2.issuer = https://a|oauth.issuer|``
           OAUTH;auth_oauth2.issuer = https://a|oauth.issuer|https://a
           OAUTH|oauth.verify-issuer|false
@@ -117,6 +120,7 @@ class RabbitMqLoginsTest {
           mqtt.ssl_cert_client_id_from = distinguished_name|the client id of another
           mqtt.listeners.tcp.1 = 1883;mqtt.exchange = devices|mqtt.exchange cannot be ignored
           mqtt.listeners.tcp.1 = 1883;mqtt.vhost = devices|mqtt.vhost cannot be ignored
+          stomp.listeners.tcp.1 = 61613;stomp.default_topic_exchange = news|stomp.default_topic_exchange cannot be ignored
           listeners.tcp.1 = 127.0.0.1:5672;mqtt.listeners.tcp.1 = 127.0.0.2:1883|one address
           management.disable_basic_auth = true|disable_basic_auth cannot be ignored
           OAUTH;auth_oauth2.resource_servers.1.id = a|a node has one issuer and one audience

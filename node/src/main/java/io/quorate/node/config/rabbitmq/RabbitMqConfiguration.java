@@ -24,13 +24,13 @@ public final class RabbitMqConfiguration {
   /** Plugins whose functions every node has. */
   private static final Pattern BUILT_IN =
       Pattern.compile(
-          "rabbitmq_(stream(_management)?|management(_agent)?|web_dispatch|prometheus|amqp1_0|auth_mechanism_ssl"
+          "rabbitmq_(mqtt|stomp|stream(_management)?|management(_agent)?|web_dispatch|prometheus|amqp1_0|auth_mechanism_ssl"
               + "|auth_backend_oauth2|(consistent_hash|delayed_message|random)_exchange)");
 
   /** No name of Quorate's settings has an underscore or one of these beginnings. */
   private static final Pattern FOREIGN_KEY =
       Pattern.compile(
-          "[a-z0-9.]+_.*|(listeners|management|prometheus|stomp|stream\\.(listeners|heartbeat)"
+          "[a-z0-9.]+_.*|(listeners|management|prometheus|(stomp|stream)\\.(listeners|heartbeat)"
               + "|log\\.(console|file\\.))\\b.*");
 
   private final Translation to;
@@ -79,6 +79,7 @@ public final class RabbitMqConfiguration {
     translatePlugins();
     translateListeners();
     translateMqtt();
+    translateStomp();
     translateLimits();
     translateLog();
     to.take("message_interceptors.incoming.set_header_timestamp.overwrite")
@@ -101,6 +102,9 @@ public final class RabbitMqConfiguration {
       if (plugin.name().matches("rabbitmq_(web_)?mqtt")) {
         to.set("mqtt.port", "1883", plugin);
       }
+      if (plugin.name().matches("rabbitmq_(web_)?stomp")) {
+        to.set("stomp.port", "61613", plugin);
+      }
       if (plugin.name().matches("rabbitmq_stream(_management)?")) {
         to.set("stream.port", "5552", plugin);
       }
@@ -111,9 +115,12 @@ public final class RabbitMqConfiguration {
       } else if (plugin.name().equals("rabbitmq_message_timestamp")) {
         to.set("amqp.timestamps", "keep", plugin);
       } else if (plugin.name().equals("rabbitmq_web_mqtt")) {
-        translateWebMqtt(plugin);
-      } else if (!plugin.name().equals("rabbitmq_mqtt")
-          && !BUILT_IN.matcher(plugin.name()).matches()) {
+        translateWebSockets(plugin, "mqtt", "15675");
+      } else if (plugin.name().equals("rabbitmq_web_stomp")) {
+        translateWebSockets(plugin, "stomp", "15674");
+        to.copy("stomp.websocket-port", "web_stomp.port");
+        to.take("web_stomp.ws_frame"); // a frame is a text if it can be one
+      } else if (!BUILT_IN.matcher(plugin.name()).matches()) {
         to.warn(plugin, "has no effect here: Quorate has no such plugin");
       }
     }
@@ -129,15 +136,17 @@ public final class RabbitMqConfiguration {
   }
 
   /** As in RabbitMQ, pages of every origin may connect unless some are listed. */
-  private void translateWebMqtt(Entry plugin) {
-    to.take("web_mqtt.ws_path"); // every path works
-    to.set("mqtt.websocket-port", "15675", plugin);
-    to.copy("mqtt.websocket-port", "web_mqtt.tcp.port");
-    translateListener("web_mqtt.tcp.listener", "mqtt.websocket-port");
-    refuseAddress("web_mqtt.tcp.ip", "amqp.host");
-    List<Entry> origins = to.takeAll("web_mqtt.allow_origins");
+  private void translateWebSockets(Entry plugin, String protocol, String usualPort) {
+    String keys = "web_" + protocol;
+    String port = protocol + ".websocket-port";
+    to.take(keys + ".ws_path"); // every path works
+    to.set(port, usualPort, plugin);
+    to.copy(port, keys + ".tcp.port");
+    translateListener(keys + ".tcp.listener", port);
+    refuseAddress(keys + ".tcp.ip", "amqp.host");
+    List<Entry> origins = to.takeAll(keys + ".allow_origins");
     String list = origins.stream().map(Entry::value).collect(Collectors.joining(","));
-    to.set("mqtt.websocket-origins", origins.isEmpty() ? "*" : list, plugin);
+    to.set(protocol + ".websocket-origins", origins.isEmpty() ? "*" : list, plugin);
   }
 
   private void refuseAddress(String key, String setting) {
@@ -156,6 +165,8 @@ public final class RabbitMqConfiguration {
     translateListener("mqtt.listeners.ssl", "mqtt.tls-port");
     translateListener("stream.listeners.tcp", "stream.port");
     translateListener("stream.listeners.ssl", "stream.tls-port");
+    translateListener("stomp.listeners.tcp", "stomp.port");
+    translateListener("stomp.listeners.ssl", "stomp.tls-port");
     translateAdvertised("stream.advertised_", "stream.advertised-address");
     translateAdvertised("stream.advertised_tls_", "stream.advertised-tls-address");
     translateHosts();
@@ -243,6 +254,21 @@ public final class RabbitMqConfiguration {
         .filter(one -> !one.is("/"))
         .ifPresent(
             one -> to.refuse(one, "messages would go to the virtual host /. Log in as VHOST:USER"));
+  }
+
+  private void translateStomp() {
+    if (!to.has("stomp.port") && !to.has("stomp.tls-port")) {
+      return;
+    }
+    to.copy("stomp.default-vhost", "stomp.default_vhost");
+    to.take("stomp.default_topic_exchange")
+        .filter(one -> !one.is("amq.topic"))
+        .ifPresent(one -> to.refuse(one, "messages would go to amq.topic, and miss its queues"));
+    for (String key : List.of("stomp.default_user", "stomp.default_pass")) {
+      to.take(key)
+          .filter(one -> !one.is("guest"))
+          .ifPresent(one -> to.warn(one, "has no effect here: a client without a login is guest"));
+    }
   }
 
   private void translateLimits() {

@@ -82,6 +82,9 @@ final class RabbitMqLogins {
     if (given.isEmpty()) {
       amqp.addAll(List.of("PLAIN", "AMQPLAIN", ANONYMOUS));
     }
+    to.take("stomp.ssl_cert_login")
+        .filter(one -> one.is("true") && !amqp.contains(EXTERNAL))
+        .ifPresent(one -> to.warn(one, "has no effect here: add EXTERNAL to auth_mechanisms"));
     // the ports of AMQP serve MQTT too, which must not be a way around the list
     List<String> mqtt = new ArrayList<>(hasMqtt ? List.of("PLAIN", ANONYMOUS) : amqp);
     certified.ifPresent(one -> mqtt.add(EXTERNAL));
@@ -96,14 +99,16 @@ final class RabbitMqLogins {
   /** RabbitMQ expects a header from every address. */
   private static void translateProxies(Translation to) {
     List<Entry> wanted = new ArrayList<>();
-    for (String key : List.of("proxy_protocol", "mqtt.proxy_protocol")) {
+    for (String key : List.of("proxy_protocol", "mqtt.proxy_protocol", "stomp.proxy_protocol")) {
       to.take(key).filter(one -> !one.is("false") && !one.is("off")).ifPresent(wanted::add);
     }
     if (!wanted.isEmpty()) {
       to.set("amqp.proxies", "0.0.0.0/0,::/0", wanted.get(0));
       String ports =
           wanted.stream()
-              .map(one -> one.key().startsWith("mqtt") ? "mqtt" : "amqp")
+              .map(
+                  one ->
+                      one.key().contains(".") ? one.key().replace(".proxy_protocol", "") : "amqp")
               .collect(Collectors.joining(","));
       to.set("amqp.proxy-ports", ports, wanted.get(0));
     }

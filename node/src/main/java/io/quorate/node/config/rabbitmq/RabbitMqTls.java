@@ -22,6 +22,7 @@ final class RabbitMqTls {
     if (!to.has("amqp.tls-port")
         && !to.has("mqtt.tls-port")
         && !to.has("stream.tls-port")
+        && !to.has("stomp.tls-port")
         && !hasEncryptedApi) {
       return;
     }
