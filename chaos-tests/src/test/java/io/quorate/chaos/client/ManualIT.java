@@ -42,6 +42,11 @@ class ManualIT {
   }
 
   @Test
+  void aStompClientSendsAndReceives(Cluster cluster) throws IOException {
+    runProgram("stomp", PythonClient.require("stomp"), cluster);
+  }
+
+  @Test
   void anMqttDeviceConnectsAsItsOwnUser(Cluster cluster) throws IOException {
     PythonClient paho = PythonClient.require("paho", "python3-paho-mqtt");
     runCommands("mqtt", cluster);
