@@ -16,8 +16,11 @@ final class ConfirmRate {
   /** Twice what the default entries in flight hold: a shard that was idle starts at full speed. */
   static final long LEAST_COST = 1 << 20;
 
+  /** The entries in flight and the next one. */
+  private static final long LEAST_SHORT_COST = 768 << 10;
+
   private static final long QUEUEING_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final long SHORT_QUEUEING_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long SHORT_QUEUEING_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long LONGEST_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LongSupplier nanoClock;
@@ -36,6 +39,7 @@ final class ConfirmRate {
   private long confirmedBeforeWindow;
   private long costOfLastWindow;
   private boolean isShortened;
+  private long leastCost = LEAST_COST;
 
   ConfirmRate(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -46,7 +50,7 @@ final class ConfirmRate {
     if (timed == 0) {
       timed = sent + cost;
       timedSinceNanos = nanoClock.getAsLong();
-      isTimedBehindLittle = inFlight() <= LEAST_COST;
+      isTimedBehindLittle = inFlight() <= Math.min(leastCost, least());
       endWindowIfDue(timedSinceNanos);
     }
     sent += cost;
@@ -64,12 +68,16 @@ final class ConfirmRate {
     }
   }
 
+  private long least() {
+    return isShortened ? LEAST_SHORT_COST : LEAST_COST;
+  }
+
   private void endWindowIfDue(long now) {
     long window = Math.min(LONGEST_WINDOW_NANOS, QUEUEING_NANOS + 2 * roundTripNanos);
     long elapsed = now - windowStartNanos;
     if (elapsed >= window) {
-      long time =
-          isShortened ? Math.min(window, SHORT_QUEUEING_NANOS + 2 * roundTripNanos) : window;
+      long time = isShortened ? Math.min(window, SHORT_QUEUEING_NANOS + roundTripNanos) : window;
+      leastCost = least();
       isShortened = false;
       costOfLastWindow = (long) ((double) (confirmed - confirmedBeforeWindow) * time / elapsed);
       confirmedBeforeWindow = confirmed;
@@ -78,15 +86,15 @@ final class ConfirmRate {
   }
 
   /**
-   * The next time is 20 ms and two round trips. Publishers of streams use up any budget, and the
-   * queues of the shard would wait behind it all the time.
+   * The next time is little more than one round trip. Publishers of streams use up any budget, and
+   * the queues of the shard would wait behind it all the time.
    */
   void shorten() {
     isShortened = true;
   }
 
   long costInShortTime() {
-    return Math.max(LEAST_COST, costOfLastWindow);
+    return Math.max(leastCost, costOfLastWindow);
   }
 
   long inFlight() {
