@@ -20,8 +20,12 @@ final class Cleanup {
 
   private static final Logger LOG = LoggerFactory.getLogger(Cleanup.class);
 
-  private static final int ATTEMPTS = 12;
+  /** With pauses that grow to five minutes, so the source may be down for a day. */
+  private static final int ATTEMPTS = 320;
+
+  private static final int WARN_AFTER = 4;
   private static final long RETRY_SECONDS = 5;
+  private static final long MAX_RETRY_SECONDS = 300;
 
   private final Context context;
   private final BridgeSpec spec;
@@ -133,9 +137,11 @@ final class Cleanup {
 
   private void onFailed(String reason) {
     if (++attempts < ATTEMPTS) {
-      context.loop().schedule(this::start, RETRY_SECONDS, TimeUnit.SECONDS);
-    } else {
-      String text = "%s was removed, but its queues at the source may remain: %s";
+      long seconds = Math.min(MAX_RETRY_SECONDS, attempts * RETRY_SECONDS);
+      context.loop().schedule(this::start, seconds, TimeUnit.SECONDS);
+    }
+    if (attempts == WARN_AFTER) {
+      String text = "%s was removed, but its queues at the source remain so far: %s";
       LOG.warn("{}", text.formatted(spec.key(), reason).replaceAll("\\p{Cntrl}", " "));
     }
   }

@@ -68,7 +68,7 @@ public interface Hooks {
 
   /**
    * After {@link #close}, if the plan no longer has the key of the bridge, or has it with another
-   * source queue; not when it moves to another node. Tried for a minute.
+   * source queue; not when it moves to another node. Tried for a day, and perhaps by two nodes.
    */
   default void onRemoved(Connection connection) throws IOException {}
 

@@ -36,6 +36,10 @@ final class Runner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
 
   private static final long TICK_MS = 200;
+
+  /** By then the shard of a failed node has another leader. */
+  private static final long SUCCESSOR_MS = 10_000;
+
   private static final long MAX_WINDOW_BYTES = 8 << 20;
   private static final long MIN_WINDOW_BYTES = 16 << 10;
 
@@ -133,13 +137,28 @@ final class Runner implements AutoCloseable {
     if (!isChanged || isClosed) {
       return;
     }
+    Map<Key, BridgeSpec> before = specs;
     specs = plan.specs(context.broker());
+    for (BridgeSpec old : before.values()) {
+      if (!runs.containsKey(old.key()) && !specs.containsKey(old.key())) {
+        context.loop().schedule(() -> cleanUpAfter(old), SUCCESSOR_MS, TimeUnit.MILLISECONDS);
+      }
+    }
     for (Run run : List.copyOf(runs.values())) {
       if (!run.spec.equals(specs.get(run.spec.key())) || !isOwn(run.spec)) {
         stop(run);
       }
     }
     specs.keySet().forEach(key -> guard(() -> startIfOwn(key)));
+  }
+
+  /** The node that ran a removed bridge may have failed before it cleaned up. */
+  private void cleanUpAfter(BridgeSpec removed) {
+    if (!isClosed && isOwn(removed)) {
+      Hooks hooks = removed.hooks().create(context, removed);
+      hooks.close();
+      new Cleanup(context, removed, hooks, this::planned).start();
+    }
   }
 
   private boolean isOwn(BridgeSpec spec) {

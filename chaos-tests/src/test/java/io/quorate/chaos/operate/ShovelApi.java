@@ -30,6 +30,10 @@ record ShovelApi(URI address) {
     assertThat(reply.statusCode()).as(reply.body()).isLessThan(300);
   }
 
+  void delete(String name) throws Exception {
+    assertThat(send("DELETE", "parameters/shovel/%2F/" + name, "").statusCode()).isEqualTo(204);
+  }
+
   boolean has(String name) throws Exception {
     return send("GET", "parameters/shovel/%2F/" + name, "").statusCode() == 200;
   }

@@ -69,9 +69,29 @@ class TwoClustersIT {
           "the sources are empty",
           LIMIT,
           () -> SHOVELS.stream().allMatch(name -> ready(first, name) == 0));
+      first.nodes().stream().filter(node -> !first.isRunning(node)).forEach(first::start);
+      first.awaitReady();
+      deleteAShovelWhoseNodeHasDied(first);
       ClusterExtension.assertClean(first, "TwoClustersIT-a");
       ClusterExtension.assertClean(second, "TwoClustersIT-b");
     }
+  }
+
+  /** Its queue would collect the messages of the exchange for ever. */
+  private static void deleteAShovelWhoseNodeHasDied(Cluster cluster) throws Exception {
+    String queue = "shovel: tap -> local";
+    ShovelApi api = new ShovelApi(URI.create(cluster.apiUri(1)));
+    api.put(
+        "tap",
+        "'src-uri':'amqp://','src-exchange':'amq.topic','dest-uri':'amqp://','dest-queue':'local-out'");
+    api.awaitRunning("tap");
+    int runner = cluster.leaderOf(queue);
+    cluster.kill(runner);
+    new ShovelApi(URI.create(cluster.apiUri(runner % 3 + 1))).delete("tap");
+    Await.until(
+        "its queue is deleted",
+        LIMIT,
+        () -> ready(cluster, "local-out") >= 0 && ready(cluster, queue) < 0);
   }
 
   private static Connection connect(Cluster cluster) throws Exception {
