@@ -165,18 +165,19 @@ public final class BridgeService implements Bridges, AutoCloseable {
     }
     planner.check(broker, parameter, user);
     if (user != null && !user.tags().contains(UserDefinition.ADMINISTRATOR)) {
-      requireNoNewPasswordFile(parameter, existing);
+      requireNoNewSecretFile(parameter, existing);
     }
     return parameter;
   }
 
-  /** The broker at the other end gets the file, which could be any secret or a private key. */
-  private static void requireNoNewPasswordFile(
+  /** The files belong to the node, and would let one tenant log in or sign as another. */
+  private static void requireNoNewSecretFile(
       ParameterDefinition parameter, @Nullable ParameterDefinition existing) {
-    if (!Secrets.withPasswordFile(existing == null ? Map.of() : existing.value())
-        .containsAll(Secrets.withPasswordFile(parameter.value()))) {
+    if (!Secrets.usesOfFiles(existing == null ? Map.of() : existing.value())
+        .containsAll(Secrets.usesOfFiles(parameter.value()))) {
       throw new RefusedException(
-          Reason.ACCESS_REFUSED, "only an administrator may name a password_file in a URI");
+          Reason.ACCESS_REFUSED,
+          "only an administrator may name a password_file, a certfile or a dest-secrets-file");
     }
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.bridge;
 
 import io.quorate.bridge.net.BridgeUri;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,20 +59,28 @@ final class Secrets {
     return restored;
   }
 
-  /** The URIs of a value that send the text of a file as their password. */
-  static Set<BridgeUri> withPasswordFile(Object value) {
-    Set<BridgeUri> found = new HashSet<>();
+  /** Each URI of a value that gets a secret file, or what is signed with one, with that file. */
+  static Set<List<Object>> usesOfFiles(Object value) {
+    Set<List<Object>> found = new HashSet<>();
     if (value instanceof Map<?, ?> map) {
+      Object secrets = map.get("dest-secrets-file");
       map.forEach(
           (key, inner) -> {
             if (String.valueOf(key).endsWith("uri") && inner != null) {
-              List<?> texts = inner instanceof List<?> list ? list : List.of(inner);
-              texts.forEach(text -> found.add(BridgeUri.parse(String.valueOf(text))));
+              for (Object text : inner instanceof List<?> list ? list : List.of(inner)) {
+                BridgeUri uri = BridgeUri.parse(String.valueOf(text));
+                if (uri.isHttp() ? secrets != null : hasSecretFile(uri)) {
+                  found.add(List.of(uri, String.valueOf(secrets)));
+                }
+              }
             }
           });
     }
-    found.removeIf(uri -> uri.isHttp() || !uri.options().containsKey("password_file"));
     return found;
+  }
+
+  private static boolean hasSecretFile(BridgeUri uri) {
+    return !Collections.disjoint(uri.options().keySet(), List.of("password_file", "certfile"));
   }
 
   static boolean hasPlaceholder(Object value) {
