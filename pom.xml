@@ -61,6 +61,7 @@
     <assertj.version>3.27.7</assertj.version>
     <jqwik.version>1.9.3</jqwik.version>
     <archunit.version>1.5.0</archunit.version>
+    <protonj2.version>1.5.0</protonj2.version>
     <amqp-client.version>5.37.1</amqp-client.version>
     <spring-rabbit.version>4.1.2</spring-rabbit.version>
     <hop.version>5.7.0</hop.version>
@@ -280,8 +281,13 @@
       </dependency>
       <dependency>
         <groupId>org.apache.qpid</groupId>
+        <artifactId>protonj2</artifactId>
+        <version>${protonj2.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.qpid</groupId>
         <artifactId>protonj2-client</artifactId>
-        <version>1.5.0</version>
+        <version>${protonj2.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.paho</groupId>

@@ -154,6 +154,10 @@
                   <shadedPattern>io.quorate.shaded.org.antlr</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>org.apache.qpid</pattern>
+                  <shadedPattern>io.quorate.shaded.org.apache.qpid</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>org.apache.ratis</pattern>
                   <shadedPattern>io.quorate.shaded.org.apache.ratis</shadedPattern>
                   <excludes>

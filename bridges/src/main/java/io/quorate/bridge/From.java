@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param queueArguments of the durable queue that is declared if there is none; null to wait for it
  * @param binding null unless the queue exists only for this bridge, and is deleted with it
  * @param consumerTag empty lets the broker choose one
+ * @param isAmqp10 whether {@code queue} is an address of AMQP 1.0
  */
 public record From(
     List<BridgeUri> uris,
@@ -21,7 +22,19 @@ public record From(
     @Nullable Map<String, Object> queueArguments,
     @Nullable Binding binding,
     Map<String, Object> consumerArguments,
-    String consumerTag) {
+    String consumerTag,
+    boolean isAmqp10) {
+
+  public From(
+      List<BridgeUri> uris,
+      String user,
+      String queue,
+      @Nullable Map<String, Object> queueArguments,
+      @Nullable Binding binding,
+      Map<String, Object> consumerArguments,
+      String consumerTag) {
+    this(uris, user, queue, queueArguments, binding, consumerArguments, consumerTag, false);
+  }
 
   /** Leads messages into the queue. */
   public record Binding(String exchange, String routingKey) {}
@@ -40,6 +53,7 @@ public record From(
   boolean differsInAddress(From other) {
     return !isLocal()
         && !other.isLocal()
+        && isAmqp10 == other.isAmqp10
         && queue.equals(other.queue)
         && uris.get(0).vhost().equals(other.uris.get(0).vhost())
         && !isSameQueue(other);

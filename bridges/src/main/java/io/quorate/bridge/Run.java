@@ -1,5 +1,6 @@
 package io.quorate.bridge;
 
+import io.quorate.bridge.amqp10.Amqp10Source;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.remote.RemoteSource;
 import io.quorate.raftqueue.api.admin.Bridges.State;
@@ -55,6 +56,9 @@ final class Run {
   }
 
   private Source source() {
+    if (spec.source().isAmqp10()) {
+      return new Amqp10Source(context, spec.source());
+    }
     return spec.source().isLocal()
         ? new LocalSource(context, spec)
         : new RemoteSource(context, spec, hooks, prefetch);

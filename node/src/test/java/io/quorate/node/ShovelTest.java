@@ -436,24 +436,109 @@ class ShovelTest {
     awaitState(state, reason);
   }
 
+  private void putAmqp10(Route route, String more) throws Exception {
+    put(
+        route,
+        (route.isSourceRemote ? "'src-protocol':'amqp10','src-address':'/queues/" : "'src-queue':'")
+            + from
+            + (route.isTargetRemote
+                ? "','dest-protocol':'amqp10','dest-address':'/queues/"
+                : "','dest-queue':'")
+            + to
+            + "'"
+            + more);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PUSH", "PULL", "THROUGH"})
+  void endsOfAmqp10MoveSmallAndLargeMessagesInOrder(Route route) throws Exception {
+    declare(route, null, null);
+    publish(0, 3_000);
+    for (int i = 3_000; i < 3_020; i++) {
+      source.basicPublish("", from, null, (i + " ".repeat(1 << 20)).getBytes(UTF_8));
+    }
+    putAmqp10(route, "");
+    assertThat(receive(target, to, 3_020)).isEqualTo(numbers(3_020));
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    await("it has ended", () -> source.consumerCount(from) == 0);
+    assertThat(source.messageCount(from)).isZero();
+  }
+
+  @Test
+  void aFullDestinationOfAmqp10LeavesTheBacklogAtTheSource() throws Exception {
+    declare(Route.THROUGH, null, Map.of("x-max-length", 5, "x-overflow", "reject-publish"));
+    publish(0, 30);
+    putAmqp10(Route.THROUGH, ",'src-prefetch-count':10");
+    awaitState("blocked", "");
+    assertThat(receive(target, to, 30)).containsExactlyInAnyOrderElementsOf(numbers(30));
+  }
+
+  @Test
+  void anEndOfAmqp10SetsPropertiesAndStopsAtItsLimit() throws Exception {
+    declare(Route.THROUGH, null, null);
+    publish(0, 5);
+    putAmqp10(
+        Route.THROUGH,
+        ",'src-delete-after':2,'dest-properties':{'content_type':'text/x'},"
+            + "'dest-application-properties':{'site':'a'},'dest-message-annotations':{'x-by':'b'}");
+    await("it deletes itself", () -> api.status("GET", "parameters/shovel/%2F/" + name) == 404);
+    await("the rest stays", () -> source.messageCount(from) == 3);
+    assertThat(target.messageCount(to)).isEqualTo(2);
+    var properties = target.basicGet(to, true).getProps();
+    assertThat(properties.getContentType()).isEqualTo("text/x");
+    assertThat(properties.getHeaders().toString()).contains("site=a", "x-by=b");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mover:wrong@HOST, /queues/none, SASL",
+    "mover:s3cret@HOST, /queues/none, amqp:not-found",
+    "127.0.0.1:1, /queues/none, bridge.allow"
+  })
+  void theStatusTellsWhyAnEndOfAmqp10Fails(String uri, String address, String reason)
+      throws Exception {
+    put(
+        "'src-uri':'amqp://','src-queue':'%s','dest-protocol':'amqp10','dest-uri':'amqp://%s','dest-address':'%s'"
+            .formatted(
+                from, uri.replace("HOST", "127.0.0.1:" + there.node(1).amqpPort()), address));
+    awaitState("terminated", reason);
+  }
+
+  @Test
+  void aMessageThatIsTooLargeForAnEndOfAmqp10IsNamed() throws Exception {
+    declare(Route.PUSH, null, null);
+    source.basicPublish("", from, null, new byte[3 << 20]);
+    putAmqp10(Route.PUSH, "");
+    awaitState("terminated", "cannot take a message");
+    await("it stays", () -> source.messageCount(from) == 1);
+  }
+
   private ApiCalls policymaker(String pattern) throws Exception {
     addUser(api, name, "policymaker", pattern);
     return new ApiCalls(api.address(), name + ":" + PASSWORD);
   }
 
-  @Test
-  void onlyAnAdministratorChoosesWhereAFileIsSent() throws Exception {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '"',
+      value = {
+        "'amqp://mover@%s:%d?password_file=login','dest-queue':'b'",
+        "'amqps://%s:%d?certfile=client.pem','dest-queue':'b'",
+        "'http://%s:%d/hook','dest-secrets-file':'login'"
+      })
+  void onlyAnAdministratorChoosesWhereAFileIsSent(String destination) throws Exception {
     ApiCalls user = policymaker(".*");
     String path = "parameters/shovel/%2F/" + name;
     String value =
-        "{'value':{'src-uri':'amqp://','dest-uri':'amqp://mover@%s:%d?password_file=login',%s}}";
+        "{'value':{'src-uri':'amqp://','dest-uri':" + destination + ",'src-queue':'%s'}}";
     int port = there.node(1).amqpPort();
-    String first = value.formatted("127.0.0.1", port, queues());
+    String first = value.formatted("127.0.0.1", port, from);
 
     assertThat(user.send("PUT", path, first).body()).contains("only an administrator");
     api.succeed("PUT", path, first);
     user.succeed("PUT", path, first);
-    assertThat(user.send("PUT", path, value.formatted("localhost", port, queues())).body())
+    assertThat(user.send("PUT", path, value.formatted("localhost", port, from)).body())
         .contains("only an administrator");
   }
 
@@ -517,6 +602,7 @@ class ShovelTest {
       value = {
         "'src-queue':'a','src-exchange':'b'; either src-queue or src-exchange",
         "'src-queue':'a','dest-queu':'b'; unknown key",
+        "'src-protocol':'amqp10','src-address':'a'; a host for amqp10",
         "'src-queue':'a','ack-mode':'soon'; ack-mode: expected one of",
         "'src-queue':'a','src-delete-after':-1; src-delete-after: expected",
         "'src-queue':'a','src-prefetch-count':'many'; expected a number",

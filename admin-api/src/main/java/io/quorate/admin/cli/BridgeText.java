@@ -61,8 +61,12 @@ final class BridgeText {
         .left(
             "FROM",
             one ->
-                details(one, "src_uri uri src_queue src_exchange upstream_queue upstream_exchange"))
-        .left("TO", one -> details(one, "dest_uri dest_queue dest_exchange queue exchange"))
+                details(
+                    one,
+                    "src_uri uri src_queue src_exchange src_address upstream_queue upstream_exchange"))
+        .left(
+            "TO",
+            one -> details(one, "dest_uri dest_queue dest_exchange dest_address queue exchange"))
         .print(out);
     for (Bridge bridge : bridges) {
       if (!bridge.getReason().isEmpty()) {

@@ -54,12 +54,17 @@ public record BridgeUri(
           "certfile",
           "channel_max",
           "connection_timeout",
+          "container_id",
           "depth",
           "fail_if_no_peer_cert",
           "frame_max",
           "heartbeat",
+          "hostname",
+          "idle_time_out",
           "keyfile",
+          "max_frame_size",
           "password_file",
+          "sasl",
           "server_name_indication",
           "verify");
 

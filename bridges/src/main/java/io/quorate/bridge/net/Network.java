@@ -20,6 +20,8 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +95,18 @@ public final class Network implements AutoCloseable {
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot set up TLS: " + e.getMessage(), e);
     }
+  }
+
+  /** Verifies the certificate and the name. */
+  public SSLEngine tlsEngine(BridgeUri uri) throws IOException {
+    String name = uri.options().getOrDefault("server_name_indication", "disable");
+    SSLEngine engine =
+        tls(uri).createSSLEngine(name.equals("disable") ? uri.host() : name, uri.portOrDefault());
+    engine.setUseClientMode(true);
+    SSLParameters parameters = engine.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    engine.setSSLParameters(parameters);
+    return engine;
   }
 
   /** That of {@code password_file}, or else of the URI; null without any. */

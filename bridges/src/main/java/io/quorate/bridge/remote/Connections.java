@@ -40,6 +40,7 @@ public final class Connections implements AutoCloseable {
   private final int maxConnections;
   private final List<SharedConnection> all = new ArrayList<>();
   private final List<CompletableFuture<Void>> closing = new ArrayList<>();
+  private final AtomicLong reserved = new AtomicLong();
   private final AtomicLong catalogChanges = new AtomicLong();
 
   public Connections(EventLoop loop, Network network, FrontendContext frontend) {
@@ -83,15 +84,26 @@ public final class Connections implements AutoCloseable {
             .findFirst()
             .orElse(null);
     if (found == null) {
-      if (all.size() >= maxConnections) {
-        throw new IOException(
-            "this node has " + maxConnections + " connections, as bridge.max-connections allows");
-      }
+      requireRoom();
       found = new SharedConnection(dialer, uri, isPublishing);
       all.add(found);
     }
     found.users++;
     return found;
+  }
+
+  private void requireRoom() throws IOException {
+    if (all.size() + reserved.get() >= maxConnections) {
+      throw new IOException(
+          "this node has " + maxConnections + " connections, as bridge.max-connections allows");
+    }
+  }
+
+  /** Counts a connection that the caller opens itself, until the result is run. */
+  public synchronized Runnable reserve() throws IOException {
+    requireRoom();
+    reserved.incrementAndGet();
+    return reserved::decrementAndGet;
   }
 
   synchronized void release(SharedConnection shared) {

@@ -23,7 +23,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /** Opens connections with RabbitMQ's client, whose sockets are on the bridges' loop. */
@@ -39,7 +38,7 @@ record Dialer(EventLoop loop, Network network, String cluster) {
   /** Blocks. */
   Connection dial(BridgeUri uri, String purpose, Socket socket) throws IOException {
     InetSocketAddress address = network.resolve(uri);
-    SSLEngine tls = uri.isEncrypted() ? engine(uri) : null;
+    SSLEngine tls = uri.isEncrypted() ? network.tlsEngine(uri) : null;
     ConnectionFactory factory = factory(uri);
     factory
         .netty()
@@ -98,19 +97,6 @@ record Dialer(EventLoop loop, Network network, String cluster) {
     return text != null && text.matches("[1-9][0-9]{0,3}")
         ? Integer.parseInt(text)
         : HEARTBEAT_SECONDS;
-  }
-
-  private SSLEngine engine(BridgeUri uri) throws IOException {
-    String name = uri.options().getOrDefault("server_name_indication", "disable");
-    SSLEngine engine =
-        network
-            .tls(uri)
-            .createSSLEngine(name.equals("disable") ? uri.host() : name, uri.portOrDefault());
-    engine.setUseClientMode(true);
-    SSLParameters parameters = engine.getSSLParameters();
-    parameters.setEndpointIdentificationAlgorithm("HTTPS");
-    engine.setSSLParameters(parameters);
-    return engine;
   }
 
   /** Consumers are called while their frames are read: no queue between, and no other thread. */

@@ -6,8 +6,10 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.BridgeSpec.Options;
 import io.quorate.bridge.Destination;
 import io.quorate.bridge.From;
+import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Keys;
 import io.quorate.bridge.To;
+import io.quorate.bridge.amqp10.Amqp10Target;
 import io.quorate.bridge.local.LocalEnd;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.webhook.Webhook;
@@ -56,13 +58,22 @@ final class ShovelReader {
   BridgeSpec spec() {
     From source = source();
     boolean isWebhook = keys.uris("dest-uri").get(0).isHttp();
-    Destination.Spec destination = isWebhook ? webhook(source) : destination();
-    ShovelHooks.Definition hooks =
-        new ShovelHooks.Definition(
-            parameter.revision(),
-            properties(),
-            keys.flag(keys.or("dest-add-forward-headers", "add-forward-headers")) ? route : null,
-            keys.flag(keys.or("dest-add-timestamp-header", "add-timestamp-header")));
+    Destination.Spec destination;
+    Hooks.Factory hooks;
+    if (isAmqp10("dest")) {
+      destination =
+          Amqp10Target.read(
+              keys, uris("dest"), address("dest"), broker.clusterName(), parameter.name());
+      hooks = new ShovelHooks.Definition(parameter.revision(), Map.of(), null, false);
+    } else {
+      destination = isWebhook ? webhook(source) : destination();
+      hooks =
+          new ShovelHooks.Definition(
+              parameter.revision(),
+              properties(),
+              keys.flag(keys.or("dest-add-forward-headers", "add-forward-headers")) ? route : null,
+              keys.flag(keys.or("dest-add-timestamp-header", "add-timestamp-header")));
+    }
     Options options = options(source, isWebhook);
     // The management plugin's own marks, which an export can have.
     keys.get("internal");
@@ -91,15 +102,25 @@ final class ShovelReader {
     }
   }
 
-  private List<BridgeUri> uris(String side) {
-    if ("amqp10".equals(keys.get(side + "-protocol"))) {
-      throw keys.invalid(
-          side + "-protocol: Quorate's shovels do not speak AMQP 1.0; use amqp091 or local");
+  private boolean isAmqp10(String side) {
+    return "amqp10".equals(keys.get(side + "-protocol"));
+  }
+
+  private String address(String side) {
+    String address = place(side + "-address");
+    if (address == null) {
+      throw keys.invalid(side + "-address", "an address, such as /queues/orders");
     }
-    String protocol = keys.oneOf(side + "-protocol", "amqp091", "local");
+    return address;
+  }
+
+  private List<BridgeUri> uris(String side) {
+    String protocol = keys.oneOf(side + "-protocol", "amqp091", "amqp10", "local");
     List<BridgeUri> uris = keys.uris(side + "-uri");
     if (uris.get(0).isHttp()) {
       throw keys.invalid(side + "-uri", "the scheme amqp or amqps");
+    } else if (isAmqp10(side) && uris.get(0).isLocal()) {
+      throw keys.invalid(side + "-uri", "a host for amqp10; the protocol local needs none");
     }
     uris = protocol.equals("local") ? uris.stream().map(BridgeUri::asLocal).toList() : uris;
     details.put(side + "_protocol", protocol);
@@ -123,6 +144,10 @@ final class ShovelReader {
 
   private From source() {
     List<BridgeUri> uris = uris("src");
+    if (isAmqp10("src")) {
+      String link = keys.text("src-consumer-name", "");
+      return new From(uris, parameter.user(), address("src"), null, null, Map.of(), link, true);
+    }
     String queue = place("src-queue");
     String exchange = place("src-exchange");
     String key = keys.text("src-exchange-key", "");
@@ -146,8 +171,8 @@ final class ShovelReader {
 
   /** Two shovels that shared this queue would each get half of the messages. */
   private String ownQueue(BridgeUri source) {
-    String owner = broker.clusterName();
-    if (!source.isLocal() && owner.equals("quorate")) { // the default name
+    String owner = source.isLocal() ? "local" : broker.clusterName();
+    if (owner.equals("quorate")) { // the default name
       owner += "-" + digest(broker.catalog().membership().clusterId());
     }
     if (!parameter.vhost().equals("/")) {
@@ -227,6 +252,7 @@ final class ShovelReader {
         ackMode.equals("on-confirm")
             && limit == Options.UNLIMITED
             && source.consumerArguments().isEmpty()
+            && !source.isAmqp10()
             && !rejects;
     return new Options(
         prefetch == 0 ? most : prefetch,
@@ -244,6 +270,8 @@ final class ShovelReader {
     Object value = keys.get(key);
     if (value == null || value.equals("never")) {
       return Options.UNLIMITED;
+    } else if (value.equals("queue-length") && isAmqp10("src")) {
+      throw keys.invalid(key, "never or a number, since AMQP 1.0 tells no length");
     } else if (value.equals("queue-length")) {
       return Options.QUEUE_LENGTH;
     } else if (!(value instanceof Number count)

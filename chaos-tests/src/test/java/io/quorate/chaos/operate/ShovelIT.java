@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -51,6 +52,12 @@ class ShovelIT {
               + "'dest-publish-properties':{'app_id':'moved','priority':1,'delivery_mode':2}",
           "'src-queue':'IN','dest-queue':'OUT','src-consumer-args':{'x-priority':2},'src-delete-after':"
               + MESSAGES);
+
+  private static final String FROM_AMQP_10 =
+      "'src-protocol':'amqp10','src-address':'/queues/IN','dest-queue':'OUT'";
+  private static final String TO_AMQP_10 =
+      "'src-queue':'IN','dest-protocol':'amqp10','dest-address':'/queues/OUT',"
+          + "'dest-add-forward-headers':true,'dest-add-timestamp-header':true";
 
   private record Side(ShovelApi api, String uri, Connection connection) {
     static Side of(URI api, String host, int port) throws Exception {
@@ -101,8 +108,21 @@ class ShovelIT {
   @ParameterizedTest
   @MethodSource("shovels")
   void bothBrokersDoTheSame(String route, String keys) throws Exception {
-    List<String> expected = observe(theirs, ours, route, keys);
+    // For AMQP 1.0 RabbitMQ's status shows the password, which Quorate's must not.
+    List<String> expected =
+        observe(theirs, ours, route, keys).stream()
+            .map(text -> text.replace("guest:guest@", ""))
+            .toList();
     assertThat(observe(ours, theirs, route, keys)).containsExactlyElementsOf(expected);
+  }
+
+  @Test
+  void bothBrokersDoTheSameOverAmqp10() throws Exception {
+    bothBrokersDoTheSame("pull", FROM_AMQP_10);
+    // One destination for both, so that only the shovels differ and not who converts the messages.
+    Side remote = new Side(theirs.api, theirs.uri, theirs.connection);
+    assertThat(observe(ours, remote, "push", TO_AMQP_10))
+        .containsExactlyElementsOf(observe(theirs, remote, "push", TO_AMQP_10));
   }
 
   private static List<String> observe(Side runner, Side other, String route, String keys)
@@ -124,8 +144,11 @@ class ShovelIT {
                   source == runner ? "amqp://" : source.uri,
                   target == runner ? "amqp://" : target.uri,
                   keys.replace("IN", in).replace("OUT", out)));
-      runner.api.awaitRunning(name);
-      seen.add(describe(runner.api.status(name)));
+      // With such a destination RabbitMQ keeps the state "flow" of its start while it is idle.
+      if (!keys.contains("dest-address")) {
+        runner.api.awaitRunning(name);
+        seen.add(describe(runner.api.status(name)));
+      }
       for (int i = 0; i < MESSAGES; i++) {
         from.basicPublish(in, "a." + i, properties(i), ("body " + i).getBytes(UTF_8));
       }
@@ -213,7 +236,8 @@ class ShovelIT {
     } else if (value == null) {
       return "none";
     }
-    boolean varies = key.equals("shovelled-by") || (value instanceof Long time && time > 1_000_000);
+    boolean varies =
+        key.endsWith("shovelled-by") || (value instanceof Long time && time > 1_000_000);
     return value.getClass().getSimpleName() + (varies ? "" : " " + value);
   }
 }
