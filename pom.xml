@@ -41,6 +41,7 @@
     <cel.version>0.15.0</cel.version>
     <guava.version>33.7.2-jre</guava.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <unboundid.version>7.0.6</unboundid.version>
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version> <!-- that of Ratis -->
     <grpc.version>1.85.1</grpc.version>
     <!-- the newest whose generator is published as a binary -->
@@ -189,6 +190,11 @@
         <groupId>org.bitbucket.b_c</groupId>
         <artifactId>jose4j</artifactId>
         <version>${jose4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.unboundid</groupId>
+        <artifactId>unboundid-ldapsdk</artifactId>
+        <version>${unboundid.version}</version>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>

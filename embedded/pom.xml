@@ -84,6 +84,15 @@
                   </excludes>
                 </filter>
                 <filter>
+                  <!-- They would replace the texts of an application's own copy. The classes have the same texts. -->
+                  <artifact>com.unboundid:*</artifact>
+                  <excludes>
+                    <exclude>*.properties</exclude>
+                    <!-- At the root they would pass for the licence of this jar. -->
+                    <exclude>LICENSE*.txt</exclude>
+                  </excludes>
+                </filter>
+                <filter>
                   <artifact>*:*</artifact>
                   <excludes>
                     <exclude>**/*.proto</exclude>
@@ -116,6 +125,10 @@
                 <relocation>
                   <pattern>com.rabbitmq</pattern>
                   <shadedPattern>io.quorate.shaded.com.rabbitmq</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.unboundid</pattern>
+                  <shadedPattern>io.quorate.shaded.com.unboundid</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>dev.cel</pattern>

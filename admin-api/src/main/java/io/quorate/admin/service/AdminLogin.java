@@ -154,9 +154,8 @@ public final class AdminLogin {
 
   private CompletableFuture<UserDefinition> findAnonymous(Client client, String call) {
     String name = settings.get(AdminSettings.ANONYMOUS_USER);
-    boolean isElsewhere =
-        settings.get(AdminSettings.LOOPBACK_USERS).contains(name) && !client.isLocal();
-    UserDefinition user = name.isEmpty() || isElsewhere ? null : broker.catalog().user(name);
+    UserDefinition user =
+        name.isEmpty() || isElsewhere(name, client) ? null : broker.catalog().user(name);
     return user == null
         ? refuse(
             client,
@@ -170,8 +169,7 @@ public final class AdminLogin {
    */
   private CompletableFuture<UserDefinition> find(
       Client client, String call, String @Nullable [] login) {
-    boolean isElsewhere =
-        settings.get(AdminSettings.LOOPBACK_USERS).contains(client.name()) && !client.isLocal();
+    boolean isElsewhere = isElsewhere(client.name(), client);
     if (login == null) {
       UserDefinition user = isElsewhere ? null : broker.catalog().user(client.name());
       return user == null
@@ -183,7 +181,8 @@ public final class AdminLogin {
         .thenCompose(
             answer -> {
               UserDefinition user = answer.user();
-              return user == null
+              // a directory may spell the name otherwise
+              return user == null || (!answer.isToken() && isElsewhere(user.name(), client))
                   ? refuse(
                       client,
                       call,
@@ -192,6 +191,11 @@ public final class AdminLogin {
                           : "invalid user or password: " + login[0])
                   : CompletableFuture.completedFuture(user);
             });
+  }
+
+  /** Whether a user may log in from this machine only, and the client is on another. */
+  private boolean isElsewhere(String user, Client client) {
+    return settings.get(AdminSettings.LOOPBACK_USERS).contains(user) && !client.isLocal();
   }
 
   private static <T> CompletableFuture<T> refuse(Client client, String call, String reason) {

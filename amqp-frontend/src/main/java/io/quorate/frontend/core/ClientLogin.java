@@ -120,7 +120,13 @@ public final class ClientLogin {
     return context
         .broker()
         .authenticate(user, isHopeless ? "" : response.password(), peer.network())
-        .thenApply(login -> login.isToken() || !isElsewhere ? login : refuseLocalUser(user));
+        .thenApply(
+            login -> {
+              // a directory may spell the name otherwise
+              UserDefinition known = login.user();
+              String name = known == null ? user : known.name();
+              return login.isToken() || !isLocalUserElsewhere(name) ? login : refuseLocalUser(name);
+            });
   }
 
   /** TLS has checked the certificate. */

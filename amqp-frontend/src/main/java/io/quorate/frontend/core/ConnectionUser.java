@@ -37,6 +37,9 @@ public final class ConnectionUser {
   /** The login with a token, whose rights count instead of those in the catalog. */
   private @Nullable Login token;
 
+  /** For a user of a directory, the user of the catalog whose rights and limits it has. */
+  private @Nullable String role;
+
   /** Whether a new token is checked. */
   private boolean isRenewing;
 
@@ -71,6 +74,10 @@ public final class ConnectionUser {
   /** The client has logged in. */
   public void onLogin(String user, Login login) {
     name = user;
+    if (!Objects.equals(role, login.role())) {
+      role = login.role();
+      accessVersion = -1;
+    }
     if (login.isToken()) {
       token = login;
       accessVersion = -1;
@@ -144,7 +151,7 @@ public final class ConnectionUser {
     Catalog catalog = context.broker().catalog();
     accessVersion = catalog.accessVersion(); // first: what follows is as new, or newer
     Login current = token;
-    UserDefinition known = current == null ? catalog.user(name) : current.user();
+    UserDefinition known = current == null ? findInCatalog() : current.user();
     access = Access.of(catalog, known, vhost, clientId);
     if (access != null && catalog.vhost(vhost) != null) {
       return null;
@@ -156,7 +163,14 @@ public final class ConnectionUser {
     }
     return catalog.vhost(vhost) == null
         ? Refusals.deleted("vhost", vhost)
-        : known == null ? Refusals.deleted("user", name) : Refusals.vhostRefused(vhost, name);
+        : known == null
+            ? Refusals.deleted("user", role == null ? name : role)
+            : Refusals.vhostRefused(vhost, name);
+  }
+
+  private @Nullable UserDefinition findInCatalog() {
+    UserDefinition known = context.broker().catalog().user(role == null ? name : role);
+    return known == null || role == null ? known : known.withName(name);
   }
 
   // ---- limits
@@ -169,7 +183,7 @@ public final class ConnectionUser {
   CompletableFuture<Optional<RefusedException>> countConnection() {
     Catalog catalog = context.broker().catalog();
     VhostDefinition host = catalog.vhost(vhost);
-    UserDefinition user = catalog.user(name);
+    UserDefinition user = findInCatalog();
     long ofVhost = limit(host == null ? null : host.limits(), VhostDefinition.MAX_CONNECTIONS);
     long ofUser = limit(user == null ? null : user.limits(), UserDefinition.MAX_CONNECTIONS);
     isOpen = true;
@@ -226,7 +240,7 @@ public final class ConnectionUser {
   }
 
   private long channelLimit() {
-    UserDefinition definition = context.broker().catalog().user(name);
+    UserDefinition definition = findInCatalog();
     return limit(definition == null ? null : definition.limits(), UserDefinition.MAX_CHANNELS);
   }
 

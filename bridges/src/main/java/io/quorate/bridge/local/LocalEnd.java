@@ -54,7 +54,8 @@ public final class LocalEnd {
     }
     boolean hasAllRights = isAdministrator && broker.catalog().user(setter.name()) == null;
     if (!isAdministrator && !setter.equals(broker.catalog().user(setter.name()))) {
-      throw refused("a token cannot lend its rights to a bridge: log in as a user of the cluster");
+      throw refused(
+          "a token or a directory cannot lend rights to a bridge: log in as a user of the cluster");
     }
     new LocalEnd(broker, uri, hasAllRights ? "" : setter.name()).access();
   }

@@ -10,12 +10,12 @@ import java.net.Socket;
  * Chooses the port of a program that a test is about to start. The product's {@code FreePort} works
  * in the same way, but the end-to-end tests must not use classes of the product.
  */
-final class ReservedPort {
+public final class ReservedPort {
 
   private ReservedPort() {}
 
   /** Returns a loopback port that, for a minute, only a server that names the port can get. */
-  static int next() {
+  public static int next() {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     try (ServerSocket server = new ServerSocket(0, 1, loopback);
         Socket client = new Socket(loopback, server.getLocalPort())) {

@@ -9,6 +9,7 @@ import io.quorate.frontend.core.MonitoringSettings;
 import io.quorate.frontend.server.ProxySettings;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.login.LdapSettings;
 import io.quorate.raftqueue.cluster.login.TokenSettings;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.link.LinkSettings;
@@ -40,6 +41,7 @@ public final class Settings {
           new Area("Flow control and alarms", LimitSettings.all()),
           new Area("Cluster", ClusterSettings.all()),
           new Area("Tokens", TokenSettings.all()),
+          new Area("LDAP", LdapSettings.all()),
           new Area("Shards", ShardSettings.all()),
           new Area("Paging", PagingSettings.all()),
           new Area("Links between nodes", LinkSettings.all()),

@@ -95,7 +95,8 @@ public interface Broker {
 
   /**
    * Checks a password, or a token in its place: then the token names the user. A refusal takes at
-   * least a second, whatever the reason. Fails with UNAVAILABLE if too many logins wait.
+   * least a second, whatever the reason. Fails with UNAVAILABLE if too many logins wait, or if the
+   * directory does not answer.
    *
    * @param address of the client, without its port: addresses take turns when many wait
    */

@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param user null if it was refused
  * @param expiresMs when the token of the user ends, in milliseconds since 1970; {@link #NEVER} for
- *     users of the catalog
+ *     passwords
+ * @param role for a user of a directory, the user of the catalog whose rights it has; else null
  */
-public record Login(@Nullable UserDefinition user, long expiresMs) {
+public record Login(@Nullable UserDefinition user, long expiresMs, @Nullable String role) {
 
   public static final long NEVER = Long.MAX_VALUE;
 
@@ -19,6 +20,10 @@ public record Login(@Nullable UserDefinition user, long expiresMs) {
   /** A header in base64 that has white space after its brace, and two more parts. */
   private static final Pattern SPACED_TOKEN =
       Pattern.compile("e[wy][\\w-]{16,}(\\.[\\w-]{16,}){2}\\s*");
+
+  public Login(@Nullable UserDefinition user, long expiresMs) {
+    this(user, expiresMs, null);
+  }
 
   /**
    * Whether a password looks like a token (JWT), which mostly begins with {@code {"}} in base64.

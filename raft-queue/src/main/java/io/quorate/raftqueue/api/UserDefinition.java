@@ -65,6 +65,11 @@ public record UserDefinition(
     this(name, password, tags, permissions, limits, revision, Map.of());
   }
 
+  /** Another user with the same rights and limits, who has no password in the catalog. */
+  public UserDefinition withName(String other) {
+    return new UserDefinition(other, null, tags, permissions, limits, NEW, dormantTopics);
+  }
+
   public UserDefinition withPassword(@Nullable PasswordHash other) {
     return new UserDefinition(name, other, tags, permissions, limits, revision, dormantTopics);
   }

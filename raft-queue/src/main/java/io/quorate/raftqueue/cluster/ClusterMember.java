@@ -29,6 +29,7 @@ import io.quorate.raftqueue.cluster.health.ReplicaReadiness;
 import io.quorate.raftqueue.cluster.health.SlowCluster;
 import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.login.Authenticator;
+import io.quorate.raftqueue.cluster.login.Directory;
 import io.quorate.raftqueue.cluster.login.Tokens;
 import io.quorate.raftqueue.cluster.membership.LostNodes;
 import io.quorate.raftqueue.cluster.membership.MembershipTask;
@@ -317,7 +318,7 @@ public final class ClusterMember implements AutoCloseable {
             readBarrier::await,
             clients,
             new QueuePlacement(config, members, leaders),
-            new Authenticator(Tokens.of(config.settings())),
+            new Authenticator(Tokens.of(config.settings()), Directory.of(config.settings())),
             usage,
             flowControl,
             new ClusterStreams(clients, streams.reads()::read));

@@ -18,7 +18,12 @@ public final class ClientTls {
 
   /** Shows the certificate in a file that also has its private key. */
   public static KeyManager keyManager(Path file) throws IOException {
-    return keyManager(Identity.read(file, file, KeyFile.Password.NONE, null));
+    return keyManager(file, file);
+  }
+
+  /** Shows a certificate whose key is not encrypted. */
+  public static KeyManager keyManager(Path certificate, Path key) throws IOException {
+    return keyManager(Identity.read(certificate, key, KeyFile.Password.NONE, null));
   }
 
   /** For a bridge, whose URI can have the password of the key; empty without one. */

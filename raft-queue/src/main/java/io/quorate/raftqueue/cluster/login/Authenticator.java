@@ -3,13 +3,11 @@ package io.quorate.raftqueue.cluster.login;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.PasswordHash;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,14 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks passwords. Correct ones are remembered, as salted digests in memory: a thousand
- * connections of one user cost one slow check, and wait for none. Slow checks wait in a queue for
- * each address, and the addresses take turns: a client that guesses passwords delays only itself.
+ * connections of one user cost one slow check, and wait for none. Slow checks take {@link Turns}.
  * Thread-safe.
  */
 public final class Authenticator {
-
-  /** One more ends the last check of the address with most of them. */
-  private static final int MAX_WAITING = 1_000;
 
   /** At most a quarter of the processors: a client that guesses must not slow down the others. */
   private static final int MAX_RUNNING =
@@ -43,11 +37,10 @@ public final class Authenticator {
   /** Checked for users that do not exist. */
   private static final PasswordHash NO_USER = PasswordHash.ofNoPassword();
 
-  private record Check(PasswordHash hash, String password, CompletableFuture<Boolean> result) {}
-
   private final @Nullable Tokens tokens;
+  private final @Nullable Directory directory;
 
-  private final ThreadPoolExecutor threads = threads("password-check");
+  private final Turns turns = new Turns("password-check", MAX_RUNNING);
 
   /** Apart, since a key server can keep them waiting. */
   private final ThreadPoolExecutor tokenThreads = threads("token-check");
@@ -62,17 +55,13 @@ public final class Authenticator {
         }
       };
 
-  /** The waiting checks of each address; the first address is next. */
-  private final LinkedHashMap<String, ArrayDeque<Check>> waiting = new LinkedHashMap<>();
-
-  private int waitingCount;
-  private int running;
-
   /**
    * @param tokens null if clients cannot log in with them
+   * @param directory null without one
    */
-  public Authenticator(@Nullable Tokens tokens) {
+  public Authenticator(@Nullable Tokens tokens, @Nullable Directory directory) {
     this.tokens = tokens;
+    this.directory = directory;
   }
 
   /** They end when no check waits. */
@@ -83,7 +72,7 @@ public final class Authenticator {
             MAX_RUNNING,
             10,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_WAITING),
+            new LinkedBlockingQueue<>(Turns.MAX_WAITING),
             DaemonThreads.named(name));
     threads.allowCoreThreadTimeOut(true);
     return threads;
@@ -94,23 +83,31 @@ public final class Authenticator {
       String user, String password, String address, Catalog catalog) {
     Tokens issuer = tokens;
     if (issuer != null && Login.isToken(password)) {
-      CompletableFuture<Void> earliestRefusal = earliestRefusal();
-      CompletableFuture<Login> checked;
       try {
-        checked =
-            CompletableFuture.supplyAsync(() -> issuer.login(password, catalog), tokenThreads);
+        return delayRefusal(
+            CompletableFuture.supplyAsync(() -> issuer.login(password, catalog), tokenThreads));
       } catch (RejectedExecutionException e) {
-        return CompletableFuture.failedFuture(busy());
+        return CompletableFuture.failedFuture(Turns.busy());
       }
-      return checked.thenCompose(
-          login ->
-              login.user() == null
-                  ? earliestRefusal.thenApply(passed -> login)
-                  : CompletableFuture.completedFuture(login));
     }
-    UserDefinition known = issuer != null && issuer.isRequired() ? null : catalog.user(user);
+    boolean needsToken = issuer != null && issuer.isRequired();
+    UserDefinition named = catalog.user(user);
+    if (!needsToken && directory != null && directory.isAskedFor(named)) {
+      return delayRefusal(directory.login(user, password, address, catalog));
+    }
+    UserDefinition known =
+        needsToken || (directory != null && directory.isRequired()) ? null : named;
     return check(known == null ? null : known.password(), password, address)
         .thenApply(isRight -> isRight ? new Login(known, Login.NEVER) : Login.REFUSED);
+  }
+
+  private static CompletableFuture<Login> delayRefusal(CompletableFuture<Login> checked) {
+    CompletableFuture<Void> earliestRefusal = earliestRefusal();
+    return checked.thenCompose(
+        login ->
+            login.user() == null
+                ? earliestRefusal.thenApply(passed -> login)
+                : CompletableFuture.completedFuture(login));
   }
 
   private static CompletableFuture<Void> earliestRefusal() {
@@ -128,19 +125,14 @@ public final class Authenticator {
     if (hash != null && isRemembered(hash, password)) {
       return CompletableFuture.completedFuture(true);
     }
-    CompletableFuture<Boolean> result = new CompletableFuture<>();
     CompletableFuture<Void> earliestRefusal = earliestRefusal();
-    enqueue(new Check(hash == null ? NO_USER : hash, password, result), address);
+    CompletableFuture<Boolean> result =
+        turns.submit(address, () -> matches(hash == null ? NO_USER : hash, password));
     return result.thenCompose(
         isRight ->
             isRight && hash != null
                 ? CompletableFuture.completedFuture(true)
                 : earliestRefusal.thenApply(passed -> false));
-  }
-
-  private static RefusedException busy() {
-    return new RefusedException(
-        RefusedException.Reason.UNAVAILABLE, "too many logins wait; try again");
   }
 
   private boolean isRemembered(PasswordHash hash, String password) {
@@ -151,63 +143,17 @@ public final class Authenticator {
     }
   }
 
-  private synchronized void enqueue(Check check, String address) {
-    waiting.computeIfAbsent(address, key -> new ArrayDeque<>()).add(check);
-    if (waitingCount == MAX_WAITING) {
-      dropLast();
-    } else {
-      waitingCount++;
+  private boolean matches(PasswordHash hash, String password) {
+    boolean isRight = isRemembered(hash, password) || hash.matches(password);
+    if (!isRight && hash.algorithm() != PasswordHash.Algorithm.PBKDF2) {
+      NO_USER.matches(password); // the time must not tell the algorithm
     }
-    if (running < MAX_RUNNING) {
-      running++;
-      threads.execute(this::runAll);
-    }
-  }
-
-  /** Of equal addresses the one that came last. */
-  private void dropLast() {
-    Map.Entry<String, ArrayDeque<Check>> most =
-        waiting.entrySet().stream()
-            .reduce((one, next) -> next.getValue().size() < one.getValue().size() ? one : next)
-            .orElseThrow();
-    most.getValue().removeLast().result().completeExceptionally(busy());
-    if (most.getValue().isEmpty()) {
-      waiting.remove(most.getKey());
-    }
-  }
-
-  private void runAll() {
-    for (Check check = next(); check != null; check = next()) {
-      boolean isRight =
-          isRemembered(check.hash(), check.password()) || check.hash().matches(check.password());
-      if (!isRight && check.hash().algorithm() != PasswordHash.Algorithm.PBKDF2) {
-        NO_USER.matches(check.password()); // the time must not tell the algorithm
+    if (isRight) {
+      synchronized (remembered) {
+        remembered.put(hash, digest(hash, password));
       }
-      if (isRight) {
-        synchronized (remembered) {
-          remembered.put(check.hash(), digest(check.hash(), check.password()));
-        }
-      }
-      check.result().complete(isRight);
     }
-  }
-
-  /** The next check of the first address, which goes to the end; null if none waits. */
-  private synchronized @Nullable Check next() {
-    if (waiting.isEmpty()) {
-      running--;
-      return null;
-    }
-    Map.Entry<String, ArrayDeque<Check>> first = waiting.entrySet().iterator().next();
-    String address = first.getKey();
-    ArrayDeque<Check> checks = first.getValue();
-    Check check = checks.remove();
-    waiting.remove(address);
-    if (!checks.isEmpty()) {
-      waiting.put(address, checks);
-    }
-    waitingCount--;
-    return check;
+    return isRight;
   }
 
   private static byte[] digest(PasswordHash hash, String password) {

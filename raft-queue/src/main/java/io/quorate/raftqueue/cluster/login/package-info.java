@@ -1,4 +1,7 @@
-/** Checks passwords and tokens (OAuth 2). Depends on no other part of {@code cluster}. */
+/**
+ * Checks passwords, also in a directory (LDAP), and tokens (OAuth 2). Depends on no other part of
+ * {@code cluster}.
+ */
 @NullMarked
 package io.quorate.raftqueue.cluster.login;
 

@@ -16,7 +16,7 @@ class AuthenticatorTest {
 
   private static final PasswordHash HASH = PasswordHash.ofChosen("right");
 
-  private final Authenticator authenticator = new Authenticator(null);
+  private final Authenticator authenticator = new Authenticator(null, null);
 
   @Test
   void correctPasswordsAreRemembered() {
