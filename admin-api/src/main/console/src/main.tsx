@@ -1,12 +1,12 @@
 import { render } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ApiError, type Me, call, get, hasTag, whenLoggedOut } from './api'
+import { ApiError, type Me, get, hasTag, whenLoggedOut } from './api'
 import { Access } from './access'
 import { Bridges } from './bridges'
 import { Cluster } from './cluster'
 import { Connections } from './connections'
+import { Login, finishSignOn, logOut } from './login'
 import { Overview } from './overview'
-import { Form, Text } from './parts'
 import { Policies } from './policies'
 import { Queue } from './queue'
 import { Queues } from './queues'
@@ -26,27 +26,6 @@ const SCREENS: { name: string; title: string; tags?: string[] }[] = [
   { name: 'cluster', title: 'Cluster', tags: ['monitoring'] },
   { name: 'access', title: 'Access', tags: ['administrator'] },
 ]
-
-function Login({ onDone }: { onDone: (me: Me) => void }) {
-  const [user, setUser] = useState('')
-  const [password, setPassword] = useState('')
-  const logIn = async () => {
-    const credentials = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))
-    await call('POST', 'quorate/v1/session', undefined, { Authorization: 'Basic ' + credentials }).catch((error: ApiError) => {
-      throw error.error === 'not_authorised' ? new Error(`${user} may not use the console. An administrator can give it the tag management.`) : error
-    })
-    onDone(await get<Me>('whoami'))
-  }
-  return (
-    <main class="login">
-      <h1>Quorate</h1>
-      <Form action={logIn} submit="Log in">
-        <Text label="User" value={user} onValue={setUser} autocomplete="username" autofocus required />
-        <Text label="Password" type="password" value={password} onValue={setPassword} autocomplete="current-password" />
-      </Form>
-    </main>
-  )
-}
 
 function Screen({ names, me }: { names: string[]; me: Me }) {
   const [name = 'overview', ...rest] = names
@@ -80,7 +59,7 @@ function App() {
   const title = SCREENS.find((one) => one.name === screen)?.title ?? 'Quorate'
   useEffect(() => {
     whenLoggedOut(() => setMe(null))
-    get<Me>('whoami').then(setMe, (error: ApiError) => (error.status === 401 ? setMe(null) : setProblem(error)))
+    finishSignOn().then(() => get<Me>('whoami')).then(setMe, (error: ApiError) => (error.status === 401 ? setMe(null) : setProblem(error)))
     // the browser's own shortcuts stay: the filter has one with a modifier
     const onKey = (event: KeyboardEvent) => {
       const filter = document.querySelector<HTMLInputElement>('input[type=search]')
@@ -111,10 +90,6 @@ function App() {
   if (me === null) {
     return <Login onDone={setMe} />
   }
-  const logOut = async () => {
-    await call('DELETE', 'quorate/v1/session')
-    setMe(null)
-  }
   return (
     <>
       <a class="skip" href="#main" onClick={(event) => { event.preventDefault(); document.getElementById('main')!.focus() }}>Skip to the content</a>
@@ -124,7 +99,7 @@ function App() {
             <li key={one.name}><a href={link(one.name)} aria-current={one.name === screen ? 'page' : undefined}>{one.title}</a></li>
           ))}
         </ul>
-        <span class="user">{me.name} <button type="button" onClick={logOut}>Log out</button></span>
+        <span class="user"><bdi>{me.name}</bdi> <button type="button" onClick={async () => (await logOut()) && setMe(null)}>Log out</button></span>
       </nav>
       <main id="main" tabIndex={-1}>
         <Screen names={names} me={me} />

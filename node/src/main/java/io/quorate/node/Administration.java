@@ -8,9 +8,11 @@ import io.quorate.admin.service.Services;
 import io.quorate.frontend.core.AdminMessages;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
+import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.cluster.ClusterMember;
+import io.quorate.raftqueue.cluster.login.OpenIdClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -72,7 +74,8 @@ final class Administration implements AutoCloseable {
     new LocalReports(shared, node).start();
     admin = AdminServer.start(host, tls, shared);
     int maxConnections = settings.get(NodeSettings.HTTP_MAX_CONNECTIONS);
-    HttpApi started = HttpApi.start(host, tls, maxConnections, shared, node);
+    SignOn signOn = OpenIdClient.of(settings.settings());
+    HttpApi started = HttpApi.start(host, tls, maxConnections, shared, node, signOn);
     node.addListener(tls == null ? "http" : "https", host, started.port());
     api = started;
   }

@@ -8,6 +8,8 @@ import io.quorate.raftqueue.api.tls.CertificateNames;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.login.Directory;
+import io.quorate.raftqueue.cluster.login.OpenIdClient;
 import io.quorate.raftqueue.cluster.login.Tokens;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,6 +33,8 @@ final class NodeKeys {
     }
     try {
       Tokens.of(settings.settings());
+      OpenIdClient.of(settings.settings());
+      Directory.of(settings.settings());
     } catch (IOException e) {
       throw refuse("", e);
     }

@@ -64,6 +64,11 @@ record Endpoint(
     return !method.equals(HttpMethod.GET) && !path.endsWith("/transform");
   }
 
+  /** Whether it is a step of a login, which no user makes yet. */
+  boolean isSignOn() {
+    return right == Right.OPEN && !method.equals(HttpMethod.GET);
+  }
+
   boolean hasParameter(String name) {
     return query.stream().anyMatch(parameter -> parameter.startsWith(name + " "));
   }

@@ -6,6 +6,7 @@ import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -55,6 +56,9 @@ public final class HttpApi implements AutoCloseable {
   /** Characters of a request in the audit log. */
   private static final int MAX_DETAILS = 1_000;
 
+  /** Strangers send these bodies, and admin.max-calls does not count them. */
+  private static final int SIGN_ON_BYTES = 16 * 1024;
+
   private final Services services;
   private final SettingValues settings;
   private final Executor executor;
@@ -64,7 +68,8 @@ public final class HttpApi implements AutoCloseable {
   private final List<Endpoint> endpoints;
   private int port;
 
-  private HttpApi(@Nullable ServerTls tls, Services services, LocalNode node) {
+  private HttpApi(
+      @Nullable ServerTls tls, Services services, LocalNode node, @Nullable SignOn signOn) {
     this.services = services;
     this.settings = services.settings();
     this.executor = services.executor();
@@ -79,7 +84,7 @@ public final class HttpApi implements AutoCloseable {
     Sessions sessions =
         new Sessions(status.nodeId(), tls != null, settings.get(HttpSettings.SESSION).toNanos());
     this.login = new HttpLogin(services.login(), sessions, tls);
-    this.endpoints = Routes.of(services, node, history, sessions, tls);
+    this.endpoints = Routes.of(services, node, history, sessions, signOn, tls);
     long untilStep = SAMPLE_MS - System.currentTimeMillis() % SAMPLE_MS; // as on the other nodes
     server.vertx().setPeriodic(untilStep, SAMPLE_MS, timer -> executor.execute(history::sample));
   }
@@ -89,12 +94,18 @@ public final class HttpApi implements AutoCloseable {
    *
    * @param tls null without encryption
    * @param maxConnections a further one closes the oldest
+   * @param signOn null without single sign-on
    * @throws IOException if the port cannot be opened
    */
   public static HttpApi start(
-      String host, @Nullable ServerTls tls, int maxConnections, Services services, LocalNode node)
+      String host,
+      @Nullable ServerTls tls,
+      int maxConnections,
+      Services services,
+      LocalNode node,
+      @Nullable SignOn signOn)
       throws IOException {
-    HttpApi api = new HttpApi(tls, services, node);
+    HttpApi api = new HttpApi(tls, services, node, signOn);
     try {
       api.port =
           api.server.listen(
@@ -118,6 +129,7 @@ public final class HttpApi implements AutoCloseable {
         BodyHandler.create(false).setBodyLimit(settings.get(HttpSettings.BODY_BYTES));
     BodyHandler file =
         BodyHandler.create(false).setBodyLimit(settings.get(AdminSettings.DEFINITIONS_BYTES));
+    BodyHandler signOn = BodyHandler.create(false).setBodyLimit(SIGN_ON_BYTES);
     Handler<RoutingContext> onFailure = Responses::onFailure;
     for (Endpoint endpoint : endpoints) {
       // one route for each step: Vert.x wants the body to be read first within a route
@@ -128,7 +140,8 @@ public final class HttpApi implements AutoCloseable {
                 .failureHandler(onFailure);
           };
       route.get().handler(context -> authenticate(context, endpoint));
-      route.get().handler(context -> Bodies.read(context, endpoint.isFile() ? file : body));
+      BodyHandler reader = endpoint.isSignOn() ? signOn : endpoint.isFile() ? file : body;
+      route.get().handler(context -> Bodies.read(context, reader));
       route.get().handler(context -> run(context, endpoint));
     }
     router.errorHandler(
@@ -155,15 +168,6 @@ public final class HttpApi implements AutoCloseable {
 
   /** Reads nothing of the body yet, so strangers take no memory. */
   private void authenticate(RoutingContext context, Endpoint endpoint) {
-    if (!permits.tryAcquire()) {
-      Responses.fail(
-          context,
-          HttpError.unavailable(
-              "too many concurrent calls: expected at most %d; try again, or use another node"
-                  .formatted(settings.get(AdminSettings.MAX_CALLS))));
-      return;
-    }
-    context.addEndHandler(ended -> permits.release());
     HttpServerRequest request = context.request();
     request.pause();
     CompletableFuture<UserDefinition> user = login.authorize(request, endpoint);
@@ -173,14 +177,30 @@ public final class HttpApi implements AutoCloseable {
             loop.runOnContext(
                 done -> {
                   request.resume();
-                  if (failure == null) {
-                    context.put("user", known);
-                    context.next();
-                  } else {
+                  if (failure != null) {
                     login.challenge(context, failure);
                     Responses.fail(context, HttpError.of(failure, timeoutMs()));
+                  } else if (endpoint.isSignOn() || admit(context)) {
+                    context.put("user", known);
+                    context.next();
                   }
                 }));
+  }
+
+  /** After the login: calls that wait for theirs must not take the places of other users. */
+  private boolean admit(RoutingContext context) {
+    if (context.response().closed()) {
+      return false; // no handler would give the place back
+    } else if (!permits.tryAcquire()) {
+      Responses.fail(
+          context,
+          HttpError.unavailable(
+              "too many concurrent calls: expected at most %d; try again, or use another node"
+                  .formatted(settings.get(AdminSettings.MAX_CALLS))));
+      return false;
+    }
+    context.addEndHandler(ended -> permits.release());
+    return true;
   }
 
   private void run(RoutingContext context, Endpoint endpoint) {
@@ -199,7 +219,7 @@ public final class HttpApi implements AutoCloseable {
         .whenComplete(
             (reply, failure) -> {
               HttpError error = failure == null ? null : HttpError.of(failure, timeoutMs());
-              if (endpoint.isChange()) {
+              if (endpoint.isSignOn() ? error != null : endpoint.isChange()) {
                 audit(context, endpoint, call, error);
               }
               loop.runOnContext(
@@ -255,7 +275,7 @@ public final class HttpApi implements AutoCloseable {
 
   private static void audit(
       RoutingContext context, Endpoint endpoint, Call call, @Nullable HttpError error) {
-    String body = endpoint.isFile() ? "" : auditedBody(call);
+    String body = endpoint.isFile() || endpoint.isSignOn() ? "" : auditedBody(call);
     String details = context.request().path() + " " + body;
     AuditLog.write(
         endpoint.method() + " " + endpoint.path(),

@@ -42,9 +42,21 @@ final class HttpLogin {
   /** The user, if it may call the endpoint. Fails as {@link AdminLogin#authorize}. */
   CompletableFuture<UserDefinition> authorize(HttpServerRequest request, Endpoint endpoint) {
     String name = endpoint.method() + " " + endpoint.path();
-    return endpoint.right() == Right.OPEN
-        ? completedFuture(NO_USER)
-        : login.authorize(client(request), name, endpoint.right(), isStrict(endpoint));
+    if (endpoint.right() == Right.OPEN) {
+      return completedFuture(NO_USER);
+    }
+    AdminLogin.Client client = client(request);
+    String token = sessionToken(request);
+    SignOnSession signOn = token == null ? null : sessions.findSignOn(token);
+    CompletableFuture<AdminLogin.Client> current =
+        signOn == null
+            ? completedFuture(client)
+            : signOn
+                .findCredentials()
+                .thenApply(
+                    header -> new AdminLogin.Client(header, null, client.from(), client.isLocal()));
+    return current.thenCompose(
+        known -> login.authorize(known, name, endpoint.right(), isStrict(endpoint)));
   }
 
   /** Browsers ask for a password after this header, and some clients send theirs only then. */
@@ -77,11 +89,16 @@ final class HttpLogin {
 
   /** Of the request or, from the console, of its session. */
   @Nullable String credentials(HttpServerRequest request) {
-    String header = request.getHeader("authorization");
+    String token = sessionToken(request);
+    return token == null ? request.getHeader("authorization") : sessions.use(token);
+  }
+
+  /** Null unless the request relies on a session. */
+  private @Nullable String sessionToken(HttpServerRequest request) {
     Cookie cookie = request.getCookie(sessions.cookie());
-    return header == null && cookie != null && isConsole(request)
-        ? sessions.use(cookie.getValue())
-        : header;
+    return request.getHeader("authorization") == null && cookie != null && isConsole(request)
+        ? cookie.getValue()
+        : null;
   }
 
   private static boolean isConsole(HttpServerRequest request) {

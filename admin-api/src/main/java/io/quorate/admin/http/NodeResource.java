@@ -1,7 +1,6 @@
 package io.quorate.admin.http;
 
 import static io.quorate.admin.service.Right.MONITORING;
-import static io.quorate.admin.service.Right.OPEN;
 
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.NodeReports;
@@ -53,8 +52,6 @@ record NodeResource(Services services) implements Routes.Resource {
 
   record NodeMemoryView(Map<String, Object> memory) {}
 
-  record AuthView(boolean oauthEnabled) {}
-
   record AuthenticationAttemptsView(
       String protocol, long authAttempts, long authAttemptsSucceeded, long authAttemptsFailed) {}
 
@@ -96,9 +93,6 @@ record NodeResource(Services services) implements Routes.Resource {
     routes
         .get("/nodes/:node/memory", MONITORING, "the memory of a node")
         .oneLater(NodeMemoryView.class, call -> usage(call).thenApply(NodeResource::memory));
-    routes
-        .get("/auth", OPEN, "how browsers log in")
-        .one(AuthView.class, call -> new AuthView(false));
     routes
         .get("/auth/attempts/:node", MONITORING, "logins of AMQP clients to a node")
         .listLater(AuthenticationAttemptsView.class, this::logins);

@@ -8,6 +8,7 @@ import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ final class Routes {
   private Routes() {}
 
   /**
+   * @param signOn null without single sign-on
    * @param tls null without encryption
    */
   static List<Endpoint> of(
@@ -40,6 +42,7 @@ final class Routes {
       LocalNode node,
       History history,
       Sessions sessions,
+      @Nullable SignOn signOn,
       @Nullable ServerTls tls) {
     Routes routes = new Routes();
     List<Resource> resources =
@@ -64,6 +67,7 @@ final class Routes {
             new PolicyResource(services, false),
             new PolicyResource(services, true),
             sessions,
+            new SignOnResource(sessions, signOn),
             new MaintenanceResource(services),
             new PreviewResource(),
             new MessageResource(services));

@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +26,11 @@ final class Sessions implements Routes.Resource {
   /** Pages of other sites cannot add it to a request, so they cannot use the cookie. */
   static final String HEADER = "X-Quorate-Console";
 
-  private record Session(String credentials, long usedNanos) {}
+  /**
+   * @param signOn null after a login with a password
+   */
+  private record Session(
+      Supplier<String> credentials, @Nullable SignOnSession signOn, long usedNanos) {}
 
   private final String cookie;
   private final boolean isEncrypted;
@@ -76,19 +81,43 @@ final class Sessions implements Routes.Resource {
    * @param credentials the header {@code authorization}
    * @return the header {@code set-cookie}
    */
-  synchronized String begin(String credentials) {
-    byte[] bytes = new byte[TOKEN_BYTES];
-    random.nextBytes(bytes);
-    String token = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
-    sessions.put(token, new Session(credentials, System.nanoTime()));
+  String begin(String credentials) {
+    return begin(() -> credentials, null);
+  }
+
+  /** Returns the header {@code set-cookie}. */
+  String begin(SignOnSession signOn) {
+    return begin(signOn::credentials, signOn);
+  }
+
+  private synchronized String begin(Supplier<String> credentials, @Nullable SignOnSession signOn) {
+    String token = newToken();
+    sessions.put(token, new Session(credentials, signOn, System.nanoTime()));
     if (sessions.size() > MAX) {
       sessions.remove(sessions.keySet().iterator().next());
     }
     return header(token);
   }
 
+  String newToken() {
+    byte[] bytes = new byte[TOKEN_BYTES];
+    random.nextBytes(bytes);
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+  }
+
   /** The credentials of a session; null if it has ended. */
-  synchronized @Nullable String use(String token) {
+  @Nullable String use(String token) {
+    Session session = find(token);
+    return session == null ? null : session.credentials().get();
+  }
+
+  /** Null if the session has ended, or has a password. */
+  @Nullable SignOnSession findSignOn(String token) {
+    Session session = find(token);
+    return session == null ? null : session.signOn();
+  }
+
+  private synchronized @Nullable Session find(String token) {
     long now = System.nanoTime();
     Iterator<Session> oldest = sessions.values().iterator();
     while (oldest.hasNext() && now - oldest.next().usedNanos() > idleNanos) {
@@ -98,17 +127,17 @@ final class Sessions implements Routes.Resource {
     if (session == null) {
       return null;
     }
-    sessions.put(token, new Session(session.credentials(), now));
-    return session.credentials();
+    sessions.put(token, new Session(session.credentials(), session.signOn(), now));
+    return session;
   }
 
   /** Ends all sessions with the same credentials. */
   synchronized String end(String credentials) {
-    sessions.values().removeIf(session -> session.credentials().equals(credentials));
+    sessions.values().removeIf(session -> session.credentials().get().equals(credentials));
     return header("") + "; Max-Age=0";
   }
 
-  private String header(String token) {
+  String header(String token) {
     return cookie
         + "="
         + token

@@ -5,7 +5,7 @@ public final class LoginRefusedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  LoginRefusedException(String text) {
+  public LoginRefusedException(String text) {
     super(text, null, false, false);
   }
 }

@@ -1,26 +1,12 @@
 package io.quorate.raftqueue.cluster.login;
 
-import io.quorate.raftqueue.api.tls.ClientTls;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.URISyntaxException;
-import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
 import org.jose4j.json.JsonUtil;
 import org.jose4j.jwk.JsonWebKey;
 import org.jose4j.jwk.JsonWebKeySet;
@@ -38,9 +24,6 @@ final class KeyServer {
 
   private static final Logger LOG = LoggerFactory.getLogger(KeyServer.class);
 
-  private static final int MAX_BYTES = 1 << 20;
-  private static final int TIMEOUT_MS = 5_000;
-
   /** Whatever the server permits: servers let keys be cached for days. */
   private static final long MAX_AGE_NS = TimeUnit.MINUTES.toNanos(1);
 
@@ -51,7 +34,7 @@ final class KeyServer {
 
   private final URI url;
   private final boolean isDiscovery;
-  private final @Nullable SSLSocketFactory sockets;
+  private final IssuerHttps https;
   private final LongSupplier clock;
 
   private @Nullable List<JsonWebKey> keys;
@@ -70,40 +53,12 @@ final class KeyServer {
     this.isDiscovery = given.isEmpty();
     this.url =
         isDiscovery
-            ? parseUrl(
-                settings.get(TokenSettings.ISSUER).replaceFirst("/*$", "/")
-                    + settings.get(TokenSettings.DISCOVERY_PATH).replaceFirst("^/", ""),
-                "oauth.keys is not set, so the keys are found through oauth.issuer")
-            : parseUrl(given, "oauth.keys");
-    String authorities = settings.get(TokenSettings.CA);
-    this.sockets = authorities.isEmpty() ? null : trusting(Path.of(authorities));
+            ? IssuerHttps.findDiscoveryUrl(
+                settings, "oauth.keys is not set, so the keys are found through oauth.issuer")
+            : IssuerHttps.parseUrl(given, "oauth.keys");
+    this.https = new IssuerHttps(settings);
     this.clock = clock;
     this.nextAttemptNs = clock.getAsLong();
-  }
-
-  private static URI parseUrl(String text, String source) throws IOException {
-    String problem = "%s: expected an https URL, got '%s'".formatted(source, text);
-    try {
-      URI url = new URI(text);
-      if ("https".equalsIgnoreCase(url.getScheme()) && url.getAuthority() != null) {
-        return url;
-      }
-    } catch (URISyntaxException e) {
-      throw new IOException(problem, e);
-    }
-    throw new IOException(problem);
-  }
-
-  private static SSLSocketFactory trusting(Path authorities) throws IOException {
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {ClientTls.trust(authorities)}, null);
-      return context.getSocketFactory();
-    } catch (IOException e) {
-      throw new IOException("cannot read oauth.ca " + e.getMessage(), e);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
-    }
   }
 
   /** What the discovery document calls the issuer; null without one. */
@@ -150,7 +105,7 @@ final class KeyServer {
     String problem = url + ": expected a discovery document in JSON, with a jwks_uri";
     Map<String, Object> document;
     try {
-      document = JsonUtil.parseJson(get(url));
+      document = JsonUtil.parseJson(https.get(url));
     } catch (JoseException | ClassCastException e) {
       throw new IOException(problem, e);
     }
@@ -158,50 +113,16 @@ final class KeyServer {
       throw new IOException(problem);
     }
     issuer = document.get("issuer") instanceof String name ? name : null;
-    return parseUrl(location, "the jwks_uri of " + url);
+    return IssuerHttps.parseUrl(location, "the jwks_uri of " + url);
   }
 
   private List<JsonWebKey> download(URI location) throws IOException {
     try {
       // a secret key that anyone can download proves nothing
-      return new JsonWebKeySet(get(location))
+      return new JsonWebKeySet(https.get(location))
           .getJsonWebKeys().stream().filter(PublicJsonWebKey.class::isInstance).toList();
     } catch (JoseException | ClassCastException e) {
       throw new IOException(location + ": expected a JSON Web Key Set, with a list \"keys\"", e);
     }
-  }
-
-  private String get(URI location) throws IOException {
-    HttpsURLConnection connection = (HttpsURLConnection) location.toURL().openConnection();
-    if (sockets != null) {
-      connection.setSSLSocketFactory(sockets);
-    }
-    connection.setConnectTimeout(TIMEOUT_MS);
-    connection.setReadTimeout(TIMEOUT_MS);
-    connection.setRequestProperty("Accept", "application/json, */*");
-    try {
-      if (connection.getResponseCode() != 200) {
-        throw new IOException("expected the HTTP status 200, got " + connection.getResponseCode());
-      }
-      try (InputStream in = connection.getInputStream()) {
-        return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
-      }
-    } catch (IOException e) {
-      throw new IOException("cannot download " + location + ": " + describe(e), e);
-    } finally {
-      connection.disconnect();
-    }
-  }
-
-  private static @Nullable String describe(IOException failure) {
-    if (failure instanceof UnknownHostException) {
-      return "the host name is unknown";
-    } else if (failure instanceof SocketTimeoutException) {
-      return "no answer within " + TIMEOUT_MS / 1_000 + " s";
-    } else if (failure.getCause() instanceof CertificateException) {
-      return "the server's certificate has expired, is for another host name, or is from an"
-          + " unknown authority (oauth.ca)";
-    }
-    return failure instanceof SSLException ? "the handshake of TLS failed" : failure.getMessage();
   }
 }

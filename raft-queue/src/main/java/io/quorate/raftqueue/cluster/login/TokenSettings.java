@@ -16,6 +16,9 @@ public final class TokenSettings {
   private static final SettingGroup GROUP = new SettingGroup();
   private static final String TEXT = "a text, or nothing";
 
+  private static final ValueType<String> PARAMETERS =
+      ValueTypes.text("NAME=VALUE&... as in a URL, or nothing", "|[^=&#\\s]+=[^#\\s]*");
+
   private static final String CLAIMS = "names of claims with commas between them";
   private static final String SIGNATURES =
       "RS256,RS384,RS512,PS256,PS384,PS512,ES256,ES384,ES512,EdDSA";
@@ -120,6 +123,58 @@ public final class TokenSettings {
           pairs("ALIAS -> SCOPE SCOPE", "->", ";", scopes -> List.of(scopes.split("\\s+", -1))),
           "",
           "Scopes, with their prefix, that a role or a group in a token stands for.");
+
+  public static final Setting<String> CLIENT_ID =
+      GROUP.declare(
+          "oauth.client-id",
+          ValueTypes.text(TEXT, ".*"),
+          "",
+          "Name of the web console at the issuer. It turns on single sign-on (OpenID Connect).");
+
+  public static final Setting<String> CLIENT_SECRET =
+      GROUP.declare(
+          new Setting<>(
+              "oauth.client-secret",
+              ValueTypes.text(TEXT, ".*"),
+              "",
+              "Secret of oauth.client-id, unless that is a public client.",
+              true));
+
+  public static final Setting<String> SCOPES =
+      GROUP.declare(
+          "oauth.scopes",
+          ValueTypes.text("scopes with spaces between them", ".+"),
+          "openid profile",
+          "Scopes for which the console asks. Some issuers renew a login only with"
+              + " offline_access.");
+
+  public static final Setting<String> LOGIN_PARAMETERS =
+      GROUP.declare(
+          "oauth.login-parameters",
+          PARAMETERS,
+          "",
+          "Further parameters for the issuer's login page, such as audience=quorate.");
+
+  public static final Setting<String> TOKEN_PARAMETERS =
+      GROUP.declare(
+          "oauth.token-parameters",
+          PARAMETERS,
+          "",
+          "Further parameters for the console's requests for tokens.");
+
+  public static final Setting<String> METADATA_URL =
+      GROUP.declare(
+          "oauth.metadata-url",
+          ValueTypes.text("an https URL, or nothing", "\\S*"),
+          "",
+          "Discovery document for single sign-on, if it is not that of oauth.issuer.");
+
+  public static final Setting<String> PASSWORD_FORM =
+      GROUP.declare(
+          "oauth.password-form",
+          ValueTypes.oneOf("true", "false"),
+          "true",
+          "Whether the console offers a login by password beside single sign-on.");
 
   private static String parseAlgorithm(String name) {
     String known = SIGNATURES + ",HS256,HS384,HS512";

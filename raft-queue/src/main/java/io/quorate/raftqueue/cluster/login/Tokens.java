@@ -59,14 +59,18 @@ public final class Tokens {
    * @throws IOException if a setting cannot be used; the message names it
    */
   public static @Nullable Tokens of(SettingValues settings) throws IOException {
-    if (!settings.get(TokenSettings.ISSUER).isEmpty()
-        || settings.get(TokenSettings.VERIFY_ISSUER).equals("false")) {
+    if (areAccepted(settings)) {
       return new Tokens(settings, System::nanoTime);
     }
     if (settings.get(TokenSettings.REQUIRED).equals("true")) {
       throw new IOException("oauth.required needs oauth.issuer: expected the issuer of tokens");
     }
     return null;
+  }
+
+  static boolean areAccepted(SettingValues settings) {
+    return !settings.get(TokenSettings.ISSUER).isEmpty()
+        || settings.get(TokenSettings.VERIFY_ISSUER).equals("false");
   }
 
   /** Whether passwords are refused. */
