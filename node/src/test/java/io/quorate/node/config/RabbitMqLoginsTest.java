@@ -21,6 +21,11 @@ class RabbitMqLoginsTest {
   private static final String VERIFY = TLS + ";ssl_options.verify = verify_peer";
   private static final String OAUTH = "auth_backends.1 = rabbit_auth_backend_oauth2";
 
+  private static final String SIGN_ON =
+      OAUTH + ";management.oauth_enabled = true;management.oauth_client_id = console";
+  private static final String DIRECTORY =
+      "auth_backends.1.authn = ldap;auth_backends.1.authz = internal;auth_ldap.servers.1 = a";
+
   @TempDir Path directory;
 
   private Configuration load(String lines) throws Exception {
@@ -30,6 +35,8 @@ class RabbitMqLoginsTest {
             .replace("TLS", TLS)
             .replace("VERIFY", VERIFY)
             .replace("OAUTH", OAUTH)
+            .replace("SIGN_ON", SIGN_ON)
+            .replace("DIRECTORY", DIRECTORY)
             .replace(';', '\n'));
     return Configuration.load(null, Map.of(), Map.of("rabbitmq.dir", directory.toString()));
   }
@@ -97,6 +104,34 @@ class RabbitMqLoginsTest {
           OAUTH;auth_oauth2.scope_aliases.admin = a.read:*/* a.tag:b|oauth.scope-aliases|{admin=[a.read:*/*, a.tag:b]}
           OAUTH;auth_oauth2.scope_aliases.1.alias = api://a;auth_oauth2.scope_aliases.1.scope = b|oauth.scope-aliases|{api://a=[b]}
           OAUTH;auth_oauth2.discovery_endpoint_params.appid = 7|oauth.discovery-path|.well-known/openid-configuration?appid=7
+          OAUTH;management.oauth_client_id = console|oauth.client-id|``
+          SIGN_ON|oauth.client-id|console
+          SIGN_ON|oauth.password-form|false
+          SIGN_ON;management.oauth_disable_basic_auth = false|oauth.password-form|true
+          SIGN_ON;management.oauth_client_secret = s|oauth.client-secret|s
+          SIGN_ON;management.oauth_scopes = openid a.tag:b|oauth.scopes|openid a.tag:b
+          SIGN_ON;management.oauth_provider_url = https://a/|oauth.metadata-url|https://a/.well-known/openid-configuration
+          SIGN_ON;management.oauth_authorization_endpoint_params.audience = a:b|oauth.login-parameters|audience=a%3Ab
+          SIGN_ON;management.oauth_token_endpoint_params.resource = a|oauth.token-parameters|resource=a
+          auth_ldap.servers.1 = a|ldap.servers|[]
+          DIRECTORY;auth_ldap.servers.2 = b;auth_ldap.connection_pool_size = 9|ldap.servers|[ldap://a:389, ldap://b:389]
+          DIRECTORY;auth_ldap.use_ssl = true;auth_ldap.port = 636|ldap.servers|[ldaps://a:636]
+          DIRECTORY|ldap.start-tls|true
+          DIRECTORY;auth_ldap.servers.1 = localhost|ldap.start-tls|false
+          DIRECTORY;auth_ldap.servers.1 = localhost;auth_ldap.use_starttls = true|ldap.start-tls|true
+          DIRECTORY;auth_ldap.ssl_options.cacertfile = /ca|ldap.ca|/ca
+          DIRECTORY|ldap.cluster-users|true
+          DIRECTORY|ldap.required|true
+          DIRECTORY;auth_backends.2 = internal|ldap.required|false
+          DIRECTORY;auth_backends.2 = oauth2|oauth.required|false
+          DIRECTORY;VERIFY;auth_mechanisms.1 = EXTERNAL|tls.login-from|[]
+          DIRECTORY;auth_ldap.user_dn_pattern = cn=${username},dc=a|ldap.user-dn|cn=${username},dc=a
+          DIRECTORY;auth_ldap.user_dn_pattern = cn=${username};auth_ldap.user_bind_pattern = ${username}@a|ldap.user-dn|${username}@a
+          DIRECTORY;auth_ldap.dn_lookup_attribute = mail;auth_ldap.dn_lookup_base = dc=a|ldap.user-dn|${username}
+          DIRECTORY;auth_ldap.dn_lookup_attribute = mail;auth_ldap.dn_lookup_base = dc=a;auth_ldap.dn_lookup_bind = anon|ldap.user-dn|``
+          DIRECTORY;auth_ldap.dn_lookup_bind.user_dn = cn=s;auth_ldap.dn_lookup_bind.password = p|ldap.bind-password|p
+          DIRECTORY;auth_ldap.timeout = 2000|ldap.timeout|PT2S
+          auth_backends.1 = cache;auth_cache.cached_backend.authn = ldap;auth_cache.cached_backend.authz = internal;auth_cache.cache_ttl = 5000;auth_ldap.servers.1 = a|ldap.remember|PT5S
           """)
   void aKeyHasItsEffect(String lines, String setting, String expected) throws Exception {
     assertThat((Object) load(lines).get(Settings.named(setting))).hasToString(expected);
@@ -124,6 +159,15 @@ class RabbitMqLoginsTest {
           listeners.tcp.1 = 127.0.0.1:5672;mqtt.listeners.tcp.1 = 127.0.0.2:1883|one address
           management.disable_basic_auth = true|disable_basic_auth cannot be ignored
           OAUTH;auth_oauth2.resource_servers.1.id = a|a node has one issuer and one audience
+          OAUTH;management.oauth_enabled = true|it needs management.oauth_client_id
+          SIGN_ON;management.oauth_initiated_logon_type = idp_initiated|oauth_initiated_logon_type cannot be ignored
+          SIGN_ON;management.oauth_response_type = token|oauth_response_type cannot be ignored
+          SIGN_ON;management.oauth_resource_servers.1.id = a|management.oauth_resource_servers.1.id cannot be ignored
+          auth_backends.1 = ldap;auth_ldap.servers.1 = a|get their rights from ldap.roles
+          auth_backends.1.authn = internal;auth_backends.1.authz = ldap|auth_backends.1.authn cannot be ignored
+          DIRECTORY;auth_ldap.user_bind_pattern = ${ad_user}|user_bind_pattern cannot be ignored
+          DIRECTORY;auth_ldap.ssl_options.crl_check = true|crl_check cannot be ignored
+          DIRECTORY;auth_ldap.ssl_options.password = a|auth_ldap.ssl_options.password cannot be ignored
           """)
   void aKeyThatCannotBeFollowedEndsTheStart(String lines, String expected) {
     assertThat(catchThrowableOfType(ConfigurationException.class, () -> load(lines)).problems())
@@ -166,6 +210,32 @@ class RabbitMqLoginsTest {
     Object isLogin =
         Configuration.load(null, Map.of(), own).get(Settings.named("admin.certificate-login"));
     assertThat(isLogin).hasToString("true");
+  }
+
+  @Test
+  void aDirectoryInTermsNeedsRolesInPlaceOfQueries() throws Exception {
+    String terms =
+        """
+        [{rabbit, [{auth_backends, [rabbit_auth_backend_ldap,
+                                    {rabbit_auth_backend_ldap, rabbit_auth_backend_internal}]}]},
+         {rabbitmq_auth_backend_ldap, [{servers, ["a"]}, {other_bind, {"cn=s", "p:secret"}}%s]}].
+        """;
+    Path file = Files.writeString(directory.resolve("advanced.config"), terms.formatted(""));
+    Map<String, String> own = Map.of("rabbitmq.dir", directory.toString(), "ldap.roles", "* -> a");
+    Configuration loaded = Configuration.load(null, Map.of(), own);
+    assertThat((Object) loaded.get(Settings.named("ldap.bind-password"))).isEqualTo("p:secret");
+    assertThat((Object) loaded.get(Settings.named("ldap.cluster-users"))).isEqualTo("true");
+    assertThat(loaded.describe() + " " + loaded.warnings()).doesNotContain("secret");
+
+    Files.writeString(
+        file, terms.formatted(", {tag_queries, [{a, {constant, true}}, {b, {in_group, \"c\"}}]}"));
+    assertThat(
+            catchThrowableOfType(
+                    ConfigurationException.class, () -> Configuration.load(null, Map.of(), own))
+                .problems())
+        .singleElement()
+        .asString()
+        .contains("auth_ldap.tag_queries cannot be ignored");
   }
 
   @Test

@@ -25,7 +25,7 @@ public final class RabbitMqConfiguration {
   private static final Pattern BUILT_IN =
       Pattern.compile(
           "rabbitmq_(mqtt|stomp|stream(_management)?|management(_agent)?|web_dispatch|prometheus|amqp1_0|auth_mechanism_ssl"
-              + "|auth_backend_oauth2|(consistent_hash|delayed_message|random)_exchange)");
+              + "|auth_backend_(oauth2|ldap)|(consistent_hash|delayed_message|random)_exchange)");
 
   /** No name of Quorate's settings has an underscore or one of these beginnings. */
   private static final Pattern FOREIGN_KEY =

@@ -15,11 +15,11 @@ final class RabbitMqLogins {
 
   /** Runs after the listeners are translated. */
   static void translate(Translation to) {
-    boolean needsToken = translateBackends(to);
+    RabbitMqBackends backends = RabbitMqBackends.translate(to);
     boolean hasExternal = translateMechanisms(to);
-    RabbitMqTls.translate(to, hasExternal && !needsToken);
+    RabbitMqTls.translate(to, hasExternal && backends.hasOwnUsers());
     translateProxies(to);
-    if (needsToken) {
+    if (backends.needsToken()) {
       to.take("management.disable_basic_auth");
     } else {
       refuseUnlessFalse(to, "management.disable_basic_auth");
@@ -28,35 +28,6 @@ final class RabbitMqLogins {
     refuseUnlessFalse(to, "management.restrictions.operator_policy_changes.disabled");
     to.take("mqtt.ssl_cert_client_id_from")
         .ifPresent(one -> to.refuse(one, "a client could take the client id of another"));
-  }
-
-  /** Returns whether only tokens log in. */
-  private static boolean translateBackends(Translation to) {
-    List<Entry> backends = to.takeAll("auth_backends");
-    boolean hasInternal = backends.stream().anyMatch(one -> isBackend(one, "internal"));
-    Optional<Entry> tokens = backends.stream().filter(one -> isBackend(one, "oauth2?")).findFirst();
-    for (Entry backend : backends) {
-      if (isBackend(backend, "internal|oauth2?")) {
-        continue;
-      }
-      if (hasInternal || tokens.isPresent()) {
-        to.warn(backend, "has no effect here: its users cannot log in");
-      } else {
-        to.refuse(backend, "the users of the cluster could log in without this backend");
-      }
-    }
-    if (tokens.isEmpty()) {
-      return false;
-    }
-    RabbitMqTokens.translate(to, tokens.get());
-    to.set("oauth.required", Boolean.toString(!hasInternal), tokens.get());
-    return !hasInternal;
-  }
-
-  /** Not a backend that only authenticates or only authorizes. */
-  private static boolean isBackend(Entry backend, String names) {
-    return backend.key().matches("auth_backends\\.[0-9]+")
-        && backend.value().matches("(rabbit_auth_backend_)?(" + names + ")");
   }
 
   /** Returns whether a client of some protocol can log in by its certificate. */

@@ -1,7 +1,5 @@
 package io.quorate.node.config.rabbitmq;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +32,7 @@ final class RabbitMqTokens {
     translateClaims(to, backend);
     translateAliases(to);
     translateDiscovery(to);
+    RabbitMqSignOn.translate(to);
     to.take(GROUP + "https.peer_verification", GROUP + "https.verify")
         .filter(one -> one.is("verify_none"))
         .ifPresent(
@@ -120,10 +119,7 @@ final class RabbitMqTokens {
   private static void translateDiscovery(Translation to) {
     Optional<Entry> path = to.take(GROUP + "discovery_endpoint_path");
     List<Entry> parameters = to.takeAll(GROUP + "discovery_endpoint_params");
-    String query =
-        parameters.stream()
-            .map(one -> one.name() + "=" + URLEncoder.encode(one.value(), StandardCharsets.UTF_8))
-            .collect(Collectors.joining("&"));
+    String query = RabbitMqSignOn.toQuery(parameters);
     String text =
         path.map(Entry::value).orElse(".well-known/openid-configuration")
             + (query.isEmpty() ? "" : "?" + query);

@@ -101,6 +101,14 @@ public final class Translation {
     problem(entry.source() + ": " + entry.key() + " cannot be ignored: " + reason);
   }
 
+  /** Refuses the keys with a prefix that no rule has taken, unless they match a pattern. */
+  void refuseOthers(String prefix, String harmless) {
+    entries.values().stream()
+        .filter(entry -> entry.key().startsWith(prefix) && !taken.contains(entry.key()))
+        .filter(entry -> !entry.key().matches(harmless))
+        .forEach(entry -> refuse(entry, "Quorate has no equivalent"));
+  }
+
   void problem(String text) {
     problems.add(text);
   }
