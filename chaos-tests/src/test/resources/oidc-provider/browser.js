@@ -76,11 +76,10 @@ await signOn.waitFor()
 assert.equal(await status(), 401)
 
 await visit('a login leads to the screen that was asked for, and a logout ends both sessions', {}, '#/connections')
-const odd = '<i>al\u202eice</i>'
-await logIn(odd)
+await logIn('<i>al\u202eice</i>')
 await page.getByRole('heading', { name: 'Connections' }).waitFor()
 assert.equal(page.url(), address + '#/connections')
-assert.equal(await page.locator('nav bdi').textContent(), odd)
+assert.equal(await page.locator('nav bdi').textContent(), String.raw`<i>al\u202eice</i>`)
 assert.equal(await page.getByRole('link', { name: 'Cluster', exact: true }).count(), 1, 'the role is an alias of the tag monitoring')
 assert.equal(await page.getByRole('link', { name: 'Access' }).count(), 0)
 assert.equal(await page.evaluate(() => document.cookie + localStorage.length + sessionStorage.length), '00', 'scripts see no login')

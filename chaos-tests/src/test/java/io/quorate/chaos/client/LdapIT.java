@@ -157,7 +157,8 @@ class LdapIT {
     if (cluster != null) {
       try (Cluster closing = cluster) {
         ClusterExtension.assertClean(closing, "LdapIT");
-        assertThat(Files.readString(closing.log(1))).doesNotContain("-secret", "\nforged");
+        assertThat(Files.readString(closing.log(1)))
+            .doesNotContain("-secret", "\nforged", "\u202e");
       }
     }
   }
@@ -221,6 +222,13 @@ class LdapIT {
       assertThat(call("alice:Alice-secret", "GET", "connections", "").join().body())
           .contains("\"user\":\"Alice\"")
           .doesNotContain("\"user\":\"alice\"", "operators");
+    }
+    try (Socket stomp = new Socket(cluster.host(1), cluster.amqpPort(1))) {
+      stomp.setSoTimeout((int) LIMIT.toMillis());
+      String frame =
+          "CONNECT\naccept-version:1.2\nhost:/\nlogin:alice\npasscode:Alice-secret\n\n\0";
+      stomp.getOutputStream().write(frame.getBytes(UTF_8));
+      assertThat(stomp.getInputStream().readNBytes(9)).asString(UTF_8).isEqualTo("CONNECTED");
     }
     String program = cluster.distribution().resolve("bin/quorate").toString();
     assertThat(
