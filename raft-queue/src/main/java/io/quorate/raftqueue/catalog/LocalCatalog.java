@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -312,6 +313,17 @@ public final class LocalCatalog implements Catalog {
   @Override
   public List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
     return read(s -> s.queues().of(shard, afterId, max));
+  }
+
+  /** The first queues of a shard in a range whose names come after one, in order of name. */
+  public List<QueueDefinition> queuesNamed(
+      int shard, NameRange range, @Nullable String afterName, int max) {
+    return read(s -> s.queues().of(shard, range, afterName, max));
+  }
+
+  /** The queues whose policies may differ between two values of {@link #settingsVersion}. */
+  public static List<NameRange> reachOfChange(Object earlierVersion, Object version) {
+    return ((Policies) version).reachOfChange((Policies) earlierVersion);
   }
 
   @Override

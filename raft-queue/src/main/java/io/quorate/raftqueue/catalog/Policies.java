@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -10,10 +11,12 @@ import io.quorate.raftqueue.api.pattern.BoundedPattern;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +71,17 @@ final class Policies {
                 && policy.name().equals(name)
                 && policy.operator() == operator);
     return others;
+  }
+
+  /** The names of the queues that may have another policy than under earlier policies. */
+  List<NameRange> reachOfChange(Policies earlier) {
+    Set<PolicyDefinition> now = new HashSet<>(definitions());
+    Set<PolicyDefinition> before = new HashSet<>(earlier.definitions());
+    return Stream.concat(policies.stream(), earlier.policies.stream())
+        .filter(policy -> now.contains(policy.definition()) != before.contains(policy.definition()))
+        .map(policy -> new NameRange(policy.definition().vhost(), policy.pattern().prefix))
+        .distinct()
+        .toList();
   }
 
   // ---- the settings of a queue

@@ -3,6 +3,8 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.raftqueue.api.pattern.BoundedPattern;
 import io.quorate.raftqueue.api.pattern.BoundedPattern.Result;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
@@ -19,9 +21,17 @@ final class PolicyPattern {
   /** Enough for a search that is quadratic in the longest name. */
   private static final int MAX_STEPS = 200_000;
 
+  /** Characters that stand for themselves, without one that a quantifier may make optional. */
+  private static final Pattern LITERAL_START =
+      Pattern.compile("\\^((?:[\\w/:-]|\\\\[./:-]){0,255})(?![?*{(]|\\\\[QE])");
+
   private final Function<String, Result> search;
 
-  private PolicyPattern(Function<String, Result> search) {
+  /** Each name begins with it for which {@link #search} does not say "not found". */
+  final String prefix;
+
+  private PolicyPattern(String prefix, Function<String, Result> search) {
+    this.prefix = prefix;
     this.search = search;
   }
 
@@ -30,7 +40,7 @@ final class PolicyPattern {
     try {
       return compile(text);
     } catch (IllegalArgumentException e) {
-      return new PolicyPattern(name -> Result.UNDECIDED);
+      return new PolicyPattern("", name -> Result.UNDECIDED);
     }
   }
 
@@ -50,11 +60,14 @@ final class PolicyPattern {
   }
 
   private static PolicyPattern compile(String text) {
+    Matcher start = LITERAL_START.matcher(text);
+    String prefix =
+        !text.contains("|") && start.lookingAt() ? start.group(1).replace("\\", "") : "";
     try {
       com.google.re2j.Pattern linear = com.google.re2j.Pattern.compile(text);
-      return new PolicyPattern(name -> Result.of(linear.matcher(name).find()));
+      return new PolicyPattern(prefix, name -> Result.of(linear.matcher(name).find()));
     } catch (com.google.re2j.PatternSyntaxException e) {
-      return new PolicyPattern(backtracking(text)::search);
+      return new PolicyPattern(prefix, backtracking(text)::search);
     }
   }
 

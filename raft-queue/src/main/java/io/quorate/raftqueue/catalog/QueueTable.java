@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.TransitQueue;
@@ -7,6 +8,7 @@ import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -19,14 +21,25 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** All queues by id, by shard, and exclusive queues by owner. */
+/** All queues by id, those of each shard by id and by name, and exclusive queues by owner. */
 final class QueueTable {
+
+  private record Name(int shard, String vhost, String name) {
+    static final Comparator<Name> ORDER =
+        Comparator.comparingInt(Name::shard).thenComparing(Name::vhost).thenComparing(Name::name);
+
+    static Name of(QueueDefinition queue) {
+      return new Name(queue.ref().shard(), queue.vhost(), queue.name());
+    }
+  }
 
   /** Ids only rise: the order of insertion is the order of ids. */
   private final Map<Long, QueueDestination> byId = new LinkedHashMap<>();
 
   private final Map<String, Set<QueueDestination>> byOwner = new HashMap<>();
   private final Map<Integer, NavigableMap<Long, QueueDestination>> byShard = new HashMap<>();
+
+  private final NavigableMap<Name, QueueDestination> byName = new TreeMap<>(Name.ORDER);
 
   /** By shard, without claims. */
   private final Map<Integer, Integer> counts = new HashMap<>();
@@ -55,6 +68,7 @@ final class QueueTable {
       byOwner.computeIfAbsent(definition.owner(), key -> new LinkedHashSet<>(2)).add(queue);
     }
     byShard.computeIfAbsent(definition.ref().shard(), key -> new TreeMap<>()).put(id, queue);
+    byName.put(Name.of(definition), queue);
     counts.merge(definition.ref().shard(), definition.isClaim() ? 0 : 1, Integer::sum);
   }
 
@@ -66,6 +80,7 @@ final class QueueTable {
       removeFrom(byOwner, definition.owner(), queue);
     }
     of(definition.ref().shard()).remove(definition.ref().id());
+    byName.remove(Name.of(definition));
     counts.merge(definition.ref().shard(), definition.isClaim() ? 0 : -1, Integer::sum);
   }
 
@@ -80,6 +95,20 @@ final class QueueTable {
     Iterator<QueueDestination> later = of(shard).tailMap(afterId, false).values().iterator();
     while (found.size() < max && later.hasNext()) {
       found.add(later.next().definition());
+    }
+    return found;
+  }
+
+  /** The first queues of a shard in a range whose names come after one, in order of name. */
+  List<QueueDefinition> of(int shard, NameRange range, @Nullable String afterName, int max) {
+    Name from = new Name(shard, range.vhost(), afterName == null ? range.prefix() : afterName);
+    List<QueueDefinition> found = new ArrayList<>();
+    for (QueueDestination queue : byName.tailMap(from, afterName == null).values()) {
+      QueueDefinition next = queue.definition();
+      if (found.size() == max || next.ref().shard() != shard || !range.contains(next)) {
+        break;
+      }
+      found.add(next);
     }
     return found;
   }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -56,6 +57,17 @@ public final class CatalogQueues implements QueueDefinitions {
   @Override
   public List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
     return catalog.queuesOf(shard, afterId, max);
+  }
+
+  @Override
+  public List<NameRange> reachOfChange(Object earlierVersion, Object version) {
+    return LocalCatalog.reachOfChange(earlierVersion, version);
+  }
+
+  @Override
+  public List<QueueDefinition> queuesNamed(
+      int shard, NameRange range, @Nullable String afterName, int max) {
+    return catalog.queuesNamed(shard, range, afterName, max);
   }
 
   @Override

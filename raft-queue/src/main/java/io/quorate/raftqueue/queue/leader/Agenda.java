@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.Outbox;
@@ -47,6 +48,12 @@ public final class Agenda {
 
   /** Whether the walk begins again when it has ended: frequent changes must not starve its end. */
   private boolean isWalkDue;
+
+  /** Names that changed policies may match. One that changes again waits for another turn. */
+  private final Set<NameRange> ranges = new LinkedHashSet<>();
+
+  private @Nullable NameRange range;
+  private @Nullable String lastInRange;
 
   private @Nullable Object settingsVersion;
   private boolean hadIdleRules;
@@ -152,17 +159,42 @@ public final class Agenda {
     if (isWalking) {
       walk(max, onNeedy);
     }
-    return changedLeft > 0 || isWalking || isWalkDue;
+    if (range != null || !ranges.isEmpty()) {
+      walkRange(max, onNeedy);
+    }
+    return changedLeft > 0 || isWalking || isWalkDue || range != null || !ranges.isEmpty();
   }
 
   /** Only the name of a queue tells whether it has a policy, so these few policies cost a walk. */
   private void noticePolicies() {
     Object version = definitions.settingsVersion();
     if (version != settingsVersion) {
+      Object earlier = settingsVersion;
       settingsVersion = version;
       boolean hasIdleRules = definitions.canPoliciesActOnIdleQueues();
-      isWalkDue |= hasIdleRules || hadIdleRules;
+      if (earlier != null && (hasIdleRules || hadIdleRules)) { // the first walk covers all queues
+        List<NameRange> reach = definitions.reachOfChange(earlier, version);
+        isWalkDue |= reach == null;
+        ranges.addAll(reach == null ? List.of() : reach);
+      }
       hadIdleRules = hasIdleRules;
+    }
+  }
+
+  private void walkRange(int max, LongConsumer onNeedy) {
+    NameRange current = range;
+    if (current == null) {
+      current = ranges.iterator().next();
+      ranges.remove(current);
+      lastInRange = null;
+    }
+    List<QueueDefinition> next = definitions.queuesNamed(shard, current, lastInRange, max);
+    range = next.size() == max ? current : null;
+    for (QueueDefinition queue : next) {
+      lastInRange = queue.name();
+      if (check(queue.ref().id())) {
+        onNeedy.accept(queue.ref().id());
+      }
     }
   }
 

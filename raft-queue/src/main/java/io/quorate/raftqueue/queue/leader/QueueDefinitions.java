@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import java.util.List;
@@ -28,6 +29,21 @@ public interface QueueDefinitions {
 
   /** The first queues of a shard whose ids are higher than one, in order of id. */
   List<QueueDefinition> queuesOf(int shard, long afterId, int max);
+
+  /** The queues whose settings may differ between two versions; null if that can be any. */
+  default @Nullable List<NameRange> reachOfChange(Object earlierVersion, Object version) {
+    return null;
+  }
+
+  /**
+   * The first queues of a shard in a range of {@link #reachOfChange}, in order of name.
+   *
+   * @param afterName null from the beginning
+   */
+  default List<QueueDefinition> queuesNamed(
+      int shard, NameRange range, @Nullable String afterName, int max) {
+    throw new UnsupportedOperationException("these definitions report no ranges");
+  }
 
   /** The highest id seen. A higher one is not known here yet; a lower unknown one was deleted. */
   long lastQueueId();

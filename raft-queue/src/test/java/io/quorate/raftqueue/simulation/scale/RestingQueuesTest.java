@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -126,6 +127,49 @@ class RestingQueuesTest {
     cluster.putPolicy("limit", ".*", Map.of("max-length", 2));
     cluster.pass(3_000);
     assertThat(cluster.messages(0)).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "^a\\.b",
+        "^a\\.b$",
+        "^a\\.bc?$",
+        "^a\\.?\\.b",
+        "^a\\.bc*",
+        "^a\\.bc{0,1}",
+        "^x|b$",
+        "^a.b",
+        "(?i)^A\\.B",
+        "^a\\.(?=b)",
+        "b"
+      })
+  void aNewLimitReachesTheNamesThatItsPatternMatches(String pattern) {
+    filled("a.b", Map.of(), 3);
+    filled("a.a", Map.of(), 3);
+    cluster.pass(REST_MS);
+    cluster.putPolicy("limit", pattern, Map.of("max-length", 1));
+    cluster.pass(100);
+    assertThat(cluster.messages(0)).isEqualTo(4);
+  }
+
+  @Test
+  void aLimitReachesManyQueuesWhenThePolicyThatHidItGoes() {
+    int queues = 2_100; // more than two bursts look at
+    for (int i = 0; i < queues; i++) {
+      cluster.declare("hidden-" + i, 0, Map.of()).thenCompose(cluster::publish);
+    }
+    cluster.await(
+        cluster.change(
+            new CatalogChange.PutPolicy(
+                new PolicyDefinition(
+                    "/", "first", false, "^hidden-", "all", 1, Map.of("delivery-limit", 5)))));
+    cluster.putPolicy("limit", ".*", Map.of("max-length", 0));
+    cluster.pass(REST_MS);
+    assertThat(cluster.messages(0)).isEqualTo(queues);
+    cluster.await(cluster.change(new CatalogChange.DeletePolicy("/", "first", false)));
+    cluster.pass(100);
+    assertThat(cluster.messages(0)).isZero();
   }
 
   @ParameterizedTest

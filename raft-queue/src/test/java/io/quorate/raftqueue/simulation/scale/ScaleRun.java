@@ -25,6 +25,7 @@ import java.util.function.IntFunction;
 public final class ScaleRun implements IntFunction<Map<String, Long>> {
 
   static final int NODES = 30;
+  static final String SEARCH = "a policy that limits the length of some queues";
   static final String WALK = "a policy that limits the length of all queues";
 
   private static final int BUSY_QUEUES = 10 * NODES;
@@ -49,6 +50,7 @@ public final class ScaleRun implements IntFunction<Map<String, Long>> {
       count(
           "a policy for the messages of all queues",
           () -> cluster.putPolicy("all", ".*", Map.of("message-ttl", 86_400_000)));
+      count(SEARCH, () -> cluster.putPolicy("some", "^timed-", Map.of("max-length", 1_000)));
       count("a failover", () -> failOver(1));
       count(WALK, () -> cluster.putPolicy("all", ".*", Map.of("max-length", 1_000)));
       restAll();

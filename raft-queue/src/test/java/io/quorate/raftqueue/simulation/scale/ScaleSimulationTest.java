@@ -24,6 +24,8 @@ class ScaleSimulationTest {
         (event, steps) -> System.out.printf("%,12d %,14d  %s%n", steps, many.get(event), event));
     // This one has to match each name, and shows that a scan is counted.
     assertThat(many.remove(ScaleRun.WALK)).isGreaterThan(few.get(ScaleRun.WALK) + MANY);
+    // Each of the 90 replicas searches a deeper tree. A scan would count each queue three times.
+    assertThat(many.remove(ScaleRun.SEARCH)).isLessThan(few.get(ScaleRun.SEARCH) + MANY - FEW);
     // Trees are deeper and numbers longer. One step for each queue of one shard would be more.
     many.forEach(
         (event, steps) ->
