@@ -267,7 +267,7 @@ class QueueRepairTest {
     assertThat(user.send("POST", route("mine", "retry"), "{'positions': [1]}").statusCode())
         .isEqualTo(401);
     assertThat(user.succeed("POST", route("mine", "retry"), "{'all': true}"))
-        .contains("\"messages\":0", "no_target");
+        .contains("\"messages\":0", "\"position\":1,\"reason\":\"no_target\"");
     assertThat(
             JsonParser.parseString(
                 user.succeed("POST", route("mine", "move"), "{'positions': [1], 'to': 'mine.to'}")))

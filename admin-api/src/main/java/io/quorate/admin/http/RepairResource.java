@@ -20,10 +20,12 @@ record RepairResource(Services services) implements Routes.Resource {
   record RepairView(
       long messages,
       Map<String, Long> targets,
-      List<Repair.Skipped> skipped,
+      List<SkippedView> skipped,
       long skippedTotal,
       @Nullable Long nextPosition,
       long lastPosition) {}
+
+  record SkippedView(long position, String reason, String text) {}
 
   @Override
   public void addTo(Routes routes) {
@@ -65,7 +67,9 @@ record RepairResource(Services services) implements Routes.Resource {
                 new RepairView(
                     result.messages(),
                     result.targets(),
-                    result.skipped(),
+                    result.skipped().stream()
+                        .map(one -> new SkippedView(one.position(), one.reason(), one.text()))
+                        .toList(),
                     result.skippedTotal(),
                     result.next() == 0 ? null : result.next(),
                     result.last()));
