@@ -41,11 +41,12 @@ class Client(stomp.ConnectionListener):
     def send(self, numbers: range) -> None:
         for number in map(str, numbers):
             if number not in confirmed:
-                self.connection.send(queue, number, headers={"receipt": number, "note": "a:b\\c ü"})
+                self.connection.send(queue, number, headers={"receipt": number, "note": note})
 
 
 file, version, first, second = sys.argv[1:]
 queue = "/queue/stomp-py-" + version
+note = "a:b ü" if version == "1.0" else "a:b\\c ü"  # stomp.py reads escapes in 1.0, but writes none
 confirmed: set[str] = set()
 received: dict[str, str] = {}
 
@@ -66,6 +67,6 @@ client = Client(version, second)
 client.send(range(COUNT))
 while len(received) < COUNT or len(confirmed) < COUNT:
     time.sleep(0.01)
-assert set(received.values()) == {"a:b\\c ü"}, received
+assert set(received.values()) == {note}, received
 client.connection.disconnect()
 print("ok")
