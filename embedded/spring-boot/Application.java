@@ -28,7 +28,10 @@ public class Application {
 
   @Bean
   QuorateBroker broker(@Value("${admin}") String admin, @Value("${http}") String http) {
-    return QuorateBroker.start(Map.of("admin.port", admin, "http.port", http));
+    // No message is traced, but the exporter has to find its relocated HTTP sender.
+    String collector = "http://127.0.0.1:" + http;
+    return QuorateBroker.start(
+        Map.of("admin.port", admin, "http.port", http, "otel.endpoint", collector));
   }
 
   @Bean
