@@ -80,7 +80,7 @@ final class StubbedStreamBroker {
                 case "queue" -> arguments.length == 1 || arguments[1].equals("s") ? STREAM : null;
                 case "exchange" -> arguments[1].equals("x") ? EXCHANGE : null;
                 case "route" -> List.of(STREAM.ref());
-                case "bindings" -> List.of();
+                case "bindings", "bindingsFrom" -> List.of();
                 case "settingsVersion" -> null; // so the settings are never read
                 default -> throw new AssertionError(method);
               });

@@ -12,7 +12,7 @@ import java.util.Locale;
 public final class MonitoringSettings {
   private static final SettingGroup GROUP = new SettingGroup();
 
-  static final Setting<String> EVENTS_VHOST =
+  public static final Setting<String> EVENTS_VHOST =
       GROUP.declare(
           "events.vhost",
           ValueTypes.text("a virtual host, or nothing", ".{0,255}"),
@@ -20,7 +20,7 @@ public final class MonitoringSettings {
           "Virtual host whose exchange amq.rabbitmq.event gets the events of this node. Set it on"
               + " every node.");
 
-  static final Setting<Integer> EVENTS_MAX_WAITING =
+  public static final Setting<Integer> EVENTS_MAX_WAITING =
       GROUP.declare(
           "events.max-waiting",
           ValueTypes.integer(1, 1_000_000, "events"),

@@ -7,6 +7,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.stream.Environment;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterOptions;
@@ -256,6 +257,37 @@ class EventsIT {
                     .build(),
                 HttpResponse.BodyHandlers.ofString());
     assertThat(reply.statusCode()).as("%s: %s", path, reply.body()).isLessThan(300);
+  }
+
+  @Test
+  void aClientOfTheStreamProtocolIsReported() throws Exception {
+    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    try (Connection connection = factory(here).newConnection()) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("s", true, false, false, Map.of("x-queue-type", "stream"));
+      String queue = channel.queueDeclare().getQueue();
+      channel.basicConsume(
+          queue,
+          true,
+          (tag, one) ->
+              seen.add(one.getEnvelope().getRoutingKey() + one.getProperties().getHeaders()),
+          tag -> {});
+      channel.queueBind(queue, "amq.rabbitmq.event", "#");
+
+      try (Environment streams =
+          Environment.builder().host(cluster.host(1)).port(here.amqp()).build()) {
+        streams.consumerBuilder().stream("s").messageHandler((context, message) -> {}).build();
+      }
+
+      for (String event :
+          List.of(
+              "connection.created.*protocol=stream.*",
+              "consumer.created.*stream.subid-.*",
+              "consumer.deleted.*queue=s\\b.*")) {
+        Await.until(
+            event, Duration.ofSeconds(60), () -> seen.stream().anyMatch(one -> one.matches(event)));
+      }
+    }
   }
 
   @Test

@@ -49,7 +49,7 @@ class BlockTest {
     assertThat(Message.getDescriptor().getFields())
         .as("MessageLayout stores all of these but the blind keys")
         .extracting(FieldDescriptor::getNumber)
-        .containsExactly(1, 2, 3, 4, 24, 25, 26, 27, 28, 29, 30);
+        .containsExactly(1, 2, 3, 4, 24, 25, 26, 27, 28, 29, 30, 125, 126);
   }
 
   @Test
@@ -87,6 +87,9 @@ class BlockTest {
             .setBody(bytes(random));
     if (random.nextBoolean()) {
       message.addAnnotations(Annotation.newBuilder().setName("x-a").setValue(bytes(random)));
+    }
+    if (random.nextBoolean()) {
+      message.setArrivalMs(random.nextLong()).setIsArrivalForced(random.nextBoolean());
     }
     return message.build();
   }
