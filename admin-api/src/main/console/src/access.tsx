@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { type Page, call, get, path, query, useFigures } from './api'
-import { count, plural } from './format'
+import { bytes, count, plural } from './format'
 import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from './parts'
 
 interface User {
@@ -21,6 +21,14 @@ interface Permission extends Rights {
   user: string
   vhost: string
 }
+
+interface Vhost {
+  name: string
+  max_bytes?: number
+  used_bytes?: number
+}
+
+const MIB = 1024 * 1024
 
 /** The longest page that a node sends. */
 const MAX_USERS = 500
@@ -86,6 +94,28 @@ function PermissionEditor({ user, permissions, vhosts, onClose }: { user: string
   )
 }
 
+function QuotaEditor({ vhost, onClose }: { vhost: Vhost; onClose: () => void }) {
+  const [quota, setQuota] = useState(vhost.max_bytes === undefined ? '' : String(vhost.max_bytes / MIB))
+  const save = async () => {
+    const address = 'vhost-limits/' + path(vhost.name, 'max-bytes')
+    const value = Math.round(Number(quota) * MIB)
+    if (!Number.isSafeInteger(value) || value < 0) {
+      throw new Error(`invalid quota: expected a number of MiB, got ${quota}`)
+    }
+    await (quota.trim() === '' ? call('DELETE', address) : call('PUT', address, { value }))
+    onClose()
+  }
+  return (
+    <Dialog title={`Quota of ${vhost.name}`} onClose={onClose}>
+      <Form action={save} submit="Save" onCancel={onClose}>
+        <Text label="Quota in MiB" value={quota} onValue={setQuota} hint="For all its queues and streams. Beyond it, publishers are refused. Empty: no quota." />
+      </Form>
+    </Dialog>
+  )
+}
+
+const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined ? 'none' : `${bytes(used_bytes ?? 0)} of ${bytes(max_bytes)}`)
+
 function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void }) {
   const queues = useFigures<Page<unknown>>(`queues/${path(vhost)}?page=1&page_size=1&columns=name`).value
   return (
@@ -100,11 +130,12 @@ export function Access() {
   const [filter, setFilter] = useState('')
   const users = useFigures<Page<User>>('users' + query({ page: 1, page_size: MAX_USERS, name: filter }), 15_000, 'users')
   const permissions = useFigures<Permission[]>('permissions', 15_000)
-  const vhosts = useFigures<{ name: string }[]>('vhosts?columns=name', 15_000)
+  const vhosts = useFigures<Vhost[]>('vhosts?columns=name,max_bytes,used_bytes')
   const names = (vhosts.value ?? []).map((one) => one.name)
   const [edited, setEdited] = useState<User | 'new'>()
   const [granted, setGranted] = useState<{ user: string; vhosts: string[] }>()
   const [removed, setRemoved] = useState<{ user?: string; vhost?: string }>({})
+  const [limited, setLimited] = useState<Vhost>()
   const [vhost, setVhost] = useState('')
   const of = (user: string) => (permissions.value ?? []).filter((one) => one.user === user)
   const close = () => {
@@ -113,6 +144,7 @@ export function Access() {
     setRemoved({})
     users.refresh()
     permissions.refresh()
+    setLimited(undefined)
     vhosts.refresh()
   }
   const create = async () => {
@@ -158,14 +190,15 @@ export function Access() {
         ]}
       />
       <Section title="Virtual hosts">
-        <Table<string>
+        <Table<Vhost>
           label="Virtual hosts"
-          items={vhosts.value && names}
-          keyOf={(one) => one}
+          items={vhosts.value}
+          keyOf={(one) => one.name}
           empty="None."
           columns={[
-            { name: 'Name', cell: (one) => <a href={`#/queues?vhost=${encodeURIComponent(one)}`}>{one}</a> },
-            { name: '', cell: (one) => <button type="button" onClick={() => setRemoved({ vhost: one })}>Delete …<span class="hidden"> {one}</span></button> },
+            { name: 'Name', cell: (one) => <a href={`#/queues?vhost=${encodeURIComponent(one.name)}`}>{one.name}</a> },
+            { name: 'Quota', cell: (one) => <button type="button" class="link" onClick={() => setLimited(one)}>{quotaText(one)}<span class="hidden">: quota of {one.name}</span></button> },
+            { name: '', cell: (one) => <button type="button" onClick={() => setRemoved({ vhost: one.name })}>Delete …<span class="hidden"> {one.name}</span></button> },
           ]}
         />
         <div class="inline">
@@ -181,6 +214,7 @@ export function Access() {
           Its connections are closed.
         </Question>
       )}
+      {limited && <QuotaEditor vhost={limited} onClose={close} />}
       {removed.vhost !== undefined && <VhostDeletion vhost={removed.vhost} onClose={close} />}
     </>
   )

@@ -390,6 +390,10 @@ final class PublisherLink extends Link {
   }
 
   private EndpointError refusal(List<QueueRef> queues) {
+    String ofQuota = publishing.quotaRefusal(queues);
+    if (ofQuota != null) {
+      return EndpointError.of(Condition.RESOURCE_LIMIT_EXCEEDED, ofQuota);
+    }
     var queue = queues.size() == 1 ? broker.catalog().queue(queues.get(0).id()) : null;
     return queue == null
         ? EndpointError.of(Condition.RESOURCE_LIMIT_EXCEEDED, Outcome.WHY_REJECTED)

@@ -319,6 +319,8 @@ class NodeTest {
       new CommandCalls(node).succeed("stream set-offset log slow first");
       new CommandCalls(node).succeed("bridge set s src-uri=amqp:// src-queue=in dest-uri=amqp://");
       metricsWith("quorate_bridge_idle_seconds{");
+      new CommandCalls(node).succeed("vhost set / --limit max-bytes=1000000");
+      metricsWith("quorate_vhost_max_bytes{vhost=\"/\"} 1000000.0");
       String lag = "quorate_stream_consumer_lag{consumer=\"slow\",queue=\"log\",vhost=\"/\"} 1.0";
       assertThat(undocumented(metricsWith(lag))).isEmpty();
 

@@ -53,6 +53,9 @@ class SameRulesTest {
           new Rule("headers: producer", ALL, Case::numberCountsOnceAndIsHidden),
           new Rule("headers: of the application", ALL, Case::ownHeadersPass),
           new Rule("headers: delay", ALL, Case::delayedMessageIsOvertaken),
+          new Rule("headers: deduplication", ALL, Case::keyCountsOnce),
+          new Rule("headers: cancellation", ALL, Case::delayedMessageIsCancelled),
+          new Rule("limits: quota", ALL, Case::quotaRefuses),
           new Rule("pause", PROTOCOLS, Case::pausedQueueDeliversAfterItsResume),
           new Rule("stream: filter value and transformation", ALL, Case::streamTakesAnyMessage),
           new Rule("transformation: of any publisher", ALL, Case::anyMessageIsTransformed),
@@ -229,6 +232,33 @@ class SameRulesTest {
       assertThat(first.getBody()).asString(UTF_8).isEqualTo("soon");
       assertThat(first.getProps().getHeaders().get("x-delay")).hasToString("-1");
       assertQueueHas();
+    }
+
+    void keyCountsOnce() throws Exception {
+      declare(Map.of("x-message-deduplication", true));
+      way.publish(guest, TOPIC, key, "once", Map.of("x-deduplication-header", 7L));
+      way.publish(guest, TOPIC, key, "twice", Map.of("x-deduplication-header", "7"));
+      Way.AMQP_0_9_1.publish(guest, TOPIC, key, "thrice", Map.of("x-deduplication-header", 7));
+      assertQueueHas("once");
+    }
+
+    void delayedMessageIsCancelled() throws Exception {
+      declare(Map.of());
+      way.publish(guest, TOPIC, key, "never", Map.of("x-delay", 3_600_000L, "x-delay-key", "k"));
+      way.publish(guest, TOPIC, key, "cancellation", Map.of("x-cancel-delayed", "k"));
+      channel.queueDelete(Way.queue(key), false, true); // only if it is empty
+    }
+
+    void quotaRefuses() throws Exception {
+      declare(Map.of());
+      put("stored");
+      guest.http("PUT", "vhost-limits/%2F/max-bytes", Map.of("value", 1));
+      try {
+        assertRefused(() -> publish("guest", key, "no"), "");
+        assertThat(way.receive(guest, key)).contains("stored");
+      } finally {
+        guest.http("DELETE", "vhost-limits/%2F/max-bytes", Map.of());
+      }
     }
 
     void streamTakesAnyMessage() throws Exception {

@@ -3,6 +3,8 @@ package io.quorate.admin.cli;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import io.quorate.admin.v1.CancelDelayedMessagesRequest;
+import io.quorate.admin.v1.CancelDelayedMessagesResponse;
 import io.quorate.admin.v1.GetMessagesRequest;
 import io.quorate.admin.v1.GetMessagesResponse;
 import io.quorate.admin.v1.GetTransformedMessageRequest;
@@ -304,6 +306,46 @@ final class MessageCommand extends CommandGroup {
           MessageText.print(List.of(reply.getMessage()), out);
           out.printf("%ntransformed in %d µs%n", (reply.getNanoseconds() + 999) / 1_000);
         });
+  }
+
+  @Command(
+      name = "cancel",
+      description = {
+        "Remove the delayed messages of a queue that have a key.",
+        "It is an error if there is none: the message may be due already."
+      },
+      footer = "  quorate message cancel reminders order-17")
+  void cancel(
+      @Parameters(index = "0", paramLabel = "QUEUE", description = "Name of the queue.")
+          String queue,
+      @Parameters(index = "1", paramLabel = "KEY", description = "Value of the header x-delay-key.")
+          String key,
+      @Mixin VhostOption vhost) {
+    CancelDelayedMessagesRequest request =
+        CancelDelayedMessagesRequest.newBuilder()
+            .setVhost(vhost.name)
+            .setQueue(queue)
+            .setKey(key)
+            .build();
+    CancelDelayedMessagesResponse reply;
+    try (AdminClient client = root.connect()) {
+      // finds a node that replies: a second cancellation would find nothing
+      client.call(
+          MessageServiceGrpc.getPeekMessagesMethod(),
+          PeekMessagesRequest.newBuilder()
+              .setVhost(vhost.name)
+              .setQueue(queue)
+              .setMaxMessages(1)
+              .setMaxBodyBytes(0)
+              .build());
+      reply = client.callOnce(MessageServiceGrpc.getCancelDelayedMessagesMethod(), request);
+    }
+    if (!reply.getCancelled()) {
+      throw AdminException.failed(
+          "nothing is cancelled: expected a delayed message with key '%s' in queue '%s'"
+              .formatted(key, queue));
+    }
+    root.printLine(reply, "cancelled");
   }
 
   private String read(Steps steps, String vhost, AdminClient client) {

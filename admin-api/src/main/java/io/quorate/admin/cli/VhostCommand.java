@@ -33,6 +33,9 @@ final class VhostCommand extends CommandGroup {
                 "QUEUE TYPE",
                 one -> one.getDefaultQueueType().isEmpty() ? "classic" : one.getDefaultQueueType())
             .left("LIMITS", one -> UserCommand.limits(one.getLimitsMap()));
+    if (reply.getVhostsList().stream().anyMatch(Vhost::hasUsedBytes)) {
+      table.left("USED BYTES", one -> one.hasUsedBytes() ? Long.toString(one.getUsedBytes()) : "");
+    }
     root.print(reply, table::print);
   }
 
@@ -48,7 +51,7 @@ final class VhostCommand extends CommandGroup {
       @Option(
               names = "--limit",
               paramLabel = "NAME=NUMBER",
-              description = "max-queues or max-connections; -1 removes the limit.")
+              description = "max-queues, max-connections or max-bytes; -1 removes the limit.")
           Map<String, Long> limits,
       @Option(names = "--description", paramLabel = "TEXT", description = "For users.")
           @Nullable String text,

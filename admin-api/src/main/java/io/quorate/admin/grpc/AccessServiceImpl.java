@@ -282,7 +282,11 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
   }
 
   private Vhost toMessage(VhostDefinition vhost) {
-    return Vhost.newBuilder()
+    Vhost.Builder message = Vhost.newBuilder();
+    if (vhost.limits().containsKey(VhostDefinition.MAX_BYTES)) {
+      message.setUsedBytes(broker.vhostBytes().used(vhost.name()));
+    }
+    return message
         .setName(vhost.name())
         .putAllLimits(new TreeMap<>(vhost.limits()))
         .setDescription(vhost.description())

@@ -62,6 +62,7 @@ final class Authorization implements ServerInterceptor {
           Map.entry("MessageService/PeekMessages", Right.MANAGEMENT),
           Map.entry("MessageService/PublishMessage", Right.MANAGEMENT),
           Map.entry("MessageService/GetMessages", Right.MANAGEMENT),
+          Map.entry("MessageService/CancelDelayedMessages", Right.MANAGEMENT),
           Map.entry("MessageService/RepairMessages", Right.MANAGEMENT),
           Map.entry("MessageService/GetTransformedMessage", Right.MANAGEMENT),
           Map.entry("ExchangeService/ListExchanges", Right.MANAGEMENT),

@@ -7,6 +7,8 @@ import io.quorate.admin.Structs;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.CancelDelayedMessagesRequest;
+import io.quorate.admin.v1.CancelDelayedMessagesResponse;
 import io.quorate.admin.v1.GetMessagesRequest;
 import io.quorate.admin.v1.GetMessagesResponse;
 import io.quorate.admin.v1.GetTransformedMessageRequest;
@@ -150,6 +152,22 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
                                   .map(one -> toMessage(one, one.getMessage().getBody().size()))
                                   .toList())
                           .build());
+        });
+  }
+
+  @Override
+  public void cancelDelayedMessages(
+      CancelDelayedMessagesRequest request,
+      StreamObserver<CancelDelayedMessagesResponse> observer) {
+    replies.replyWith(
+        observer,
+        call -> {
+          requireQueue(request.getQueue());
+          String vhost = Replies.vhost(request.getVhost());
+          return messages
+              .cancelDelayed(call.asClient(vhost), vhost, request.getQueue(), request.getKey())
+              .thenApply(
+                  found -> CancelDelayedMessagesResponse.newBuilder().setCancelled(found).build());
         });
   }
 

@@ -71,6 +71,8 @@ record MessageResource(Services services) implements Routes.Resource {
   record TransformedMessageView(
       @Json.Inline Payload payload, Map<String, Object> properties, long nanoseconds) {}
 
+  record CancelledView(boolean cancelled) {}
+
   record RoutedView(boolean routed) {}
 
   private static final int MAX_PAGE = 500;
@@ -88,6 +90,13 @@ record MessageResource(Services services) implements Routes.Resource {
         .query("position integer", "backwards boolean", "count integer", "body_bytes integer")
         .query("from string")
         .oneLater(MessagesView.class, this::peek);
+    routes
+        .post(
+            "/quorate/v1/queues/:vhost/:queue/cancel-delayed",
+            MANAGEMENT,
+            "removes the delayed messages whose header x-delay-key has a value")
+        .body("key string")
+        .oneLater(CancelledView.class, this::cancelDelayed);
     routes
         .post(
             "/quorate/v1/transform",
@@ -131,6 +140,13 @@ record MessageResource(Services services) implements Routes.Resource {
                 new MessagesView(
                     page.messages().stream().map(this::describe).toList(),
                     page.next() == 0 ? null : page.next()));
+  }
+
+  private CompletableFuture<CancelledView> cancelDelayed(Call call) {
+    return services
+        .messages()
+        .cancelDelayed(call.user(), call.vhost(), call.path("queue"), call.body().text("key"))
+        .thenApply(CancelledView::new);
   }
 
   private static long number(Call call, String name, long missing) {

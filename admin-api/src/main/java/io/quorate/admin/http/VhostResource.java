@@ -28,7 +28,10 @@ record VhostResource(Services services) implements Routes.Resource {
       Metadata metadata,
       boolean tracing,
       Map<String, String> clusterState,
+      @Json.Inline @Nullable Quota quota,
       @Json.Inline @Nullable VhostFigures figures) {}
+
+  record Quota(long maxBytes, long usedBytes) {}
 
   record Metadata(
       String description,
@@ -104,6 +107,7 @@ record VhostResource(Services services) implements Routes.Resource {
     }
     Metadata metadata =
         new Metadata(vhost.description(), vhost.tags(), type, vhost.isProtected() ? true : null);
+    Long quota = vhost.limits().get(VhostDefinition.MAX_BYTES);
     return new VhostView(
         vhost.name(),
         vhost.description(),
@@ -113,6 +117,7 @@ record VhostResource(Services services) implements Routes.Resource {
         metadata,
         false,
         states,
+        quota == null ? null : new Quota(quota, services.broker().vhostBytes().used(vhost.name())),
         figures);
   }
 

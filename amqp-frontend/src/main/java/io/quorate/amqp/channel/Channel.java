@@ -66,7 +66,7 @@ public final class Channel implements ChannelEndpoint {
     this.transaction = new Transaction(connection.flowControl());
     this.consumers = new Consumers(connection, output, methods, acks, transaction);
     DirectReplyTo directReplyTo = new DirectReplyTo(connection, methods, consumers);
-    this.publisher = new Publisher(connection, output, methods, transaction, directReplyTo);
+    this.publisher = new Publisher(connection, output, methods, acks, transaction, directReplyTo);
     this.dispatcher =
         new MethodDispatcher(
             connection, number, methods, acks, transaction, consumers, directReplyTo, publisher);

@@ -12,6 +12,7 @@ import io.quorate.amqp.protocol.method.ExchangeUnbind;
 import io.quorate.amqp.protocol.method.ExchangeUnbindOk;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.access.VhostOperations;
@@ -24,7 +25,14 @@ final class ExchangeMethods {
 
   /** The arguments of {@code exchange.declare} that have a meaning. */
   static final Set<String> ARGUMENTS =
-      Set.of("alternate-exchange", "hash-header", "hash-property", "x-delayed-type");
+      Set.of(
+          "alternate-exchange",
+          "hash-header",
+          "hash-property",
+          "x-delayed-type",
+          KeyHeaders.CACHE_SIZE,
+          KeyHeaders.CACHE_TTL,
+          KeyHeaders.DEDUPLICATION);
 
   private final Connection connection;
   private final MethodQueue methods;

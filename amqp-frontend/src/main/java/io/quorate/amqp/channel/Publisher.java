@@ -9,6 +9,7 @@ import io.quorate.amqp.protocol.method.BasicAck;
 import io.quorate.amqp.protocol.method.BasicNack;
 import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.amqp.protocol.method.BasicReturn;
+import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
@@ -22,6 +23,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,7 @@ final class Publisher {
   private final InboundFlowControl flowControl;
   private final ChannelOutput output;
   private final MethodQueue methods;
+  private final AckSender acks;
   private final Transaction transaction;
   private final Supplier<@Nullable String> replyQueue;
   private final ContentAssembler assembler;
@@ -54,6 +57,7 @@ final class Publisher {
       Connection connection,
       ChannelOutput output,
       MethodQueue methods,
+      AckSender acks,
       Transaction transaction,
       DirectReplyTo directReplyTo) {
     FrontendContext context = connection.context();
@@ -62,6 +66,7 @@ final class Publisher {
     this.flowControl = connection.flowControl();
     this.output = output;
     this.methods = methods;
+    this.acks = acks;
     this.transaction = transaction;
     this.replyQueue = directReplyTo::queueName;
     this.assembler = new ContentAssembler(flowControl::addUnfinishedBytes);
@@ -138,9 +143,12 @@ final class Publisher {
       flowControl.onPublishAnswered(sizeBytes);
       transaction.hold(new Transaction.HeldMessage(message, options, mandatory, sizeBytes, queues));
     } else {
+      if (options.keys() != null) {
+        acks.flush(false); // it is no duplicate of a message that the client has just acked
+      }
       ConfirmTracker tracker = confirms;
       long sequence = tracker == null ? 0 : tracker.begin();
-      InFlight answer = new InFlight(message, mandatory, sizeBytes, sequence);
+      InFlight answer = new InFlight(message, queues, mandatory, sizeBytes, sequence);
       publishing.send(message, options, queues, sequence > 0, answer);
     }
   }
@@ -174,14 +182,17 @@ final class Publisher {
 
   private final class InFlight extends Publishing.InFlight {
     private final Message message;
+    private final List<QueueRef> queues;
     private final boolean mandatory;
     private final long sizeBytes;
     // 0: the client wants no confirm
     private final long sequence;
 
-    InFlight(Message message, boolean mandatory, long sizeBytes, long sequence) {
+    InFlight(
+        Message message, List<QueueRef> queues, boolean mandatory, long sizeBytes, long sequence) {
       super(Publisher.this.publishing);
       this.message = message;
+      this.queues = queues;
       this.mandatory = mandatory;
       this.sizeBytes = sizeBytes;
       this.sequence = sequence;
@@ -206,9 +217,26 @@ final class Publisher {
         returnOrDrop(message, mandatory);
       } else if (result == Outcome.REJECTED && sequence == 0) {
         metrics.dropped(DropReason.QUEUE_REFUSED);
+        failIfOverQuota();
       }
       // Without a return the client would not notice a deleted queue: a nack lets it publish again.
       complete(result == Outcome.ACCEPTED || (result == Outcome.UNROUTED && mandatory));
+    }
+
+    /** Unlike a length limit, a quota is not the application's choice: it has to learn of it. */
+    private void failIfOverQuota() {
+      String refusal = isClosed ? null : publishing.quotaRefusal(queues);
+      if (refusal != null) {
+        BasicPublish publish =
+            new BasicPublish(message.getExchange(), message.getRoutingKey(), mandatory, false);
+        methods.submit(
+            publish,
+            0,
+            () -> {
+              throw new RefusedException(RefusedException.Reason.PRECONDITION_FAILED, refusal);
+            });
+        output.requestFlush();
+      }
     }
 
     void complete(boolean isAccepted) {

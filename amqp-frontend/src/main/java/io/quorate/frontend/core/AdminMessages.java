@@ -17,6 +17,7 @@ import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
@@ -197,6 +198,34 @@ public final class AdminMessages implements Messages {
                     + e.getMessage());
           }
         });
+  }
+
+  @Override
+  public CompletableFuture<Boolean> cancelDelayed(
+      UserDefinition user, String vhost, String queue, String key) {
+    return refusing(() -> find(user, vhost, queue).thenCompose(found -> cancelDelayed(found, key)));
+  }
+
+  private CompletableFuture<Boolean> cancelDelayed(QueueDefinition queue, String key) {
+    PublishOptions options =
+        PublishOptions.NONE.withKeys(KeyHeaders.cancellation(broker.catalog(), key));
+    // A publish waits for a leader without a limit, and would take effect long after its caller has
+    // gone.
+    return broker
+        .stats(queue.ref())
+        .thenCompose(
+            hasLeader ->
+                await(
+                    done ->
+                        broker.publish(
+                            Message.getDefaultInstance(), options, List.of(queue.ref()), done)))
+        .thenApply(
+            outcome -> {
+              if (outcome == Outcome.REJECTED) {
+                throw new RefusedException(Reason.PRECONDITION_FAILED, Outcome.WHY_REJECTED);
+              }
+              return outcome == Outcome.ACCEPTED;
+            });
   }
 
   // ---- get and peek

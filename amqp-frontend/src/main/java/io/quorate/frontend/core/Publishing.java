@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.Access;
@@ -107,6 +108,7 @@ public final class Publishing {
     private final long startNanos;
     private boolean isConfirmable;
     private @Nullable Completion span;
+    private boolean isCancellation;
     private volatile Outcome outcome = Outcome.UNKNOWN;
 
     protected InFlight(Publishing publishing) {
@@ -161,6 +163,9 @@ public final class Publishing {
       publishing.countAnswer(startNanos);
       if (outcome == Outcome.UNKNOWN) {
         publishing.endpoint.shutDown();
+      } else if (outcome == Outcome.UNROUTED && isCancellation) {
+        count(outcome);
+        onUnroutable(); // it has found nothing, and a nack would make its publisher repeat it
       } else {
         count(outcome);
         onAnswered(outcome);
@@ -183,6 +188,7 @@ public final class Publishing {
     if (tracer != null) {
       answer.span = tracer.onPublish(user.vhost(), message, queues.size());
     }
+    answer.isCancellation = options.isCancellation();
     if (queues.isEmpty()) {
       answer.count(Outcome.UNROUTED);
       answer.onUnroutable();
@@ -195,6 +201,23 @@ public final class Publishing {
       broker.publish(stamped, options, queues, then);
     }
     flowControl.charge(message, queues);
+  }
+
+  /**
+   * What to tell a publisher whose message these queues have refused, if the quota of its virtual
+   * host explains that and no length limit does; else null.
+   */
+  public @Nullable String quotaRefusal(List<QueueRef> queues) {
+    Long quota = broker.vhostBytes().quotas().get(user.vhost());
+    return quota == null || queues.stream().anyMatch(this::refusesWhenFull)
+        ? null
+        : "vhost '%s' has no room for the message: its limit max-bytes is %d"
+            .formatted(user.vhost(), quota);
+  }
+
+  private boolean refusesWhenFull(QueueRef queue) {
+    QueueDefinition definition = broker.catalog().queue(queue.id());
+    return definition != null && broker.catalog().settings(definition).refusesWhenFull();
   }
 
   private void pauseIfBrokerIsFull() {

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
@@ -115,6 +116,16 @@ final class Router {
     PublishOptions options = message.options();
     if (options.delayMs() == 0 || !delaysEverywhere) {
       options = options.withDelay(delayAtExchange(message));
+    }
+    if (!message.headers().isEmpty()) {
+      options =
+          options.withKeys(
+              KeyHeaders.readPublished(
+                  broker.catalog(),
+                  vhost,
+                  message.routingExchange(),
+                  message.routingKeys(),
+                  message));
     }
     return readsNumbers || PublishHeaders.isOfTransit(options) ? options : options.withoutNumber();
   }

@@ -4,6 +4,7 @@ import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.message.StreamEntries;
+import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.PublishOptions;
 import java.util.Set;
 
@@ -34,6 +35,10 @@ public final class KnownArguments {
         PublishHeaders.EPOCH,
         PublishHeaders.SEQUENCE_FLOOR,
         PublishOptions.GROUP,
+        KeyHeaders.DEDUPLICATION,
+        KeyHeaders.CACHE_TTL,
+        KeyHeaders.DELAY_KEY,
+        KeyHeaders.CANCEL,
         QueueTransformation.ERROR,
         "expiration",
         "user-id",

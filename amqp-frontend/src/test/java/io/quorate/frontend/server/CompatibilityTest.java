@@ -164,6 +164,14 @@ class CompatibilityTest {
           entry("x-delivery-limit", INTEGERS, Arrays.asList("1", true, 1.0, null, List.of())),
           entry("x-single-active-consumer", List.of(true, false), Arrays.asList(1, "true", null)),
           entry("x-message-groups", List.of(true, false), Arrays.asList(1, "true", null)),
+          entry(
+              "x-max-delivery-rate",
+              List.of(1, 1L, 0.5, "0.5", "10/m"),
+              Arrays.asList(0, -1, Double.NaN, "0/s", "10/d", true, null)),
+          entry("x-message-deduplication", List.of(true, false), Arrays.asList(1, "true", null)),
+          entry("x-deduplication-header", List.of("some"), NO_NAMES),
+          entry("x-cache-size", ONES, Arrays.asList(0, 1_000_001, "1", 1.0, null)),
+          entry("x-cache-ttl", ONES, NO_SIZES),
           entry("x-last-value", List.of(true, false), Arrays.asList(1, "true", null)),
           entry("x-transform", List.of("remove body.a"), Arrays.asList("remove it", "", 1, null)));
 
@@ -190,6 +198,9 @@ class CompatibilityTest {
   private static final Map<String, Values> EXCHANGE_ARGUMENTS =
       Map.of(
           "alternate-exchange", new Values(List.of("some"), Arrays.asList(1, true, List.of())),
+          "x-deduplication-header", new Values(List.of("some"), NO_NAMES),
+          "x-cache-size", new Values(List.of(1, "1"), Arrays.asList(0, 1_000_001, "many", null)),
+          "x-cache-ttl", new Values(List.of(1L, "1"), Arrays.asList(-1, 1.0, true, null)),
           "hash-header", new Values(List.of("some"), Arrays.asList(1, true, List.of())),
           "x-delayed-type",
               new Values(List.of("direct", "topic"), Arrays.asList(1, true, "heap", null)),
@@ -245,7 +256,9 @@ class CompatibilityTest {
           String type =
               name.startsWith("hash-")
                   ? "x-consistent-hash"
-                  : name.startsWith("x-delayed") ? "x-delayed-message" : "direct";
+                  : name.startsWith("x-delayed")
+                      ? "x-delayed-message"
+                      : name.startsWith("x-") ? "x-message-deduplication" : "direct";
           client.send(
               1,
               new ExchangeDeclare(

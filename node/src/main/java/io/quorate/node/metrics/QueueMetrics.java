@@ -62,6 +62,7 @@ public final class QueueMetrics implements AutoCloseable {
   private final List<Figure> figures = new ArrayList<>();
   private final MultiGauge dropped;
   private final StreamMetrics streams;
+  private final QuotaMetrics quotas;
   private final QueueTimeMetrics times = new QueueTimeMetrics();
 
   /** By the name of the reason. */
@@ -109,6 +110,7 @@ public final class QueueMetrics implements AutoCloseable {
     this.registry = registry;
     this.limit = limit;
     this.streams = new StreamMetrics(broker, registry, limit);
+    this.quotas = new QuotaMetrics(broker.vhostBytes(), registry);
     add("ready", "Messages that wait for a consumer", false, QueueStats::ready);
     add("unacked", "Messages that are delivered, not yet acknowledged", false, QueueStats::unacked);
     add("consumers", "Consumers", false, QueueStats::consumers);
@@ -172,6 +174,7 @@ public final class QueueMetrics implements AutoCloseable {
     synchronized (registry) {
       figures.forEach(figure -> fill(figure, longest));
       fillDropped(longest);
+      quotas.fill();
       times.report(longest);
     }
     reported = new HashMap<>();

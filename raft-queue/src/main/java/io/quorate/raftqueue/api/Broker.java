@@ -47,6 +47,11 @@ public interface Broker {
   /** Sets who learns of the changes that this node requests, and of its alarms. */
   default void observe(BrokerObserver observer) {}
 
+  /** The quotas of virtual hosts, and how much of them is used. */
+  default VhostBytes vhostBytes() {
+    return new VhostBytes();
+  }
+
   // ---- the catalog
 
   /** This node's copy of the catalog. */

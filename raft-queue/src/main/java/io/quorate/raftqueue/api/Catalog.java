@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,11 @@ public interface Catalog {
 
   /** Another object whenever {@link #settings} may have changed. Cheap enough for each message. */
   Object settingsVersion();
+
+  /** The headers that queues and exchanges have chosen as their keys. Cheap. */
+  default Set<String> deduplicationHeaders(String vhost) {
+    return Set.of();
+  }
 
   /** The policies of all virtual hosts, in the order in which they are tried. */
   List<PolicyDefinition> policies();

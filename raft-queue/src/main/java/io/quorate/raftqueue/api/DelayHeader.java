@@ -2,7 +2,6 @@ package io.quorate.raftqueue.api;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -42,42 +41,11 @@ public final class DelayHeader {
     if (first == null || isDelaying(first)) {
       return first != null;
     }
-    Probe probe = new Probe(message);
-    catalog.route(vhost, exchange, keys, probe);
-    return probe.isDelayed;
+    return RouteProbe.after(catalog, first, keys, message).stream()
+        .anyMatch(DelayHeader::isDelaying);
   }
 
   private static boolean isDelaying(ExchangeDefinition exchange) {
     return exchange.type().equals(EXCHANGE_TYPE);
-  }
-
-  /** Takes the route of a message, and notes a delaying exchange. */
-  private static final class Probe implements RoutedMessage {
-    private final RoutedMessage message;
-    boolean isDelayed;
-
-    Probe(RoutedMessage message) {
-      this.message = message;
-    }
-
-    @Override
-    public Map<String, Object> headers() {
-      return message.headers();
-    }
-
-    @Override
-    public @Nullable String publishedKey() {
-      return message.publishedKey();
-    }
-
-    @Override
-    public @Nullable Object property(String name) {
-      return message.property(name);
-    }
-
-    @Override
-    public void onForwarded(ExchangeDefinition to) {
-      isDelayed |= isDelaying(to);
-    }
   }
 }

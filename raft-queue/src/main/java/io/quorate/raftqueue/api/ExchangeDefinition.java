@@ -19,7 +19,12 @@ public record ExchangeDefinition(
 
   /** Whether it compares routing keys with patterns, at once or after a delay. */
   public boolean isTopic() {
-    return type.equals("topic")
-        || (type.equals("x-delayed-message") && "topic".equals(arguments.get("x-delayed-type")));
+    return routesAs("topic");
+  }
+
+  /** Whether it has a type, or routes as that type after a delay. */
+  boolean routesAs(String other) {
+    return type.equals(other)
+        || (type.equals("x-delayed-message") && other.equals(arguments.get("x-delayed-type")));
   }
 }

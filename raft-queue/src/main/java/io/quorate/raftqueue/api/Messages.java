@@ -78,6 +78,10 @@ public interface Messages {
       Release release,
       BooleanSupplier isAwaited);
 
+  /** Removes the delayed messages of a queue that have a key; false if there is none. */
+  CompletableFuture<Boolean> cancelDelayed(
+      UserDefinition user, String vhost, String queue, String key);
+
   /** As {@link Broker#peek}. Also reads streams: a position is then the offset plus one. */
   CompletableFuture<PeekResult> peek(
       UserDefinition user, String vhost, String queue, PeekOptions options);

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api;
 
+import io.quorate.message.v1.MessageKeys;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param priority -1 without one
  * @param number null unless the producer numbers its messages
  * @param group a hash of the message's group; 0 without one
+ * @param keys null without any; see {@link KeyHeaders}
  */
 public record PublishOptions(
-    long ttlMs, long delayMs, int priority, @Nullable Number number, long group) {
+    long ttlMs,
+    long delayMs,
+    int priority,
+    @Nullable Number number,
+    long group,
+    @Nullable MessageKeys keys) {
 
   public static final PublishOptions NONE =
       new PublishOptions(QueueSettings.UNLIMITED, 0, -1, null, 0);
@@ -22,12 +29,31 @@ public record PublishOptions(
   /** The header that names the group of a message. */
   public static final String GROUP = "x-group";
 
+  /** Without keys. */
+  public PublishOptions(
+      long ttlMs, long delayMs, int priority, @Nullable Number number, long group) {
+    this(ttlMs, delayMs, priority, number, group, null);
+  }
+
+  public PublishOptions withKeys(@Nullable MessageKeys others) {
+    return others == null
+        ? this
+        : new PublishOptions(ttlMs, delayMs, priority, number, group, others);
+  }
+
+  /** Whether the message cancels delayed ones. Its outcome is UNROUTED if it finds none. */
+  public boolean isCancellation() {
+    return keys != null && keys.getCancelledKey() != 0;
+  }
+
   public PublishOptions withDelay(long millis) {
-    return millis == delayMs ? this : new PublishOptions(ttlMs, millis, priority, number, group);
+    return millis == delayMs
+        ? this
+        : new PublishOptions(ttlMs, millis, priority, number, group, keys);
   }
 
   public PublishOptions withoutNumber() {
-    return number == null ? this : new PublishOptions(ttlMs, delayMs, priority, null, group);
+    return number == null ? this : new PublishOptions(ttlMs, delayMs, priority, null, group, keys);
   }
 
   /** The hash of a group: different groups have different ones, but for one pair in 2^64. */

@@ -5,6 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,7 @@ public enum QueueArgument {
       Use.LIMIT,
       Merge.ARGUMENT_IF_CLASSIC),
   DELIVERY_LIMIT("delivery-limit", Values.INTEGER, Use.LIMIT, Merge.LOWEST),
+  MAX_DELIVERY_RATE("max-delivery-rate", Values.RATE, Use.LIMIT, Merge.LOWEST_RATE),
   RETRY_MIN("delayed-retry-min", millis(1), Use.LIMIT, Merge.LOWEST),
   RETRY_MAX("delayed-retry-max", millis(1), Use.LIMIT, Merge.LOWEST),
   RETRY_TYPE(
@@ -52,6 +55,11 @@ public enum QueueArgument {
   SINGLE_ACTIVE_CONSUMER("single-active-consumer", Values.BOOLEAN, Use.FIXED_SETTING),
   MESSAGE_GROUPS("message-groups", Values.BOOLEAN, Use.FIXED_SETTING),
   LAST_VALUE("last-value", Values.BOOLEAN, Use.FIXED_SETTING),
+  DEDUPLICATION("message-deduplication", Values.BOOLEAN, Use.SETTING),
+  DEDUPLICATION_HEADER("deduplication-header", Values.STRING, Use.FIXED_SETTING),
+  CACHE_SIZE("cache-size", range(1, KeyHeaders.MAX_KEYS), Use.LIMIT, Merge.LOWEST_ABOVE_0),
+  CACHE_TTL("cache-ttl", millis(1), Use.LIMIT, Merge.LOWEST_ABOVE_0),
+
   MODE("queue-mode", oneOf("default", "lazy"), Use.PROPERTY),
   VERSION("queue-version", oneOf(1L, 2L), Use.PROPERTY),
   MAX_IN_MEMORY_LENGTH("max-in-memory-length", atLeast(0), Use.PROPERTY),
@@ -91,6 +99,8 @@ public enum QueueArgument {
     LOWEST_ABOVE_0,
     /** The shortest {@link StreamAge}. */
     LOWEST_AGE,
+    /** The lowest {@link #millionthsPerSecond}. */
+    LOWEST_RATE,
     ARGUMENT,
     POLICY,
     /** The argument for a classic queue, else the policy. */
@@ -108,13 +118,23 @@ public enum QueueArgument {
     static final Values STRING = new Values(String.class, 0, 0, List.of(), "a string");
     public static final Values AGE =
         new Values(String.class, 0, Long.MAX_VALUE, List.of(), StreamAge.EXPECTED);
+    public static final Values RATE =
+        new Values(
+            Object.class,
+            0,
+            Long.MAX_VALUE,
+            List.of(),
+            "a number above 0 of messages a second, or a text such as '10/s', '10/m' or '10/h'");
     static final Values BOOLEAN = new Values(Boolean.class, 0, 0, List.of(), "a boolean");
     static final Values INTEGER =
         new Values(Number.class, Long.MIN_VALUE, Long.MAX_VALUE, List.of(), "an integer");
   }
 
   /** Ten years. */
-  private static final long MAX_MILLIS = 315_360_000_000L;
+  static final long MAX_MILLIS = 315_360_000_000L;
+
+  private static final Pattern RATE =
+      Pattern.compile("([0-9]{1,15}(?:\\.[0-9]{1,15})?)(/s|/m|/h|)");
 
   private static final Map<String, QueueArgument> BY_LABEL =
       Arrays.stream(values()).collect(Collectors.toMap(QueueArgument::label, row -> row));
@@ -160,7 +180,7 @@ public enum QueueArgument {
 
   /** Whether the key of a policy can remove messages or a queue while no client uses the queue. */
   public static boolean canActOnIdleQueue(String policyKey) {
-    return Stream.of(EXPIRES, MAX_LENGTH, MAX_LENGTH_BYTES, MAX_AGE)
+    return Stream.of(EXPIRES, MAX_LENGTH, MAX_LENGTH_BYTES, MAX_AGE, CACHE_SIZE)
         .anyMatch(row -> row.policyKey().equals(policyKey));
   }
 
@@ -215,9 +235,19 @@ public enum QueueArgument {
   public boolean isCompared(QueueType type) {
     return switch (this) {
       case CONSUMER_TIMEOUT -> false;
+      // Programs for release 0.1.0 or RabbitMQ's plugin can differ in them.
+      case DEDUPLICATION, DEDUPLICATION_HEADER, CACHE_SIZE, CACHE_TTL -> false;
       case MAX_IN_MEMORY_LENGTH, MAX_IN_MEMORY_BYTES -> type == QueueType.QUORUM;
       case MAX_PRIORITY, MODE, VERSION -> type == QueueType.CLASSIC;
       default -> use != Use.PLACEMENT && isOf(type);
+    };
+  }
+
+  /** Release 0.1.0 has stored it without a meaning, and has not compared it. */
+  public boolean wasIgnored() {
+    return switch (this) {
+      case MAX_DELIVERY_RATE, DEDUPLICATION, DEDUPLICATION_HEADER, CACHE_SIZE, CACHE_TTL -> true;
+      default -> false;
     };
   }
 
@@ -274,8 +304,22 @@ public enum QueueArgument {
     return limit > validValues.max() ? QueueSettings.UNLIMITED : limit;
   }
 
-  /** As in RabbitMQ, only a delivery limit can be a fraction. */
+  /** The messages that a value of {@link Values#RATE} allows; 0 if it is invalid. */
+  public static long millionthsPerSecond(@Nullable Object value) {
+    double rate = value instanceof Number number ? number.doubleValue() : 0;
+    Matcher text = RATE.matcher(value instanceof String string ? string : "");
+    if (text.matches()) {
+      int seconds = "/h".equals(text.group(2)) ? 3_600 : "/m".equals(text.group(2)) ? 60 : 1;
+      rate = Double.parseDouble(text.group(1)) / seconds;
+    }
+    return Math.max(0, Math.round(rate * 1e6));
+  }
+
+  /** Beside a rate, only a delivery limit can be a fraction, as in RabbitMQ. */
   private boolean isIgnored(@Nullable Object value) {
+    if (merge == Merge.LOWEST_RATE) {
+      return false;
+    }
     if (value instanceof Double || value instanceof Float) {
       return this != DELIVERY_LIMIT || !(((Number) value).doubleValue() >= 0); // also NaN
     }
@@ -286,6 +330,10 @@ public enum QueueArgument {
     if (merge == Merge.LOWEST_AGE) {
       long age = value instanceof String text ? StreamAge.parseMs(text) : StreamAge.INVALID;
       return age == StreamAge.INVALID ? QueueSettings.UNLIMITED : age;
+    }
+    if (merge == Merge.LOWEST_RATE) {
+      long rate = millionthsPerSecond(value);
+      return rate == 0 ? QueueSettings.UNLIMITED : rate;
     }
     long least = merge == Merge.LOWEST_ABOVE_0 ? 1 : 0;
     return value instanceof Number number && number.longValue() >= least

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * @param lastValue whether a message replaces the one before it with the same routing key
  * @param maxAgeMs how long a stream keeps a record
  * @param historyStream the stream that gets the acked messages of a queue; null: none
+ * @param deliveryIntervalNanos the time between two deliveries; 0 without a limit of their rate
+ * @param deduplicationHeader the header by which the queue knows duplicates; null: it does not
+ * @param cacheSize keys in the window of deduplication; 0 if it is not set, as {@code cacheTtl}
  */
 public record QueueSettings(
     long messageTtl,
@@ -53,9 +57,15 @@ public record QueueSettings(
     @Nullable String transformation,
     boolean lastValue,
     long maxAgeMs,
-    @Nullable String historyStream) {
+    @Nullable String historyStream,
+    long deliveryIntervalNanos,
+    @Nullable String deduplicationHeader,
+    long cacheSize,
+    long cacheTtl) {
 
   public static final long UNLIMITED = Long.MAX_VALUE;
+
+  private static final long MILLION_SECONDS_NANOS = 1_000_000_000_000_000L;
 
   /** Without any limit. */
   public static final QueueSettings NONE = of(Map.of(), Map.of(), Map.of());
@@ -117,12 +127,24 @@ public record QueueSettings(
         text.apply(QueueArgument.TRANSFORMATION),
         Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE)),
         limit.applyAsLong(QueueArgument.MAX_AGE),
-        policy.get(PolicyDefinition.HISTORY_STREAM) instanceof String name ? name : null);
+        policy.get(PolicyDefinition.HISTORY_STREAM) instanceof String name ? name : null,
+        MILLION_SECONDS_NANOS / limit.applyAsLong(QueueArgument.MAX_DELIVERY_RATE),
+        Boolean.TRUE.equals(value.apply(QueueArgument.DEDUPLICATION))
+            ? Objects.requireNonNullElse(
+                text.apply(QueueArgument.DEDUPLICATION_HEADER), KeyHeaders.DEDUPLICATION)
+            : null,
+        // Release 0.1.0 has stored any value.
+        KeyHeaders.number(value.apply(QueueArgument.CACHE_SIZE), KeyHeaders.MAX_KEYS),
+        KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS));
   }
 
   /** How long a consumer may keep a message; {@code ownMs} is 0 unless it has a timeout itself. */
   public long timeoutOfConsumer(long ownMs) {
     return ownMs > 0 ? Math.min(ownMs, maxConsumerTimeout) : consumerTimeout;
+  }
+
+  public boolean refusesWhenFull() {
+    return limitsLength() && overflow != Overflow.DROP_HEAD;
   }
 
   public boolean limitsLength() {

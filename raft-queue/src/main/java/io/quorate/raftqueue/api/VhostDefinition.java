@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A virtual host.
  *
- * @param limits {@link #MAX_CONNECTIONS} and {@link #MAX_QUEUES}; none without an entry
+ * @param limits {@link #MAX_CONNECTIONS}, {@link #MAX_QUEUES} and {@link #MAX_BYTES}; none without
+ *     an entry
  * @param description for users; can be empty
  * @param tags for users
  * @param defaultQueueType {@code classic} or {@code quorum}: the type of new durable queues that
@@ -27,6 +28,9 @@ public record VhostDefinition(
 
   public static final String MAX_CONNECTIONS = "max-connections";
   public static final String MAX_QUEUES = "max-queues";
+
+  /** The quota for the messages of all its queues and streams; from level 2 on. */
+  public static final String MAX_BYTES = "max-bytes";
 
   /** The revision of a virtual host that must not exist. */
   public static final long NEW = 0;

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.Catalog.Effect;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.VhostDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -107,10 +108,16 @@ final class ChangeChecks {
       }
     }
     CatalogOperation operation = CatalogCodec.encode(change);
-    if (!hasVerdicts(state) && !Level1Rules.canRead(operation)) {
+    if (!hasVerdicts(state) && (!Level1Rules.canRead(operation) || setsQuota(change))) {
       throw Refusals.needsLevel2().toException();
     }
     return requireFit(operation);
+  }
+
+  /** Release 0.1.0 would store a quota, and its leaders would not keep it. */
+  private static boolean setsQuota(CatalogChange change) {
+    return change instanceof CatalogChange.PutVhost put
+        && put.vhost().limits().containsKey(VhostDefinition.MAX_BYTES);
   }
 
   private static <T extends MessageLite> T requireFit(T encoded) {

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.Consumer;
@@ -280,6 +281,12 @@ public final class LocalCatalog implements Catalog {
   @Override
   public Object settingsVersion() {
     return state.policies();
+  }
+
+  @Override
+  public Set<String> deduplicationHeaders(String vhost) {
+    Vhost host = state.vhosts().get(vhost);
+    return host == null ? Set.of() : host.routes().deduplicationHeaders();
   }
 
   @Override

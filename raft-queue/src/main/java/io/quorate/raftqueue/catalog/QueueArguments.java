@@ -97,7 +97,9 @@ public final class QueueArguments {
   static boolean isQueueProperty(String name, QueueType type, Verdict verdict) {
     QueueArgument row = QueueArgument.find(name);
     return row != null
-        && (verdict.isOfLevel1() ? row.use() != Use.PLACEMENT : row.isCompared(type));
+        && (verdict.isOfLevel1()
+            ? row.use() != Use.PLACEMENT && !row.wasIgnored()
+            : row.isCompared(type));
   }
 
   /** The arguments with the default queue type, if they have no type. */
@@ -229,6 +231,9 @@ public final class QueueArguments {
     }
     if (valid.equals(Values.AGE)) {
       return value instanceof String text && StreamAge.parseMs(text) != StreamAge.INVALID;
+    }
+    if (valid.equals(Values.RATE)) {
+      return QueueArgument.millionthsPerSecond(value) > 0;
     }
     if (valid.type() != Number.class) {
       return valid.type() == Object.class || valid.type().isInstance(value);

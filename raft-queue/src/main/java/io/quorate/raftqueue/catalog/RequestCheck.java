@@ -25,7 +25,11 @@ public final class RequestCheck {
   private static final Set<String> USER_LIMITS =
       new TreeSet<>(Set.of(UserDefinition.MAX_CONNECTIONS, UserDefinition.MAX_CHANNELS));
   private static final Set<String> VHOST_LIMITS =
-      new TreeSet<>(Set.of(VhostDefinition.MAX_CONNECTIONS, VhostDefinition.MAX_QUEUES));
+      new TreeSet<>(
+          Set.of(
+              VhostDefinition.MAX_CONNECTIONS,
+              VhostDefinition.MAX_QUEUES,
+              VhostDefinition.MAX_BYTES));
 
   private RequestCheck() {}
 

@@ -90,4 +90,11 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
   public void onLogFailed(Throwable cause) {
     member.fail(cause);
   }
+
+  /** Idle leaders have to count a virtual host that has got a quota, for the other shards. */
+  void onAccessChanged() {
+    if (member.usage.vhostBytes().setQuotas(member.catalog.vhosts())) {
+      member.replicas.forEach(ShardReplica::wake);
+    }
+  }
 }

@@ -248,7 +248,7 @@ public final class ClusterMember implements AutoCloseable {
         new CatalogMessenger(config.nodeId(), leaders, links, catalogReplica, background);
 
     ReadBarrier readBarrier = new ReadBarrier(groups, background, () -> closed);
-    CatalogQueues definitions = new CatalogQueues(catalog, catalogReplica);
+    CatalogQueues definitions = new CatalogQueues(catalog, catalogReplica, usage.vhostBytes());
     this.streams =
         new StreamReplicas(
             config, members, leaders, groups, definitions, rpc, background, this::fail);
@@ -267,6 +267,7 @@ public final class ClusterMember implements AutoCloseable {
             rpc,
             this::fail);
     problems.add(replicas.defects());
+    catalog.onAccessChanged(catalogEvents::onAccessChanged);
     this.session =
         Session.newBuilder().setNode(config.nodeId()).setIncarnation(incarnation).build();
     createClients();

@@ -179,6 +179,7 @@ final class LinkDispatcher implements LinkListener {
       }
     }
     member.standbyLag.report(ping);
+    member.usage.report(ping);
     Ping sent = ping.build();
     member.diskSpace.read(member.config.nodeId(), sent);
     return sent;
@@ -189,6 +190,7 @@ final class LinkDispatcher implements LinkListener {
     member.flowControl.setAlarms(
         node, member.members.isStandby(node) ? NodeAlarms.NONE : NodeAlarms.fromPing(ping));
     member.standbyLag.read(node, ping);
+    member.usage.read(ping);
     member.diskSpace.read(node, ping);
     member.raft.onPing(node, PeerLink.PING_MS);
     member.fitness.onPing(node, ping);

@@ -128,6 +128,7 @@ final class EntryApplier {
         return streams.applyStoreOffset(operation.getStoreOffset(), false);
       }
       case RETAIN -> streams.applyRetain(operation.getRetain());
+      case FORGET_KEYS -> messages.applyForgetKeys(operation.getForgetKeys());
       case KIND_NOT_SET -> throw new IllegalStateException("log operation of unknown kind");
     }
     return Outcome.ACCEPTED;

@@ -38,6 +38,7 @@ public final class Ledger {
     LENGTH_LIMIT(Side.LEFT),
     REPLACED(Side.LEFT),
     DELIVERY_LIMIT(Side.LEFT),
+    CANCELLED(Side.LEFT),
     PURGED(Side.LEFT),
     DELETED(Side.LEFT),
     MOVED(Side.LEFT),

@@ -4,6 +4,7 @@ import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.ParkLetters;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Producer;
@@ -15,6 +16,7 @@ import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.stream.StreamState;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -57,10 +59,21 @@ final class MessageApplier {
       if (answer == Producers.Answer.TAKEN) {
         state.ledger().add(queue.id(), Item.DUPLICATE, 1);
         if (!placement.getRefused()) {
-          listener.of(queue).onNotEnqueued(queue, enqueue.getMessage());
+          listener.of(queue).onNotEnqueued(queue, enqueue.getMessage(), placement);
         }
         outcome = outcome == Outcome.REFUSED ? outcome : Outcome.ACCEPTED;
         continue;
+      }
+      if (enqueue.hasKeys() && answer == Producers.Answer.NEW) {
+        Outcome instead = applyKeys(queue, enqueue, placement, isSetAside);
+        if (instead != null) {
+          takeNumbers(queue, enqueue);
+          if (!placement.getRefused()) {
+            listener.of(queue).onNotEnqueued(queue, enqueue.getMessage(), placement);
+          }
+          outcome = outcome == Outcome.UNROUTED ? instead : outcome;
+          continue;
+        }
       }
       if (placement.getRefused() || answer != Producers.Answer.NEW) {
         queue.countDropped(Removal.REFUSED);
@@ -78,17 +91,12 @@ final class MessageApplier {
             listener.of(queue).onLetterAdded(queue, position);
           }
         } else if (!placement.getRefused()) {
-          listener.of(queue).onNotEnqueued(queue, enqueue.getMessage());
+          listener.of(queue).onNotEnqueued(queue, enqueue.getMessage(), placement);
         }
         outcome = Outcome.REFUSED;
         continue;
       }
-      if (enqueue.hasProducer()) {
-        queue.producers().take(enqueue.getProducer());
-      }
-      if (enqueue.hasForwarder()) {
-        queue.producers().take(enqueue.getForwarder());
-      }
+      takeNumbers(queue, enqueue);
       outcome = outcome == Outcome.REFUSED ? outcome : Outcome.ACCEPTED;
       StreamState stream = queue.stream();
       if (stream != null) {
@@ -102,10 +110,64 @@ final class MessageApplier {
         setValue(queue, Column.READY_AT, position, placement.getReadyAtMs());
         setValue(queue, Column.PRIORITY, position, placement.getPriority());
         setValue(queue, Column.KEY, position, placement.getGroup());
+        if (enqueue.hasKeys()) {
+          addKeys(queue, position, enqueue, placement);
+        }
       }
       listener.of(queue).onEnqueued(queue, position);
     }
     return outcome;
+  }
+
+  private static void takeNumbers(QueueState queue, Enqueue enqueue) {
+    if (enqueue.hasProducer()) {
+      queue.producers().take(enqueue.getProducer());
+    }
+    if (enqueue.hasForwarder()) {
+      queue.producers().take(enqueue.getForwarder());
+    }
+  }
+
+  /** The outcome of a cancellation or a duplicate, which no queue stores; else null. */
+  private @Nullable Outcome applyKeys(
+      QueueState queue, Enqueue enqueue, Placement placement, boolean isSetAside) {
+    long cancelled = enqueue.getKeys().getCancelledKey();
+    if (cancelled != 0 && !placement.getRefused()) {
+      List<Long> found =
+          placement.hasCancellation() && !isSetAside
+              ? queue.findDelayed(cancelled, placement.getCancellation().getAfterMs())
+              : List.of();
+      for (long position : found) {
+        listener.of(queue).onCancelling(queue, position);
+        remove(queue, position, Item.CANCELLED);
+      }
+      queue.messages().endRemoval();
+      return found.isEmpty() ? Outcome.UNROUTED : Outcome.ACCEPTED;
+    }
+    if (placement.hasKey() && !isSetAside && queue.isDuplicate(placement.getKey())) {
+      state.ledger().add(queue.id(), Item.DUPLICATE, 1);
+      return Outcome.ACCEPTED;
+    }
+    return null;
+  }
+
+  private static void addKeys(
+      QueueState queue, long position, Enqueue enqueue, Placement placement) {
+    if (placement.hasKey()) {
+      queue.addKey(placement.getKey(), position);
+    }
+    if (placement.getReadyAtMs() != 0 && enqueue.getKeys().getDelayKey() != 0) {
+      queue.setDelayKey(position, enqueue.getKeys().getDelayKey());
+    }
+  }
+
+  void applyForgetKeys(ForgetKeys forget) {
+    QueueState queue = reachMessages(forget.getQueueId());
+    DeduplicationKeys keys = queue == null ? null : queue.keys();
+    if (queue != null && keys != null) {
+      keys.forget(forget);
+      listener.of(queue).onKeysForgotten(queue);
+    }
   }
 
   private long append(QueueState queue, MessageStore.Content content) {
@@ -168,6 +230,7 @@ final class MessageApplier {
     }
     boolean removed = queue.messages().remove(position);
     queue.annotations().remove(position);
+    queue.releaseKey(position);
     state.ledger().add(queue.id(), reason, removed ? 1 : 0);
     return removed;
   }
@@ -200,6 +263,7 @@ final class MessageApplier {
         if (drop.getDeadLetter()) {
           addFeedback(queue, position, drop.getFeedback());
           queue.makeLetter(position, drop.getReason(), state.lettersAbove());
+          queue.releaseKey(position);
         }
         listener.of(queue).onDropped(queue, position, removal);
       }
@@ -240,6 +304,7 @@ final class MessageApplier {
       }
       long purged = queue.messages().purge(purge.getUpToPosition(), unacked);
       queue.annotations().removeIf(position -> !queue.messages().has(position));
+      queue.releasePurgedKeys();
       state.ledger().add(queue.id(), Item.PURGED, purged);
       queue.messages().endRemoval();
       if (purge.hasRequest()) {

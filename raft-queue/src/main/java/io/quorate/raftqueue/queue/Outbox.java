@@ -45,24 +45,33 @@ public final class Outbox {
         .build();
   }
 
+  /** The inverse of {@link #outgoing}. */
+  public static Operation operation(Outgoing outgoing) {
+    return parse(outgoing.getMessage(), outgoing.getQueueId());
+  }
+
+  private static Operation parse(Message message, long queueId) {
+    try {
+      return Operation.parseFrom(message.getBody());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("invalid operation in the outbox " + queueId, e);
+    }
+  }
+
   /** What the target receives: its queues take each message once. */
   public static Operation operation(DeadLetter letter) {
-    try {
-      Operation operation = Operation.parseFrom(letter.message().getBody());
-      return operation.hasEnqueue()
-          ? operation.toBuilder()
-              .setEnqueue(
-                  operation.getEnqueue().toBuilder()
-                      .setForwarder(
-                          Producer.newBuilder()
-                              .setName(letter.producer())
-                              .setSequence(letter.number())
-                              .setFloor(letter.floor())))
-              .build()
-          : operation;
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("invalid operation in the outbox " + letter.queueId(), e);
-    }
+    Operation operation = parse(letter.message(), letter.queueId());
+    return operation.hasEnqueue()
+        ? operation.toBuilder()
+            .setEnqueue(
+                operation.getEnqueue().toBuilder()
+                    .setForwarder(
+                        Producer.newBuilder()
+                            .setName(letter.producer())
+                            .setSequence(letter.number())
+                            .setFloor(letter.floor())))
+            .build()
+        : operation;
   }
 
   /** Tells a shard how a transaction has ended for which it holds deliveries. */

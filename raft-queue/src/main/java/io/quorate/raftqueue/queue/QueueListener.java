@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 
 /**
@@ -15,8 +16,16 @@ public interface QueueListener {
   /** A message that is no letter was removed by an ack. */
   default void onAcked(QueueState queue, long position) {}
 
-  /** A message that the leader had accepted was taken before, or its producer was replaced. */
-  default void onNotEnqueued(QueueState queue, Message message) {}
+  /**
+   * A message that the leader had accepted is not stored: it is a duplicate or a cancellation, or
+   * its producer was replaced.
+   */
+  default void onNotEnqueued(QueueState queue, Message message, Placement placement) {}
+
+  /** A cancellation is about to remove a delayed message. */
+  default void onCancelling(QueueState queue, long position) {}
+
+  default void onKeysForgotten(QueueState queue) {}
 
   /** A message was dropped: it is gone, or a dead letter. */
   default void onDropped(QueueState queue, long position, Removal reason) {}

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Feedback;
@@ -32,6 +33,12 @@ public final class QueueState {
 
   private final Producers producers;
   private final Annotations annotations;
+  private final DeduplicationKeys.Total keyTotal;
+
+  // Null until they are needed: most queues have no keys.
+  private @Nullable DeduplicationKeys keys;
+  private @Nullable DelayKeys delayKeys;
+
   private long lastLetter;
 
   /** How many numbers up to {@link #lastLetter} belong to no new dead letter. */
@@ -50,7 +57,8 @@ public final class QueueState {
       QueueMessages messages,
       Segments segments,
       Digest digest,
-      Annotations.Total annotated) {
+      Annotations.Total annotated,
+      DeduplicationKeys.Total keyTotal) {
     this.id = record.getQueueId();
     this.messages = messages;
     this.stream =
@@ -68,6 +76,11 @@ public final class QueueState {
     this.skippedLetters = record.getSkippedLetters();
     this.annotations = new Annotations(id, record.getAnnotatedList(), annotated, digest);
     this.producers = new Producers(id, record.getProducersList(), digest);
+    this.keyTotal = keyTotal;
+    if (record.getKeysCount() > 0) {
+      keys = new DeduplicationKeys(id, keyTotal, digest);
+      keys.restore(record);
+    }
     digest.add(hash());
   }
 
@@ -90,6 +103,9 @@ public final class QueueState {
     }
     if (stream != null) {
       record.setStream(stream.toRecord());
+    }
+    if (keys != null) {
+      keys.addTo(record);
     }
     if (!arrivals.isEmpty()) {
       record.setArrivals(arrivals.toRecord());
@@ -155,6 +171,54 @@ public final class QueueState {
 
   Annotations annotations() {
     return annotations;
+  }
+
+  /** Null if it has had no key for deduplication. */
+  public @Nullable DeduplicationKeys keys() {
+    return keys;
+  }
+
+  boolean isDuplicate(KeyRule rule) {
+    return keys != null && keys.isDuplicate(rule, this::isQueued);
+  }
+
+  private boolean isQueued(long position) {
+    return messages.has(position) && !isDeadLetter(position);
+  }
+
+  void addKey(KeyRule rule, long position) {
+    if (keys == null) {
+      keys = new DeduplicationKeys(id, keyTotal, digest);
+    }
+    keys.add(rule, position);
+  }
+
+  /** A message is gone, or a letter. */
+  void releaseKey(long position) {
+    if (keys != null) {
+      keys.onLeft(position);
+    }
+  }
+
+  void releasePurgedKeys() {
+    if (keys != null) {
+      keys.onPurged(this::isQueued);
+    }
+  }
+
+  void setDelayKey(long position, long key) {
+    messages.setValue(Column.DELAY_KEY, position, key);
+    if (delayKeys != null) {
+      delayKeys.add(position, key);
+    }
+  }
+
+  /** See {@link DelayKeys#find}. */
+  List<Long> findDelayed(long key, long afterMs) {
+    if (delayKeys == null) {
+      delayKeys = new DelayKeys(messages);
+    }
+    return delayKeys.find(key, afterMs);
   }
 
   void addFeedback(long position, Feedback feedback) {
@@ -276,6 +340,9 @@ public final class QueueState {
       stream.delete();
     }
     producers.clear();
+    if (keys != null) {
+      keys.delete();
+    }
     annotations.removeIf(position -> true);
     digest.add(-hash());
   }

@@ -41,6 +41,7 @@ public final class ShardState {
   private final Map<Integer, SessionState> sessions = new HashMap<>();
   private final Map<Long, QueueState> queues = new HashMap<>();
   private final Annotations.Total annotated = new Annotations.Total();
+  private final DeduplicationKeys.Total keys = new DeduplicationKeys.Total();
   private final Holds holds = new Holds();
   private final Ledger ledger = new Ledger();
   private final Quarantines quarantines = new Quarantines();
@@ -111,6 +112,11 @@ public final class ShardState {
 
   public Quarantines quarantines() {
     return quarantines;
+  }
+
+  /** Bytes of memory that messages and the keys of deduplication take. */
+  public long residentBytes() {
+    return store.residentBytes() + keys.bytes;
   }
 
   /** How many messages the queues and streams have, without those in outboxes. */
@@ -283,7 +289,8 @@ public final class ShardState {
             store.createQueue(record.getQueueId(), record.getNextPosition()),
             segments,
             store.digest(),
-            annotated);
+            annotated,
+            keys);
     queues.put(queue.id(), queue);
     index.add(queue);
     streamRecords += record.getStream().getNextOffset() - record.getStream().getFirstOffset();

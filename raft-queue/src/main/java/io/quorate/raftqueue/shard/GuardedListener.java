@@ -2,6 +2,7 @@ package io.quorate.raftqueue.shard;
 
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.QueueListener;
@@ -57,8 +58,18 @@ final class GuardedListener implements ApplyListener, QueueListener {
   }
 
   @Override
-  public void onNotEnqueued(QueueState queue, Message message) {
-    guard(() -> leader.of(queue).onNotEnqueued(queue, message));
+  public void onNotEnqueued(QueueState queue, Message message, Placement placement) {
+    guard(() -> leader.of(queue).onNotEnqueued(queue, message, placement));
+  }
+
+  @Override
+  public void onCancelling(QueueState queue, long position) {
+    guard(() -> leader.of(queue).onCancelling(queue, position));
+  }
+
+  @Override
+  public void onKeysForgotten(QueueState queue) {
+    guard(() -> leader.of(queue).onKeysForgotten(queue));
   }
 
   @Override

@@ -47,7 +47,7 @@ public record ReplicaStats(
   static ReplicaStats of(
       ShardState state, int damagedPages, ReplicaDigest digest, @Nullable ShardLeader leader) {
     return new ReplicaStats(
-        state.store().residentBytes(),
+        state.residentBytes(),
         state.store().pageableBytes(),
         state.store().pagedBytes(),
         state.store().pagedMessages(),

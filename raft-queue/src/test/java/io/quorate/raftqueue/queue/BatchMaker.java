@@ -12,6 +12,7 @@ import io.quorate.log.v1.DeliveryWatermark;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.EndHold;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.OpenSession;
@@ -45,6 +46,9 @@ final class BatchMaker {
   enum Kind {
     ENQUEUE,
     ENQUEUE_WITH_RULES,
+    ENQUEUE_WITH_KEYS,
+    CANCEL_DELAYED,
+    FORGET_KEYS,
     DROP,
     ACK,
     REQUEUE,
@@ -135,7 +139,8 @@ final class BatchMaker {
     boolean leaders =
         switch (step.kind()) {
           case OPEN, WATERMARK, CONSUMED, END, PURGE, CREATE, DELETE, FORGET -> true;
-          case DROP, PARK, RECOVER -> true;
+          case DROP, PARK, RECOVER, FORGET_KEYS -> true;
+          case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> step.session() == 0;
           case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE, PAUSE -> step.session() == 0;
           case TRANSACTION, HOLD, END_HOLD, CANCEL, APPEND, STORE_OFFSET, RETAIN ->
               step.session() == 0;
@@ -241,6 +246,13 @@ final class BatchMaker {
         }
         operation.setEnqueue(enqueue);
       }
+      case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> operation.setEnqueue(keyed(step, position));
+      case FORGET_KEYS ->
+          operation.setForgetKeys(
+              ForgetKeys.newBuilder()
+                  .setQueueId(queue)
+                  .setUpToMs(position)
+                  .setWindowSize(positions.size()));
       case TRANSACTION -> {
         Transaction.Builder transaction =
             Transaction.newBuilder()
@@ -252,6 +264,10 @@ final class BatchMaker {
                 .setRefused(position % 7 == 6);
         if (position % 2 == 0) {
           transaction.setId(transactionId(position));
+        } else {
+          transaction
+              .addOperationsBuilder()
+              .setEnqueue(keyed(step.of(Kind.ENQUEUE), position).clearProducer());
         }
         if (positions.size() % 3 == 2) {
           transaction.addOperations(operation(step.of(Kind.STORE_OFFSET)));
@@ -355,6 +371,36 @@ final class BatchMaker {
                   .setUpToSequence(position));
     }
     return operation.build();
+  }
+
+  /** Few keys and times, so that they meet. Streams get no rule for a key. */
+  private Enqueue.Builder keyed(Step step, long number) {
+    boolean cancels = step.kind() == Kind.CANCEL_DELAYED;
+    long key = 1 + bodies % 4;
+    Enqueue.Builder enqueue = Enqueue.newBuilder().setMessage(message());
+    enqueue.getKeysBuilder().setDelayKey(1 + key % 2).setCancelledKey(cancels ? 1 + key % 2 : 0);
+    if (number % 6 == 0) {
+      enqueue.setProducer(producer(number, number % 4));
+    }
+    long[] ends = {DeduplicationKeys.WHILE_QUEUED, DeduplicationKeys.WITHOUT_END, number + 8};
+    for (int id : step.queues()) {
+      Placement.Builder placement =
+          enqueue.addQueueIds(id).addPlacementsBuilder().setRefused(number == 11);
+      if (id != STREAM && cancels) {
+        placement.getCancellationBuilder().setAfterMs(number * 10);
+      } else if (id != STREAM) {
+        placement
+            .setReadyAtMs(number % 5 * 100)
+            .getKeyBuilder()
+            .setHigh(key / 2)
+            .setLow(key % 2)
+            .setNowMs(number)
+            .setUntilMs(ends[step.positions().size() % 3])
+            .setWindowSize(1 + number % 4)
+            .setIsReturning(number % 7 == 3);
+      }
+    }
+    return enqueue;
   }
 
   /** Every third entry is a sub-batch. The ids of a reference often overlap earlier ones. */

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import java.util.List;
 import java.util.Map;
@@ -64,8 +65,15 @@ final class RecordingListener implements ApplyListener, QueueListener {
   }
 
   @Override
-  public void onNotEnqueued(QueueState queue, Message message) {
+  public void onNotEnqueued(QueueState queue, Message message, Placement placement) {
     calls++;
+  }
+
+  @Override
+  public void onCancelling(QueueState queue, long position) {
+    calls++;
+    assertThat(queue.messages().has(position)).isTrue();
+    counts.merge(queue.id(), -1L, Long::sum);
   }
 
   @Override

@@ -7,7 +7,9 @@ import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
 import io.quorate.log.v1.ParkLetters;
@@ -29,6 +31,7 @@ import io.quorate.raftqueue.stream.MemorySegments;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,6 +55,7 @@ final class ShardModel {
     boolean isHistory;
     int returns;
     long failures;
+    long delayKey;
     final Map<String, Annotation> annotations = new LinkedHashMap<>();
 
     QueuedMessage(long position, Message body, Placement placement) {
@@ -86,6 +90,16 @@ final class ShardModel {
     }
   }
 
+  private record Key(KeyRule rule, long position) {
+    boolean isInWindow() {
+      return rule.getUntilMs() != DeduplicationKeys.WHILE_QUEUED;
+    }
+
+    boolean isSame(KeyRule other) {
+      return rule.getHigh() == other.getHigh() && rule.getLow() == other.getLow();
+    }
+  }
+
   private static final class Queue {
     final List<QueuedMessage> messages = new ArrayList<>();
     long next = 1;
@@ -103,6 +117,39 @@ final class ShardModel {
     final Map<String, Long> epochs = new TreeMap<>();
 
     final Long[] dropped = {0L, 0L, 0L, 0L, 0L, 0L, 0L};
+
+    private final List<Key> keys = new ArrayList<>();
+
+    boolean isQueued(long position) {
+      return messages.stream().anyMatch(m -> m.position == position && m.letter == 0);
+    }
+
+    /** Those that count, by their end. */
+    List<Key> keys() {
+      keys.removeIf(key -> !key.isInWindow() && !isQueued(key.position));
+      keys.sort(
+          Comparator.comparingLong((Key key) -> key.rule.getUntilMs())
+              .thenComparingLong(Key::position));
+      return keys;
+    }
+
+    long windowSize() {
+      return keys().stream().filter(Key::isInWindow).count();
+    }
+
+    boolean isDuplicate(KeyRule rule) {
+      return keys().stream()
+          .filter(key -> key.isSame(rule) && key.rule.getUntilMs() > rule.getNowMs())
+          .anyMatch(key -> !rule.getIsReturning() || isQueued(key.position));
+    }
+
+    void addKey(Key added) {
+      keys().removeIf(key -> key.isSame(added.rule));
+      if (added.isInWindow() && windowSize() >= added.rule.getWindowSize()) {
+        keys().remove(0);
+      }
+      keys.add(added);
+    }
 
     long nextPosition() {
       return stream == null ? next : stream.next + 1;
@@ -434,6 +481,14 @@ final class ShardModel {
           }
         }
       }
+      case FORGET_KEYS -> {
+        ForgetKeys forget = operation.getForgetKeys();
+        Queue queue = queues.getOrDefault(forget.getQueueId(), new Queue());
+        queue.keys().removeIf(key -> key.rule.getUntilMs() <= forget.getUpToMs());
+        while (queue.windowSize() > forget.getWindowSize()) {
+          queue.keys().remove(0);
+        }
+      }
       case KIND_NOT_SET -> throw new AssertionError("no such operation is generated");
     }
     return Outcome.ACCEPTED;
@@ -453,13 +508,30 @@ final class ShardModel {
         count(id, "no_queue", 1);
         continue;
       }
+      boolean isFenced =
+          !committed
+              && !enqueue.hasForwarder()
+              && isFenced(enqueue.toBuilder().clearQueueIds().addQueueIds(id).build());
+      long cancelledKey = enqueue.getKeys().getCancelledKey();
       if (isTaken(queue, enqueue)) {
         count(id, "duplicate", 1);
         accepted = true;
-      } else if (placement.getRefused()
-          || (!committed
-              && !enqueue.hasForwarder()
-              && isFenced(enqueue.toBuilder().clearQueueIds().addQueueIds(id).build()))) {
+      } else if (!isFenced && cancelledKey != 0 && !placement.getRefused()) {
+        producers(enqueue).forEach(queue::take);
+        int before = queue.messages.size();
+        queue.messages.removeIf(
+            m ->
+                m.delayKey == cancelledKey
+                    && m.placement.getReadyAtMs() > placement.getCancellation().getAfterMs()
+                    && m.returns == 0
+                    && m.letter == 0);
+        count(id, "cancelled", before - queue.messages.size());
+        accepted |= before > queue.messages.size();
+      } else if (!isFenced && placement.hasKey() && queue.isDuplicate(placement.getKey())) {
+        producers(enqueue).forEach(queue::take);
+        count(id, "duplicate", 1);
+        accepted = true;
+      } else if (placement.getRefused() || isFenced) {
         refused = true;
         queue.dropped[4]++;
         count(id, "refused", 1);
@@ -470,7 +542,12 @@ final class ShardModel {
         if (queue.stream != null) {
           queue.stream.append(enqueue.getMessage(), now);
         } else {
-          queue.messages.add(new QueuedMessage(queue.next++, enqueue.getMessage(), placement));
+          QueuedMessage message = new QueuedMessage(queue.next++, enqueue.getMessage(), placement);
+          message.delayKey = placement.getReadyAtMs() == 0 ? 0 : enqueue.getKeys().getDelayKey();
+          queue.messages.add(message);
+          if (placement.hasKey()) {
+            queue.addKey(new Key(placement.getKey(), message.position));
+          }
         }
       }
     }
@@ -590,7 +667,8 @@ final class ShardModel {
         (long) message.placement.getPriority(),
         message.placement.getGroup(),
         message.failures,
-        message.isHistory ? 1L : 0L);
+        message.isHistory ? 1L : 0L,
+        message.delayKey);
   }
 
   private static long digest(long queue, String producer, long epoch, Set<Long> numbers) {
@@ -678,6 +756,10 @@ final class ShardModel {
           }
         }
         bytes += size;
+      }
+      for (Key key : queue.keys()) {
+        long hash = key.rule.getHigh() + key.rule.getLow() + key.rule.getUntilMs();
+        digest += Digest.value(entry.getKey(), key.position, DeduplicationKeys.DIGEST_COLUMN, hash);
       }
       all += bytes;
       StreamRecord stream = StreamRecord.getDefaultInstance();

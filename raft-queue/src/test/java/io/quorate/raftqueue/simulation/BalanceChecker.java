@@ -21,6 +21,7 @@ final class BalanceChecker {
     TOO_LONG(Item.LENGTH_LIMIT),
     REPLACED(Item.REPLACED),
     RETURNED_TOO_OFTEN(Item.DELIVERY_LIMIT),
+    CANCELLED(Item.CANCELLED),
     PURGED(Item.PURGED),
     WITHDRAWN(Item.DELETED),
     MOVED(Item.MOVED),

@@ -42,12 +42,14 @@ final class ClientChecker {
     List<Long> queues = enqueue.getQueueIdsList();
     // the session adds a number, and the leader what it has decided for each queue
     boolean mayBeTooLarge =
-        enqueue.getSerializedSize() + 80 > sim.features().bounds().operationBytes();
-    boolean queued = queues.stream().anyMatch(queue -> messages.wasQueued(payload, queue));
+        enqueue.getSerializedSize() + (enqueue.hasKeys() ? 160 : 80)
+            > sim.features().bounds().operationBytes();
+    boolean queued = queues.stream().anyMatch(queue -> hasTaken(queue, payload));
     if (outcome != Outcome.ACCEPTED) {
       sim.check(
           outcome != Outcome.REJECTED
               || mayBeTooLarge
+              || sim.hasQuota()
               || queues.stream()
                   .anyMatch(q -> sim.queueSettings(q).overflow() != Overflow.DROP_HEAD),
           "",
@@ -60,13 +62,18 @@ final class ClientChecker {
     confirms++;
     for (long queue : queues) {
       sim.check(
-          sim.isDeleted(queue) || closed.test(queue) || messages.wasQueued(payload, queue),
+          sim.isDeleted(queue) || closed.test(queue) || hasTaken(queue, payload),
           "q" + queue,
           "%s is confirmed and not in queue %d",
           payload,
           queue);
     }
     sim.check(queued, "", "%s is confirmed, but no queue has taken it", payload);
+  }
+
+  private boolean hasTaken(long queue, String payload) {
+    return messages.wasQueued(payload, queue)
+        || sim.oracle().features().wasDuplicate(payload, queue);
   }
 
   // ---- deliveries

@@ -18,6 +18,7 @@ import java.util.SplittableRandom;
  * @param pageOutBytes memory from which messages are paged out; 0 for never
  * @param batchDelayUs as on a saturated processor
  * @param recoveries whether the shard goes back, after a lost majority or a restore
+ * @param keys whether the queues have the rules of {@link FeatureChecker}
  */
 record Features(
     int level,
@@ -43,7 +44,8 @@ record Features(
     boolean damagedPages,
     boolean failingDisks,
     boolean recoveries,
-    boolean streams) {
+    boolean streams,
+    boolean keys) {
 
   static final int MAX_BODY_BYTES = 16 << 20;
   static final int MAX_FAN_OUT = 2_000;
@@ -85,7 +87,13 @@ record Features(
         random.nextBoolean(),
         random.nextInt(4) == 0,
         isLevel2 && random.nextInt(4) == 0,
-        isLevel2 && random.nextInt(3) == 0);
+        isLevel2 && random.nextInt(3) == 0,
+        isLevel2 && seed % 6 == 1);
+  }
+
+  /** Only where no other check needs each message to be accepted. */
+  boolean hasQuota() {
+    return keys && !deadLetters && !transactions && !streams && fanOut == 0;
   }
 
   int largestBytes() {

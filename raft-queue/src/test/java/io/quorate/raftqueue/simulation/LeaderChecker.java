@@ -152,6 +152,7 @@ final class LeaderChecker {
       sim.operator().checkMayDeliver(leader, receiver.queue(), tag);
     }
     check(sender, to, receiver, delivery, message);
+    sim.oracle().features().onSent(message, receiver.autoAck());
     message.timesSent++;
     message.autoAcked = receiver.autoAck();
     message.lastSentBy = sender;

@@ -76,6 +76,17 @@ final class LogMutator {
                   operation.getEnqueueBuilder().clearProducer();
                 }
               });
+      case CANCELS_DUE_MESSAGES ->
+          change(
+              entry,
+              (session, operation) -> {
+                if (operation.getEnqueue().getKeys().getCancelledKey() != 0) {
+                  operation
+                      .getEnqueueBuilder()
+                      .getPlacementsBuilderList()
+                      .forEach(one -> one.getCancellationBuilder().setAfterMs(0));
+                }
+              });
       case DEAD_LETTER_LOST ->
           change(
               entry,

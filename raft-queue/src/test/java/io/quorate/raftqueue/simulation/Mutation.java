@@ -51,6 +51,14 @@ enum Mutation {
   OWN_CLOCK("before its delay"),
   /** Leaders deliver the messages of a group to any consumer. */
   GROUPS_IGNORED("has messages of its group"),
+  /** Leaders deliver as fast as they can. */
+  RATE_IGNORED("sooner than its rate"),
+  /** Leaders look for no duplicates. */
+  KEYS_IGNORED("has its key"),
+  /** Leaders know no quota. */
+  QUOTA_IGNORED("beyond the quota"),
+  /** A cancellation also removes messages that were due. */
+  CANCELS_DUE_MESSAGES("cancelled and delivered"),
   /** A leader delivers although it may have been deposed. */
   LEASE_IGNORED("delivered by"),
 
@@ -144,6 +152,8 @@ enum Mutation {
       case OVERSIZED_PROPOSED -> isSmall && run.maxBodyBytes() > 2 * run.bounds().operationBytes();
       case RECOVERY_KEEPS_NUMBERS, RESTORE_KEEPS_NUMBERS ->
           isSmall && run.faults() && run.recoveries() && run.deadLetters();
+      case RATE_IGNORED, KEYS_IGNORED, CANCELS_DUE_MESSAGES -> isSmall && run.keys();
+      case QUOTA_IGNORED -> isSmall && run.hasQuota();
       case ORPHANS_NOT_PARKED -> isSmall && run.orphans();
       case NUMBERS_IGNORED, DEAD_LETTER_LOST -> isSmall && run.deadLetters();
       case TRANSACTION_TORN, COMMIT_NOT_FORWARDED, CANCEL_FORGOTTEN, EPOCH_UNCHECKED ->

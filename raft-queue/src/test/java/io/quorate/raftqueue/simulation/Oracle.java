@@ -3,6 +3,7 @@ package io.quorate.raftqueue.simulation;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Run;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -39,6 +40,7 @@ final class Oracle implements ApplyListener, QueueListener {
   private final PurgeChecker purges;
   private final PublisherOrder queued;
   private final BalanceChecker balance;
+  private final FeatureChecker features;
   private long index;
 
   /** Whether the operation that is applied comes from a client. */
@@ -65,6 +67,7 @@ final class Oracle implements ApplyListener, QueueListener {
     this.clients = new ClientChecker(sim, messages, presence, this::isClosed);
     this.purges = new PurgeChecker(sim, messages);
     this.balance = new BalanceChecker(sim, messages);
+    this.features = new FeatureChecker(sim);
     this.queued = new PublisherOrder(sim, "queued");
   }
 
@@ -82,6 +85,10 @@ final class Oracle implements ApplyListener, QueueListener {
 
   PurgeChecker purges() {
     return purges;
+  }
+
+  FeatureChecker features() {
+    return features;
   }
 
   BalanceChecker balance() {
@@ -110,6 +117,7 @@ final class Oracle implements ApplyListener, QueueListener {
       Run.Builder one = run.toBuilder().clearOperations();
       for (Operation operation : run.getOperationsList()) {
         inTransaction = operation.hasTransaction() || operation.hasEndHold();
+        features.setOperation(operation.getEnqueue());
         applied = operation;
         closesIfEmpty = operation.getCloseQueue().getIfNextPosition() > 0;
         state.apply(empty.toBuilder().addRuns(one.clone().addOperations(operation)).build(), this);
@@ -137,6 +145,7 @@ final class Oracle implements ApplyListener, QueueListener {
         position);
     boolean first = messages.add(message);
     sim.check(first, tag, "%s is queued twice", payload);
+    features.onEnqueued(message);
     sim.operator().onEnqueued(payload);
     if (SimTransaction.isResult(payload)) {
       long ofResult = SimTransaction.epoch(queue.messages().get(position).message());
@@ -151,6 +160,20 @@ final class Oracle implements ApplyListener, QueueListener {
     } else if (!payload.startsWith("dead/")) {
       queued.check(queue.id() + "", payload, tag);
     }
+  }
+
+  @Override
+  public void onNotEnqueued(QueueState queue, Message message, Placement placement) {
+    if (placement.hasCancellation()) {
+      features.onCancellationApplied(queue.id());
+    } else if (placement.hasKey()) {
+      features.onDuplicate(queue.id(), SimMessages.name(message));
+    }
+  }
+
+  @Override
+  public void onCancelling(QueueState queue, long position) {
+    features.onCancelling(Objects.requireNonNull(messages.find(queue.id(), position)));
   }
 
   @Override

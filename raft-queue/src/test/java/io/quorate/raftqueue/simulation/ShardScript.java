@@ -13,6 +13,7 @@ import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
+import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
@@ -192,6 +193,15 @@ final class ShardScript {
       case "show-outbox" -> events.add(shard.outboxMessages() + " messages for other shards");
       case "show-sent" -> showSent(frontend(first).sent);
       case "publish" -> publish(frontend(first), words.get(1), words);
+      case "cancel-delayed" ->
+          frontend(first)
+              .client
+              .publish(
+                  message("")
+                      .setKeys(
+                          MessageKeys.newBuilder().setCancelledKey(Long.parseLong(words.get(1)))),
+                  1,
+                  outcome("cancel-delayed"));
       case "consume" -> consume(first, words.get(1), words);
       case "grant" -> handle(first).grant(Integer.parseInt(words.get(1)), 0);
       case "drain" -> reply("drain " + first, handle(first).drain(), done -> "ok");
@@ -283,14 +293,16 @@ final class ShardScript {
   // ---- clients
 
   private void publish(SteppedShard.Frontend frontend, String message, List<String> words) {
-    frontend.client.publish(
+    Enqueue.Builder enqueue =
         message(message)
             .setQueueIds(0, number(words, "queue", 1))
             .setGroup(number(words, "group", 0))
             .setDelayMs(number(words, "delay", 0))
-            .setCommittedAtMs(number(words, "committed", 0)),
-        1,
-        outcome("publish " + message));
+            .setCommittedAtMs(number(words, "committed", 0));
+    if (number(words, "key", 0) != 0) {
+      enqueue.getKeysBuilder().setDelayKey(number(words, "key", 0));
+    }
+    frontend.client.publish(enqueue, 1, outcome("publish " + message));
   }
 
   /** BODY, or BODY@EPOCH.NUMBER of the one producer that numbers its messages. */

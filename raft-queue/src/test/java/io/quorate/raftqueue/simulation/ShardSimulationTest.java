@@ -38,6 +38,7 @@ class ShardSimulationTest {
     int damagedPages = 0;
     int diskFailures = 0;
     int digests = 0;
+    int cancelled = 0;
     int moved = 0;
     long recordsRead = 0;
     for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
@@ -47,6 +48,7 @@ class ShardSimulationTest {
         deliveries += simulation.oracle().leaders().deliveries();
         damagedPages += simulation.damagedPages();
         diskFailures += simulation.diskFailures();
+        cancelled += simulation.oracle().features().cancelled();
         moved += simulation.operator().moved();
         digests += simulation.digestsChecked();
         recordsRead += simulation.streams().checker().recordsRead();
@@ -65,6 +67,7 @@ class ShardSimulationTest {
     assertThat(deliveries).isGreaterThan(100 * SEEDS);
     assertThat(damagedPages).isGreaterThan(SEEDS / 10);
     assertThat(diskFailures).isGreaterThan(SEEDS / 100);
+    assertThat(cancelled).isGreaterThan(SEEDS / 10);
     assertThat(moved).isGreaterThan(SEEDS);
     assertThat(digests).isGreaterThan(SEEDS);
     assertThat(recordsRead).isGreaterThan(100L * SEEDS);

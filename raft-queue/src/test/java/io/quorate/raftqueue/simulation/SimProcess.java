@@ -14,6 +14,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.client.LeaderRoute;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
@@ -52,6 +53,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   private final int run;
   private final SimLoop loop;
   private final BiFunction<Path, Executor, Pages> pages;
+  private final VhostBytes vhostBytes;
   private final ShardReplica replica;
   private final SimMember member;
   private final Session session;
@@ -76,6 +78,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
     this.run = node.run();
     this.loop = new SimLoop(node, time);
     this.pages = sim.pages(node);
+    this.vhostBytes = FeatureChecker.vhostBytes(sim);
     this.replica = new ShardReplica(SimRaft.SHARD, loop, this, sim.settings());
     this.member = new SimMember(sim.raft(), node, log, replica, loop, time);
     session = Session.newBuilder().setNode(node.id()).setIncarnation(run).build();
@@ -513,6 +516,11 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   @Override
   public int level() {
     return sim.features().level();
+  }
+
+  @Override
+  public VhostBytes vhostBytes() {
+    return vhostBytes;
   }
 
   @Override

@@ -240,6 +240,7 @@ final class Simulation implements AutoCloseable {
       time.pass(3_000_000); // reading pages from a slow disk takes long
     }
     workload.checkDrained();
+    oracle.features().checkAtRest();
     operator.checkMoved();
     streams.checkAtRest();
     checkReplicas();
@@ -408,6 +409,7 @@ final class Simulation implements AutoCloseable {
     // sometimes the whole catalog has to come from another node
     int known =
         time.between(0, 3) == 0 ? 0 : Math.max(3, process(id).catalogSize() - time.between(0, 3));
+    known = hasQuota() ? Math.max(3, known) : known;
     SimProcess fresh = new SimProcess(this, node, disks.get(id - 1));
     processes.set(id - 1, fresh);
     fresh.start(known);
@@ -437,6 +439,10 @@ final class Simulation implements AutoCloseable {
     catalog.add(-id);
   }
 
+  boolean hasQuota() {
+    return features.hasQuota();
+  }
+
   boolean anyRules() {
     return features.firstRule() >= 0;
   }
@@ -452,6 +458,7 @@ final class Simulation implements AutoCloseable {
         anyRules()
             ? RULES.get((int) ((id + features.firstRule()) % RULES.size()))
             : QueueSettings.NONE;
+    rules = features.keys() ? FeatureChecker.settings(id + seed / 6) : rules;
     return deadLetters() ? withDeadLetters(rules, features.history() ? "history" : null) : rules;
   }
 
@@ -519,7 +526,11 @@ final class Simulation implements AutoCloseable {
         null,
         rules.lastValue(),
         rules.maxAgeMs(),
-        historyStream);
+        historyStream,
+        rules.deliveryIntervalNanos(),
+        rules.deduplicationHeader(),
+        rules.cacheSize(),
+        rules.cacheTtl());
   }
 
   static QueueSettings rule(
@@ -540,7 +551,9 @@ final class Simulation implements AutoCloseable {
   /** As {@link #queueSettings}, for a leader. */
   QueueSettings leaderSettings(long id) {
     QueueSettings rules = queueSettings(id);
-    return mutation == Mutation.GROUPS_IGNORED && rules.messageGroups()
+    return (mutation == Mutation.GROUPS_IGNORED && rules.messageGroups())
+            || (mutation == Mutation.RATE_IGNORED && rules.deliveryIntervalNanos() > 0)
+            || (mutation == Mutation.KEYS_IGNORED && rules.deduplicationHeader() != null)
         ? QueueSettings.NONE
         : rules;
   }

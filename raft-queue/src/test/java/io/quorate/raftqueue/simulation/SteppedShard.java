@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.client.LeaderRoute;
 import io.quorate.raftqueue.client.ShardClient;
@@ -98,6 +99,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   private final Set<Integer> linked = new TreeSet<>();
   private final Set<Long> queues = new TreeSet<>(List.of(1L));
   private final boolean autoDelete;
+  private final VhostBytes vhostBytes = new VhostBytes();
   private final ShardReplica replica;
   private Runnable afterBurst = () -> {};
   private CompletableFuture<Void> refreshed = CompletableFuture.completedFuture(null);
@@ -518,6 +520,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
             Overflow.REJECT_PUBLISH,
             QueueSettings.UNLIMITED,
             false);
+  }
+
+  @Override
+  public VhostBytes vhostBytes() {
+    return vhostBytes;
   }
 
   @Override

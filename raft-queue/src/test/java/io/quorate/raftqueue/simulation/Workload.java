@@ -70,7 +70,9 @@ final class Workload {
   private void act(SimProcess process) {
     int choice = time.between(0, 1000);
     long queue = anyQueue(process);
-    if (choice < 550) {
+    if (sim.features().keys() && choice < 100) {
+      process.client().publish(sim.oracle().features().cancellation(queue), 1, outcome -> {});
+    } else if (choice < 550) {
       for (int i = time.between(1, 5); i > 0; i--) {
         publish(process);
       }
@@ -144,6 +146,9 @@ final class Workload {
     published.add(one);
     sim.oracle().purges().published(payload);
     Enqueue.Builder enqueue = enqueue(payload, queues, bodyBytes());
+    if (sim.features().keys()) {
+      sim.oracle().features().addKeys(enqueue);
+    }
     Enqueue sent = enqueue.build();
     process
         .client()

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.catalog.routing;
 
 import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.KeyHeaders;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +20,7 @@ public enum ExchangeType {
   RANDOM("x-random", "to one queue at random"),
   /** RabbitMQ chooses among the queues of the publisher's node; here any node serves any queue. */
   LOCAL_RANDOM("x-local-random", "to one queue at random"),
+  DEDUPLICATION(KeyHeaders.EXCHANGE_TYPE, "to all bound queues, without duplicates"),
   /** Routes as the type in {@link #DELAYED_TYPE}; the messages have a header with their delay. */
   DELAYED(DelayHeader.EXCHANGE_TYPE, "after a delay");
 
@@ -78,6 +80,9 @@ public enum ExchangeType {
           ? "Invalid argument, '" + DELAYED_TYPE + "' must be an existing exchange type"
           : routing.argumentProblem(arguments);
     }
+    if (this == DEDUPLICATION) {
+      return KeyHeaders.exchangeProblem(arguments);
+    }
     return this == CONSISTENT_HASH ? HashSubject.problem(arguments) : null;
   }
 
@@ -86,7 +91,8 @@ public enum ExchangeType {
     return switch (this) {
       case HEADERS -> HeadersMatcher.problem(arguments);
       case CONSISTENT_HASH -> ConsistentHashTable.problem(routingKey);
-      case DIRECT, FANOUT, TOPIC, MODULUS_HASH, RANDOM, LOCAL_RANDOM, DELAYED -> null;
+      case DIRECT, FANOUT, TOPIC, MODULUS_HASH, RANDOM, LOCAL_RANDOM, DEDUPLICATION, DELAYED ->
+          null;
     };
   }
 
@@ -99,7 +105,7 @@ public enum ExchangeType {
   BindingIndex newIndex(ExchangeDefinition exchange) {
     return switch (this) {
       case DIRECT -> new DirectTable();
-      case FANOUT -> new FanoutTable();
+      case FANOUT, DEDUPLICATION -> new FanoutTable();
       case TOPIC -> new TopicTrie();
       case HEADERS -> new HeadersTable();
       case CONSISTENT_HASH -> new ConsistentHashTable(HashSubject.of(exchange.arguments()));

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog.routing;
 
 import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RoutedMessage;
@@ -37,6 +38,21 @@ public final class RoutingTable {
   private int mqttQueueCount;
   private final ConcurrentHashMap<String, QueueDestination> queues = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<String, ExchangeNode> exchanges = new ConcurrentHashMap<>();
+
+  /** How many queues and exchanges have chosen each header as their key. */
+  private final ConcurrentHashMap<String, Integer> keyHeaders = new ConcurrentHashMap<>();
+
+  /** Safe concurrently with a writer. */
+  public Set<String> deduplicationHeaders() {
+    return keyHeaders.keySet();
+  }
+
+  private void countKeyHeader(Map<String, Object> arguments, int sign) {
+    if (arguments.get(KeyHeaders.DEDUPLICATION) instanceof String name) {
+      keyHeaders.merge(
+          name, sign, (before, change) -> before + change == 0 ? null : before + change);
+    }
+  }
 
   /** Safe concurrently with a writer. */
   public @Nullable QueueDestination queue(String name) {
@@ -92,11 +108,13 @@ public final class RoutingTable {
     queueCount += isReplyQueue(queue.name()) ? 0 : sign;
     mqttQueueCount += InternalQueues.isOfMqtt(queue.name(), arguments) ? sign : 0;
     memory += sign * memory(queue.name(), arguments);
+    countKeyHeader(arguments, sign);
   }
 
   public void add(ExchangeNode exchange) {
     exchanges.put(exchange.definition().name(), exchange);
     memory += memory(exchange.name(), exchange.definition().arguments());
+    countKeyHeader(exchange.definition().arguments(), 1);
   }
 
   /** About how much memory the definitions take, in bytes. */
@@ -119,6 +137,7 @@ public final class RoutingTable {
   public void remove(ExchangeNode exchange) {
     if (exchanges.remove(exchange.definition().name(), exchange)) {
       memory -= memory(exchange.name(), exchange.definition().arguments());
+      countKeyHeader(exchange.definition().arguments(), -1);
     }
   }
 

@@ -34,6 +34,7 @@ import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.JoinedCompletion;
@@ -137,6 +138,11 @@ public final class ClusterBroker implements Broker {
   }
 
   @Override
+  public VhostBytes vhostBytes() {
+    return usage.vhostBytes();
+  }
+
+  @Override
   public MessageCounts messageCounts() {
     return messageCounts;
   }
@@ -213,6 +219,9 @@ public final class ClusterBroker implements Broker {
       enqueue.setPriority(options.priority());
     }
     enqueue.setGroup(options.group());
+    if (options.keys() != null) {
+      enqueue.setKeys(options.keys());
+    }
     PublishOptions.Number number = options.number();
     if (number != null) {
       enqueue.setProducer(

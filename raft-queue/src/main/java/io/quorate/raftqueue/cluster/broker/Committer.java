@@ -16,7 +16,6 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.QueueSettings.Overflow;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.LocalCatalog;
@@ -273,7 +272,7 @@ final class Committer {
   private boolean refusesWhenFull(QueueRef queue) {
     QueueDefinition definition = catalog.queue(queue.id());
     QueueSettings settings = definition == null ? QueueSettings.NONE : catalog.settings(definition);
-    return settings.limitsLength() && settings.overflow() != Overflow.DROP_HEAD;
+    return settings.refusesWhenFull();
   }
 
   private CompletableFuture<Void> holdAndCommit(
@@ -285,7 +284,8 @@ final class Committer {
         TransactionId.newBuilder().setSession(session).setNumber(numbers.incrementAndGet()).build();
     transaction.setId(id);
     for (int shard : holds.keySet()) {
-      transaction.addOutgoing(Outbox.outgoing(home, shard, Outbox.endHold(id, true)));
+      // Before the messages: one with the key of an acked message is no duplicate of it.
+      transaction.addOutgoing(0, Outbox.outgoing(home, shard, Outbox.endHold(id, true)));
     }
     return all(
             holds.entrySet(),

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
@@ -21,9 +22,17 @@ public final class CatalogQueues implements QueueDefinitions {
   private final LocalCatalog catalog;
   private final CatalogReplica replica;
 
-  public CatalogQueues(LocalCatalog catalog, CatalogReplica replica) {
+  private final VhostBytes vhostBytes;
+
+  public CatalogQueues(LocalCatalog catalog, CatalogReplica replica, VhostBytes vhostBytes) {
+    this.vhostBytes = vhostBytes;
     this.catalog = catalog;
     this.replica = replica;
+  }
+
+  @Override
+  public VhostBytes vhostBytes() {
+    return vhostBytes;
   }
 
   @Override

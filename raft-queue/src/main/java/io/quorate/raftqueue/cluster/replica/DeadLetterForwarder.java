@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.DelayHeader;
+import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -141,7 +142,13 @@ public final class DeadLetterForwarder {
             delayMs(source.vhost(), exchange, formatted),
             formatted.priority(),
             number(letter),
-            PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)));
+            PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)),
+            KeyHeaders.read(
+                catalog,
+                source.vhost(),
+                exchange,
+                formatted.routingKeys(),
+                formatted.properties()));
     broker
         .get()
         .publish(

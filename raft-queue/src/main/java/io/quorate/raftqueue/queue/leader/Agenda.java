@@ -89,6 +89,7 @@ public final class Agenda {
       return Retention.hasWork(stream, settings);
     }
     return LengthLimit.mayDrop(queue.messages(), settings)
+        || Deduplication.mayForget(queue.keys(), settings)
         || (settings.lastValue() && queue.messages().count() > 1);
   }
 

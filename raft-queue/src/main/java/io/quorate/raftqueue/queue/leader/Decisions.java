@@ -27,9 +27,12 @@ final class Decisions {
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
   private final Transactions transactions;
+  private final VhostQuota quota;
   private boolean hasLoggedOversized;
 
-  Decisions(LeaderContext context, QueueLeaders queues, Transactions transactions) {
+  Decisions(
+      LeaderContext context, QueueLeaders queues, Transactions transactions, VhostQuota quota) {
+    this.quota = quota;
     this.context = context;
     this.definitions = context.definitions();
     this.queues = queues;
@@ -77,7 +80,8 @@ final class Decisions {
           return false;
         }
         if (operation.getSequence() > frontend.proposedBefore) { // else apply skips this copy
-          decided = decideEnqueue(operation);
+          decided =
+              isOverQuota(frontend, operation) ? refusal(operation) : decideEnqueue(operation);
         }
       }
       case ACK, REQUEUE -> {
@@ -90,7 +94,9 @@ final class Decisions {
         if (!createIfMissing(streamId(operation))) {
           return false;
         }
-        if (operation.hasAppend() && context.state().quarantines().has(streamId(operation))) {
+        if (operation.hasAppend()
+            && (context.state().quarantines().has(streamId(operation))
+                || isOverQuota(frontend, operation))) {
           decided = refusal(operation);
         }
       }
@@ -107,7 +113,10 @@ final class Decisions {
         }
         Predicate<Unacked> meant = meant(frontend, operation);
         decided =
-            transactions.decide(frontend, operation, meant, part -> decide(frontend, part, meant));
+            isOverQuota(frontend, operation)
+                ? refusal(operation)
+                : transactions.decide(
+                    frontend, operation, meant, part -> decide(frontend, part, meant));
       }
       case CANCEL_TRANSACTION ->
           queues.outbox(operation.getCancelTransaction().getOutgoing().getQueueId());
@@ -123,6 +132,12 @@ final class Decisions {
       context.requestFlush(); // it applies only to what was appended before
     }
     return true;
+  }
+
+  /** Such an operation is refused as a whole, so its messages do not even enter the log. */
+  private boolean isOverQuota(FrontendSession frontend, Operation operation) {
+    return operation.getSequence() > frontend.proposedBefore
+        && !quota.admits(frontend.session(), operation);
   }
 
   private void append(FrontendSession frontend, Operation decided) {

@@ -1,10 +1,12 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.log.v1.Cancellation;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,6 +16,9 @@ import java.util.Set;
  * ones in a queue with {@code x-delayed-retry-type}.
  */
 final class Delays {
+
+  /** By how much the clock of an earlier leader may have been ahead. */
+  private static final long CLOCK_MARGIN_MS = 250;
 
   private final FifoLeader queue;
   private final DueMessages delayed = new DueMessages(Column.READY_AT);
@@ -35,10 +40,19 @@ final class Delays {
    */
   private long allReleasedUpToMs;
 
+  /** The cancellations that are in the log and not applied, the earliest first. */
+  private final ArrayDeque<Cancellation> cancellations = new ArrayDeque<>(0);
+
+  /** A message that is due up to this time may have been delivered, also by an earlier leader. */
+  private long cancellableAfterMs;
+
   Delays(FifoLeader queue) {
     this.queue = queue;
     this.releasedUpToMs = queue.context.clusterTimeMs();
     this.allReleasedUpToMs = releasedUpToMs;
+    QueueState state = queue.state();
+    boolean hasDelays = state != null && state.messages().anyChunkHas(Column.READY_AT);
+    this.cancellableAfterMs = hasDelays ? releasedUpToMs + CLOCK_MARGIN_MS : 0;
   }
 
   /** As {@link DueMessages#next}. */
@@ -121,6 +135,40 @@ final class Delays {
         : releasedUpToMs;
   }
 
+  /**
+   * Until {@link #endCancellation} no message becomes ready that the cancellation can remove, so
+   * none is delivered and cancelled.
+   */
+  Cancellation beginCancellation(long key) {
+    cancellableAfterMs =
+        Math.max(cancellableAfterMs, Math.max(releasedUpToMs, queue.context.clusterTimeMs()));
+    cancellations.add(Cancellation.newBuilder().setKey(key).setAfterMs(cancellableAfterMs).build());
+    return cancellations.getLast();
+  }
+
+  /** A cancellation is applied, or is not going to be. */
+  void endCancellation(Cancellation ended) {
+    cancellations.removeFirstOccurrence(ended);
+    queue.touch();
+  }
+
+  /** Whether a cancellation in the log has the key of a message. */
+  boolean mayBeCancelled(QueueMessages messages, long position) {
+    long key = isCancelling() ? messages.value(Column.DELAY_KEY, position) : 0;
+    return key != 0 && cancellations.stream().anyMatch(one -> one.getKey() == key);
+  }
+
+  boolean isCancelling() {
+    return !cancellations.isEmpty();
+  }
+
+  void onCancelling(QueueMessages messages, long position) {
+    if (isDelayed(messages, position)) {
+      delayedCount--;
+      delayedBytes -= messages.payload(position);
+    }
+  }
+
   /** Whether {@link #release} has stopped at its limit. */
   boolean isReleasing() {
     return allReleasedUpToMs < releasedUpToMs;
@@ -154,6 +202,7 @@ final class Delays {
         return 0;
       }
       long now = queue.context.clusterTimeMs();
+      now = cancellations.isEmpty() ? now : Math.min(now, cancellations.getFirst().getAfterMs());
       if (delayed.next() > now) {
         return 0;
       }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FifoLeader extends ScheduledQueue implements QueueLeader {
 
-  private static final Dispatch ROUND_ROBIN = new Dispatch.RoundRobin();
+  static final Dispatch ROUND_ROBIN = new Dispatch.RoundRobin();
   private static final Dispatch SINGLE = new Dispatch.SingleActive();
   private static final Dispatch BY_GROUP = new Dispatch.ByGroup();
 
@@ -44,6 +44,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   private final FifoReleases releases;
   private final FifoSubscriptions subscriptions;
   private final QueueStatistics statistics;
+  private final DeliveryRate rate;
 
   /** Null until it is needed: most queues have no groups. */
   private @Nullable MessageGroups groups;
@@ -68,6 +69,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     this.releases = new FifoReleases(this);
     this.subscriptions = new FifoSubscriptions(this);
     this.statistics = new QueueStatistics(this, context);
+    this.rate = new DeliveryRate(this);
     this.rules = new QueueRules(this);
     this.deadLetters = new DeadLetters(this);
     QueueState state = state();
@@ -127,7 +129,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     QueueSettings now = settings();
     Dispatch usual =
         now.messageGroups() ? BY_GROUP : now.singleActiveConsumer() ? SINGLE : ROUND_ROBIN;
-    return isPaused ? new Paused(usual) : usual;
+    Dispatch limited = rate.limit(usual, now);
+    return isPaused ? new Paused(limited) : limited;
   }
 
   MessageGroups groups() {
@@ -153,6 +156,9 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
         && consumers.isEmpty()
         && unacked.notReady() == 0
         && rules.length.proposed() == 0
+        && !rules.delays.isCancelling()
+        && !rules.deduplication.isForgetting()
+        && settings.deliveryIntervalNanos() == 0 // a new leader begins without tokens
         && deliverer.isIdle()
         && deletion.isIdle()
         && watermark.isIdle();
@@ -267,8 +273,12 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   }
 
   @Override
-  public void unplace(Message message) {
-    rules.length.onApplied(MessageStore.payload(message));
+  public void unplace(Message message, Placement placement) {
+    if (placement.hasCancellation()) {
+      rules.delays.endCancellation(placement.getCancellation());
+    } else {
+      rules.length.onApplied(MessageStore.payload(message));
+    }
   }
 
   @Override
@@ -337,8 +347,21 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   }
 
   @Override
-  public void onNotEnqueued(QueueState state, Message message) {
-    unplace(message);
+  public void onNotEnqueued(QueueState state, Message message, Placement placement) {
+    unplace(message, placement);
+  }
+
+  @Override
+  public void onCancelling(QueueState state, long position) {
+    rules.delays.onCancelling(state.messages(), position);
+    release(position); // a consumer has it only if an earlier leader's clock was ahead
+    ready.remove(position);
+    watermark.onRemoved(position);
+  }
+
+  @Override
+  public void onKeysForgotten(QueueState state) {
+    rules.deduplication.onForgotten();
   }
 
   /** A client has acked a message, or the leader has for a consumer without acks. */

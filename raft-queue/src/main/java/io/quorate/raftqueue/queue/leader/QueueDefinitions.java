@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.VhostBytes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,9 @@ public interface QueueDefinitions {
 
   /** Another object whenever the settings of an existing queue may have changed. Fast. */
   Object settingsVersion();
+
+  /** The quotas of virtual hosts, and their bytes in other shards. Always the same object. */
+  VhostBytes vhostBytes();
 
   /** Whether any policy has a key that takes effect in a queue which no client uses. */
   boolean canPoliciesActOnIdleQueues();

@@ -148,7 +148,7 @@ interface QueueLeader extends QueueListener {
   @Nullable Placement place(Enqueue enqueue);
 
   /** A message that {@link #place} has accepted does not enter the queue. */
-  default void unplace(Message message) {}
+  default void unplace(Message message, Placement placement) {}
 
   /** Answers a request, or refuses a kind that such a queue lacks. False if it has to wait. */
   boolean serve(FrontendSession frontend, Request request);

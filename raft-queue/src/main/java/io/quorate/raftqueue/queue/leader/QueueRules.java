@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.MessageSize;
@@ -29,6 +30,7 @@ final class QueueRules {
   final LengthLimit length;
   final Delays delays;
   final QueueLease lease;
+  final Deduplication deduplication;
   private final Expiry expiry;
   private final DeliveryLimit deliveryLimit;
   private final LastValues lastValues;
@@ -43,6 +45,7 @@ final class QueueRules {
     this.length = new LengthLimit(queue);
     this.delays = new Delays(queue);
     this.lease = new QueueLease(queue);
+    this.deduplication = new Deduplication(queue);
     this.expiry = new Expiry(queue);
     this.deliveryLimit = new DeliveryLimit(queue);
     this.lastValues = new LastValues(queue);
@@ -62,6 +65,22 @@ final class QueueRules {
     if (!enqueue.hasForwarder() && queue.isSetAside()) {
       return Placement.newBuilder().setRefused(true).build();
     }
+    long cancelledKey = enqueue.getKeys().getCancelledKey();
+    if (cancelledKey != 0) {
+      return Placement.newBuilder().setCancellation(delays.beginCancellation(cancelledKey)).build();
+    }
+    KeyRule rule = enqueue.hasKeys() ? deduplication.rule(enqueue.getKeys(), settings) : null;
+    Placement placement = place(enqueue, settings, bytes);
+    if (rule == null) {
+      return placement;
+    }
+    // Also for a refusal: a full queue confirms a message that it has already.
+    return (placement == null ? Placement.newBuilder() : placement.toBuilder())
+        .setKey(rule)
+        .build();
+  }
+
+  private @Nullable Placement place(Enqueue enqueue, QueueSettings settings, long bytes) {
     if (!enqueue.hasForwarder() && !length.hasRoom(settings, 1, bytes)) {
       return LengthLimit.refusal(settings);
     }
@@ -139,7 +158,7 @@ final class QueueRules {
       drop(expiry.takeExpired(messages), Removal.EXPIRED);
       drop(length.takeExcess(messages), Removal.OVER_LENGTH);
     }
-    wakeAt(Math.min(expiry.nextMs(), delays.nextMs()));
+    wakeAt(Math.min(Math.min(expiry.nextMs(), delays.nextMs()), deduplication.forget()));
     consumerTimeout.schedule();
   }
 

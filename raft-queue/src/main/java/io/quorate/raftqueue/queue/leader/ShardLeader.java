@@ -33,6 +33,7 @@ public final class ShardLeader implements ApplyListener {
   private final Transactions transactions;
   private final Decisions decisions;
   private final QueueUpkeep upkeep;
+  private final VhostQuota quota;
 
   /** Queues that were closed in this burst. */
   private final List<Long> closed = new ArrayList<>();
@@ -51,7 +52,8 @@ public final class ShardLeader implements ApplyListener {
     this.frontends = new FrontendSessions(context, queues, handover);
     this.requests = new RequestHandler(context, queues);
     this.transactions = new Transactions(context, queues);
-    this.decisions = new Decisions(context, queues, transactions);
+    this.quota = new VhostQuota(context);
+    this.decisions = new Decisions(context, queues, transactions, quota);
     this.upkeep = new QueueUpkeep(context, queues, frontends);
     applySettings();
   }
@@ -118,6 +120,7 @@ public final class ShardLeader implements ApplyListener {
   /** The catalog has all changes from before this leadership: first messages create queues. */
   public void catalogRefreshed() {
     queues.catalogRefreshed();
+    quota.recount();
     catalogChanged();
     queues.closeAbandoned(); // it may not have known that they are auto-delete
   }
@@ -167,6 +170,7 @@ public final class ShardLeader implements ApplyListener {
 
   @Override
   public QueueListener of(QueueState queue) {
+    quota.onChanged(queue.id());
     return queues.listener(queue);
   }
 
@@ -199,6 +203,7 @@ public final class ShardLeader implements ApplyListener {
 
   @Override
   public void onQueueDeleted(QueueState queue) {
+    quota.onDeleted(queue.id());
     upkeep.onQueueDeleted(queue.id());
   }
 
@@ -243,12 +248,14 @@ public final class ShardLeader implements ApplyListener {
 
   /** After {@link #deliver}: sends confirms, replies and deliveries. */
   public void flush() {
+    quota.update();
     frontends.flush();
   }
 
   /** The leadership has ended: the frontends look for the next leader. */
   public void stop() {
     queues.all().forEach(QueueLeader::stop);
+    quota.stop();
     frontends.stop();
   }
 }

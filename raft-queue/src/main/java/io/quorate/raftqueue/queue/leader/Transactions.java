@@ -154,9 +154,12 @@ final class Transactions {
   private void undo(Enqueue enqueue) {
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
       QueueLeader queue = queues.find(enqueue.getQueueIds(i));
-      boolean refused = enqueue.getPlacementsCount() > 0 && enqueue.getPlacements(i).getRefused();
-      if (queue != null && !refused) {
-        queue.unplace(enqueue.getMessage());
+      Placement placement =
+          enqueue.getPlacementsCount() > 0
+              ? enqueue.getPlacements(i)
+              : Placement.getDefaultInstance();
+      if (queue != null && !placement.getRefused()) {
+        queue.unplace(enqueue.getMessage(), placement);
       }
     }
   }

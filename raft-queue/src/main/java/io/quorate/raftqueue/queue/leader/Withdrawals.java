@@ -65,7 +65,8 @@ final class Withdrawals {
   private boolean waits(QueueMessages messages, long position) {
     return messages.has(position)
         && !queue.unacked.has(position)
-        && !messages.isDeadLetter(position);
+        && !messages.isDeadLetter(position)
+        && !queue.rules.delays.mayBeCancelled(messages, position);
   }
 
   /** Else busy consumers would always take one of the messages that the operator has just read. */

@@ -26,5 +26,7 @@ public enum Column {
    * 1 for a letter to the queue's history: {@link #DEAD_LETTER} has no room for a fifth reason.
    * From level 2 on.
    */
-  HISTORY
+  HISTORY,
+  /** A hash of the key by which a delayed message can be cancelled. From level 2 on. */
+  DELAY_KEY
 }

@@ -69,6 +69,11 @@ public final class MessageStore {
         references == 1 ? message : new SharedMessage(message), Totals.sizeOf(message));
   }
 
+  /** What a message adds to {@link QueueMessages#bytes}. */
+  public static long size(Message message) {
+    return Totals.sizeOf(message);
+  }
+
   /** As {@link QueueMessages#payload(long)}. */
   public static long payload(Message message) {
     return Totals.sizeOf(message) - Totals.MESSAGE_OVERHEAD - Totals.FLAG_BYTES;

@@ -121,6 +121,11 @@ public final class QueueMessages {
         : chunk.size(chunk.slot(position)) - Totals.MESSAGE_OVERHEAD - Totals.FLAG_BYTES;
   }
 
+  /** A message's part of {@link #bytes}; 0 if it is gone. */
+  public long size(long position) {
+    return has(position) ? payload(position) + Totals.MESSAGE_OVERHEAD + Totals.FLAG_BYTES : 0;
+  }
+
   /** How often a message was requeued. */
   public int deliveryCount(long position) {
     Chunk chunk = index.find(position);

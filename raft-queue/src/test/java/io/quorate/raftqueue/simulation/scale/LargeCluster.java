@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.catalog.replica.PropagationTracker;
@@ -66,7 +67,7 @@ final class LargeCluster implements CatalogReplica.Callbacks, AutoCloseable {
     catalogReplica =
         new CatalogReplica(
             catalog, 1, 1, this, propagation, task -> time.after(0, task), Long.MAX_VALUE);
-    definitions = new CatalogQueues(catalog, catalogReplica);
+    definitions = new CatalogQueues(catalog, catalogReplica, new VhostBytes());
     InstantRaft catalogGroup = new InstantRaft(RaftGroup.CATALOG, time);
     catalogGroup.add(1, catalogReplica);
     catalogReplica.join(catalogGroup);
@@ -130,6 +131,10 @@ final class LargeCluster implements CatalogReplica.Callbacks, AutoCloseable {
   /** The messages of a shard, as its leader's replica counts them: that wakes no queue. */
   long messages(int shard) {
     return nodes.get(groups.get(shard).leader()).replicas.get(shard).stats().messages();
+  }
+
+  long residentBytes(int shard) {
+    return nodes.get(groups.get(shard).leader()).replicas.get(shard).stats().residentBytes();
   }
 
   // ---- clients

@@ -87,6 +87,36 @@ class RestingQueuesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, REST_MS})
+  void keysCountAndEnd(int quietMs) {
+    QueueRef queue =
+        declare("queue", Map.of("x-message-deduplication", true, "x-cache-ttl", TIMER_MS));
+    Enqueue.Builder keyed = Enqueue.newBuilder();
+    keyed.getKeysBuilder().addKeysBuilder().setHeader("x-deduplication-header");
+    cluster.await(cluster.publish(queue, keyed.clone()));
+    failOverAfter(quietMs);
+    long withKey = cluster.residentBytes(0);
+    cluster.pass(TIMER_MS + 3_000);
+    assertThat(cluster.residentBytes(0)).isEqualTo(withKey - 128);
+    cluster.await(cluster.publish(queue, keyed.clone()));
+    cluster.await(cluster.publish(queue, keyed.clone()));
+    assertThat(cluster.messages(0)).isEqualTo(2);
+  }
+
+  @Test
+  void aLowRateOutlastsAFailoverAndRareGets() {
+    QueueRef queue = filled("queue", Map.of("x-max-delivery-rate", "1/m"), 3);
+    assertThat(cluster.await(cluster.client(0).get(queue, true)).delivery()).isNotNull();
+    failOverAfter(0);
+    assertThat(get(queue).delivery()).isNull();
+    cluster.pass(REST_MS);
+    assertThat(get(queue).delivery()).isNull();
+    cluster.pass(REST_MS);
+    assertThat(get(queue).delivery()).isNotNull();
+    assertThat(get(queue).delivery()).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, REST_MS})
   void deadLettersAreForwarded(int quietMs) {
     cluster.letterFate = DeadLetter.Fate.UNSETTLED;
     filled("queue", Map.of("x-max-length", 1, "x-dead-letter-exchange", "letters"), 3);

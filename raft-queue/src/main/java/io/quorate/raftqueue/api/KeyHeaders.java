@@ -1,0 +1,211 @@
+package io.quorate.raftqueue.api;
+
+import io.quorate.message.v1.MessageKeys;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The headers that give a message a key: for deduplication, and to cancel its delay. Shards cannot
+ * read headers, so they get hashes.
+ */
+public final class KeyHeaders {
+
+  /** The header with the key for deduplication, and the argument that names another header. */
+  public static final String DEDUPLICATION = "x-deduplication-header";
+
+  /** The type of the exchanges that give their window of keys to the queues that they reach. */
+  public static final String EXCHANGE_TYPE = "x-message-deduplication";
+
+  /** The argument with the number of keys in a window. */
+  public static final String CACHE_SIZE = "x-cache-size";
+
+  /** The argument, and the header, with the milliseconds for which a window has a key. */
+  public static final String CACHE_TTL = "x-cache-ttl";
+
+  /** The header with the key by which a delayed message can be cancelled. */
+  public static final String DELAY_KEY = "x-delay-key";
+
+  /** A message with this header is not stored: it cancels the delayed ones with that key. */
+  public static final String CANCEL = "x-cancel-delayed";
+
+  /** The keys of one queue. It decides replicated state: another value needs a feature level. */
+  public static final int MAX_KEYS = 1_000_000;
+
+  private static final long MAX_TTL_MS = QueueArgument.MAX_MILLIS;
+  private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
+
+  private KeyHeaders() {}
+
+  /**
+   * As {@link #read}, for a message of a publisher, which may be a cancellation.
+   *
+   * @throws RefusedException for a cancellation below level 2
+   */
+  public static @Nullable MessageKeys readPublished(
+      Catalog catalog, String vhost, String exchange, List<String> keys, RoutedMessage message) {
+    Object cancelled = message.headers().get(CANCEL);
+    return cancelled == null
+        ? read(catalog, vhost, exchange, keys, message)
+        : cancellation(catalog, cancelled);
+  }
+
+  /**
+   * The keys of a message that cancels others.
+   *
+   * @throws RefusedException below level 2
+   */
+  public static MessageKeys cancellation(Catalog catalog, Object key) {
+    if (catalog.membership().level() < Release.LEVEL_2) {
+      throw new RefusedException(
+          RefusedException.Reason.PRECONDITION_FAILED,
+          "cancelling a delayed message needs feature level 2, and the cluster has level 1");
+    }
+    return MessageKeys.newBuilder().setCancelledKey(delayKey(key)).build();
+  }
+
+  /**
+   * The keys of a message; null without any, and below level 2.
+   *
+   * @param keys its routing keys at the exchange
+   */
+  public static @Nullable MessageKeys read(
+      Catalog catalog, String vhost, String exchange, List<String> keys, RoutedMessage message) {
+    Map<String, Object> headers = message.headers();
+    Object delayKey = headers.get(DELAY_KEY);
+    List<String> names = keyNames(headers, catalog.deduplicationHeaders(vhost));
+    if ((delayKey == null && names.isEmpty()) || catalog.membership().level() < Release.LEVEL_2) {
+      return null;
+    }
+    MessageKeys.Builder found =
+        MessageKeys.newBuilder().setDelayKey(delayKey == null ? 0 : delayKey(delayKey));
+    for (String name : names) {
+      ByteBuffer hash = hash(headers.get(name));
+      found.addKeysBuilder().setHeader(name).setHigh(hash.getLong()).setLow(hash.getLong());
+    }
+    if (!names.isEmpty()) {
+      found.setTtlMs(number(headers.get(CACHE_TTL), MAX_TTL_MS));
+      addWindows(found, catalog, vhost, exchange, keys, message);
+      addEarlierQueues(found, catalog, vhost, headers);
+    }
+    return found.build();
+  }
+
+  private static List<String> keyNames(Map<String, Object> headers, Set<String> chosen) {
+    if (chosen.isEmpty()) {
+      return headers.get(DEDUPLICATION) == null ? List.of() : List.of(DEDUPLICATION);
+    }
+    List<String> names = new ArrayList<>(1);
+    for (String name : headers.keySet()) {
+      if ((name.equals(DEDUPLICATION) || chosen.contains(name)) && headers.get(name) != null) {
+        names.add(name);
+      }
+    }
+    return names;
+  }
+
+  private static void addWindows(
+      MessageKeys.Builder found,
+      Catalog catalog,
+      String vhost,
+      String exchange,
+      List<String> keys,
+      RoutedMessage message) {
+    ExchangeDefinition first = exchange.isEmpty() ? null : catalog.exchange(vhost, exchange);
+    if (first == null) {
+      return;
+    }
+    if (isDeduplicating(first)) {
+      found.addWindows(window(first));
+      return;
+    }
+    for (ExchangeDefinition later : RouteProbe.after(catalog, first, keys, message)) {
+      // Queues on other branches of the route keep their duplicates.
+      List<QueueRef> reached =
+          isDeduplicating(later) ? catalog.route(vhost, later.name(), keys, message) : null;
+      if (reached != null && !reached.isEmpty()) {
+        found.addWindows(
+            window(later).addAllQueueIds(reached.stream().map(QueueRef::id).sorted().toList()));
+      }
+    }
+  }
+
+  private static boolean isDeduplicating(ExchangeDefinition exchange) {
+    return exchange.routesAs(EXCHANGE_TYPE);
+  }
+
+  private static MessageKeys.Window.Builder window(ExchangeDefinition exchange) {
+    Map<String, Object> arguments = exchange.arguments();
+    return MessageKeys.Window.newBuilder()
+        .setHeader(arguments.get(DEDUPLICATION) instanceof String name ? name : DEDUPLICATION)
+        .setSize(number(arguments.get(CACHE_SIZE), MAX_KEYS))
+        .setTtlMs(number(arguments.get(CACHE_TTL), MAX_TTL_MS));
+  }
+
+  /** A dead letter that returns for a retry must not be taken for a duplicate of itself. */
+  private static void addEarlierQueues(
+      MessageKeys.Builder found, Catalog catalog, String vhost, Map<String, Object> headers) {
+    if (headers.get("x-death") instanceof List<?> deaths) {
+      for (Object death : deaths) {
+        QueueDefinition queue =
+            death instanceof Map<?, ?> table && table.get("queue") instanceof String name
+                ? catalog.queue(vhost, name)
+                : null;
+        if (queue != null) {
+          found.addEarlierQueueIds(queue.ref().id());
+        }
+      }
+    }
+  }
+
+  /** Why the arguments of a deduplicating exchange are invalid, or null. */
+  public static @Nullable String exchangeProblem(Map<String, Object> arguments) {
+    for (String name : List.of(CACHE_SIZE, CACHE_TTL)) {
+      long max = name.equals(CACHE_SIZE) ? MAX_KEYS : MAX_TTL_MS;
+      long value = number(arguments.get(name), Long.MAX_VALUE);
+      if (arguments.containsKey(name) && (value == 0 || value > max)) {
+        return "invalid arg '%s': expected an integer from 1 to %d".formatted(name, max);
+      }
+    }
+    return arguments.containsKey(DEDUPLICATION) && !(arguments.get(DEDUPLICATION) instanceof String)
+        ? "invalid arg '" + DEDUPLICATION + "': expected the name of a header"
+        : null;
+  }
+
+  /** From 1 to the maximum, or 0 for any other value. Some clients can only send text. */
+  static long number(@Nullable Object value, long max) {
+    long number = 0;
+    if (value instanceof Number integer && FieldValues.isInteger(value)) {
+      number = integer.longValue();
+    } else if (value instanceof String text && DIGITS.matcher(text).matches()) {
+      number = Long.parseLong(text);
+    }
+    return Math.max(0, Math.min(max, number));
+  }
+
+  private static long delayKey(Object value) {
+    return hash(value).getLong() | 1;
+  }
+
+  /** Of the value as text, so that a key is the same in every protocol. Nobody can forge one. */
+  private static ByteBuffer hash(@Nullable Object value) {
+    Object plain = value instanceof Date time ? time.toInstant() : value;
+    byte[] bytes =
+        plain instanceof byte[] binary
+            ? binary
+            : String.valueOf(plain).getBytes(StandardCharsets.UTF_8);
+    try {
+      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package io.quorate.raftqueue.queue;
+
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds the delayed messages of a queue that a cancellation removes. A Bloom filter of the {@link
+ * Column#DELAY_KEY} for each chunk says where to look: ten million messages take 25 MiB here.
+ *
+ * <p>It is no part of the state: a replica builds it from the column at its first cancellation.
+ */
+final class DelayKeys {
+
+  private static final int FILTER_BITS = 4_096;
+  private static final int BITS_OF_KEY = 4;
+  private static final int MIN_SIZE = 100;
+
+  private final QueueMessages messages;
+
+  /** By the first position of the chunk. */
+  private final Map<Long, BitSet> filters = new LinkedHashMap<>();
+
+  /** At this size the filters of chunks that are gone are removed. */
+  private int maxSize = MIN_SIZE;
+
+  DelayKeys(QueueMessages messages) {
+    this.messages = messages;
+    for (long chunk : messages.chunksWith(Column.DELAY_KEY)) {
+      messages.forEachValue(chunk, Column.DELAY_KEY, this::add);
+    }
+  }
+
+  void add(long position, long key) {
+    BitSet filter =
+        filters.computeIfAbsent(messages.chunkOf(position), chunk -> new BitSet(FILTER_BITS));
+    for (int i = 0; i < BITS_OF_KEY; i++) {
+      filter.set(bit(key, i));
+    }
+    if (filters.size() > maxSize) {
+      filters.keySet().removeIf(chunk -> !messages.hasChunk(chunk));
+      maxSize = Math.max(MIN_SIZE, 2 * filters.size());
+    }
+  }
+
+  private static int bit(long key, int number) {
+    return (int) (key >>> (1 + 12 * number)) & (FILTER_BITS - 1);
+  }
+
+  private static boolean mayHave(BitSet filter, long key) {
+    for (int i = 0; i < BITS_OF_KEY; i++) {
+      if (!filter.get(bit(key, i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * The positions of the messages with a key that are due after a time. One that was requeued may
+   * wait for a retry, but it has been due before.
+   */
+  List<Long> find(long key, long afterMs) {
+    List<Long> found = new ArrayList<>();
+    filters.forEach(
+        (chunk, filter) -> {
+          if (mayHave(filter, key)) {
+            messages.forEachValue(
+                chunk,
+                Column.DELAY_KEY,
+                (position, own) -> {
+                  if (own == key && isWaiting(position, afterMs)) {
+                    found.add(position);
+                  }
+                });
+          }
+        });
+    return found;
+  }
+
+  private boolean isWaiting(long position, long afterMs) {
+    return messages.value(Column.READY_AT, position) > afterMs
+        && messages.deliveryCount(position) == 0
+        && !messages.isDeadLetter(position);
+  }
+}

@@ -1,0 +1,290 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Outgoing;
+import io.quorate.log.v1.Session;
+import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.VhostBytes;
+import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.DeduplicationKeys;
+import io.quorate.raftqueue.queue.Outbox;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.SessionState;
+import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.stream.StreamState;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses publishes that would take a virtual host beyond its quota of bytes. The leader knows
+ * exactly what its own shard stores and has proposed; of the other shards it knows the last report
+ * in {@link VhostBytes}. So one shard never exceeds a quota, and all together only by what they
+ * take before their reports arrive.
+ *
+ * <p>Dead letters and what a transaction has committed are stored already, and are not refused.
+ */
+final class VhostQuota {
+
+  /** Beyond the quota, for the broker's own state of MQTT clients: consumers need it too. */
+  private static final long RESERVE_BYTES = 16 << 20;
+
+  /** A virtual host with a quota, in this shard. */
+  private static final class Account {
+    final String vhost;
+    final long quota;
+    long stored;
+    long proposed;
+
+    Account(String vhost, long quota) {
+      this.vhost = vhost;
+      this.quota = quota;
+    }
+  }
+
+  /** A queue, and what its account has of it. */
+  private static final class Share {
+    final long queueId;
+    final Account account;
+    final long reserve;
+    long bytes;
+    boolean isChanged;
+
+    Share(long queueId, Account account, long reserve) {
+      this.queueId = queueId;
+      this.account = account;
+      this.reserve = reserve;
+    }
+  }
+
+  private record Proposed(Session session, long sequence, Account account, long bytes) {}
+
+  private final LeaderContext context;
+  private final VhostBytes cluster;
+  private final Share withoutQuota = new Share(0, new Account("", Long.MAX_VALUE), 0);
+  private final Map<String, Account> accounts = new HashMap<>();
+
+  /** Of the queues that have a state, while any virtual host has a quota. */
+  private final Map<Long, Share> shares = new HashMap<>();
+
+  private final List<Share> changed = new ArrayList<>();
+
+  /** In the order of the log. */
+  private final ArrayDeque<Proposed> proposed = new ArrayDeque<>();
+
+  private Map<String, Long> quotas = Map.of();
+  private Map<String, Long> reported = new ConcurrentHashMap<>();
+
+  VhostQuota(LeaderContext context) {
+    this.context = context;
+    this.cluster = context.definitions().vhostBytes();
+  }
+
+  // ---- decide
+
+  /** Whether an operation of a frontend may be proposed. If so, its bytes count from now on. */
+  boolean admits(Session session, Operation operation) {
+    if (cluster.quotas().isEmpty()) {
+      return true;
+    }
+    update();
+    Account account = null;
+    long added = 0;
+    long reserve = RESERVE_BYTES;
+    for (Operation part : publishes(operation)) {
+      Share share = target(part);
+      if (share != null && share != withoutQuota) {
+        account = share.account;
+        added += addedBytes(part);
+        reserve = Math.min(reserve, share.reserve);
+      }
+    }
+    if (account == null) {
+      return true;
+    }
+    long used =
+        account.stored + account.proposed + cluster.usedOutside(account.vhost, context.shard());
+    if (used + added - reserve > account.quota && canRefuse(operation, added)) {
+      cluster.onRefused(account.vhost);
+      return false;
+    }
+    account.proposed += added;
+    proposed.add(new Proposed(session, operation.getSequence(), account, added));
+    return true;
+  }
+
+  /** A transaction that acks as much as it publishes belongs to a consumer, which has to go on. */
+  private boolean canRefuse(Operation operation, long added) {
+    Enqueue enqueue = operation.getEnqueue();
+    return !enqueue.hasForwarder()
+        && !DeadLetter.isProducer(enqueue.getProducer().getName())
+        && added > ackedBytes(operation);
+  }
+
+  /** The parts of an operation, with those for other shards. */
+  private static List<Operation> publishes(Operation operation) {
+    if (operation.getTransaction().getOutgoingCount() == 0) {
+      return Transactions.parts(operation);
+    }
+    List<Operation> all = new ArrayList<>(Transactions.parts(operation));
+    for (Outgoing outgoing : operation.getTransaction().getOutgoingList()) {
+      all.add(Outbox.operation(outgoing));
+    }
+    return all;
+  }
+
+  /** A queue of the operation; all are in one virtual host. Null if it stores nothing. */
+  private @Nullable Share target(Operation part) {
+    if (part.hasAppend()) {
+      return share(part.getAppend().getQueueId());
+    }
+    Enqueue enqueue = part.getEnqueue();
+    if (enqueue.getKeys().getCancelledKey() != 0) {
+      return null;
+    }
+    for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
+      Share share = share(enqueue.getQueueIds(i));
+      if (share != null) {
+        return share;
+      }
+    }
+    return null;
+  }
+
+  private static long addedBytes(Operation part) {
+    if (part.hasAppend()) {
+      return part.getAppend().getEntries().size();
+    }
+    Enqueue enqueue = part.getEnqueue();
+    long key = enqueue.getKeys().getKeysCount() > 0 ? DeduplicationKeys.KEY_BYTES : 0;
+    return (MessageStore.size(enqueue.getMessage()) + key) * enqueue.getQueueIdsCount();
+  }
+
+  private long ackedBytes(Operation operation) {
+    long bytes = 0;
+    for (Operation part : Transactions.parts(operation)) {
+      QueueState queue = part.hasAck() ? context.state().queue(part.getAck().getQueueId()) : null;
+      for (int i = 0; queue != null && i < part.getAck().getPositionsCount(); i++) {
+        bytes += queue.messages().size(part.getAck().getPositions(i));
+      }
+    }
+    return bytes;
+  }
+
+  // ---- react
+
+  /** An operation is about to change a queue, or has changed it. */
+  void onChanged(long queueId) {
+    Share share = quotas.isEmpty() ? null : share(queueId);
+    if (share != null) {
+      markChanged(share);
+    }
+  }
+
+  void onDeleted(long queueId) {
+    Share share = shares.remove(queueId);
+    if (share != null) {
+      markChanged(share);
+    }
+  }
+
+  private void markChanged(Share share) {
+    if (share != withoutQuota && !share.isChanged) {
+      share.isChanged = true;
+      changed.add(share);
+    }
+  }
+
+  /** Null for a queue that the catalog does not have. */
+  private @Nullable Share share(long queueId) {
+    Share share = shares.get(queueId);
+    QueueDefinition queue = share == null ? context.definitions().find(queueId) : null;
+    if (queue != null) {
+      Account account = accounts.get(queue.vhost());
+      boolean isOfClient =
+          InternalQueues.isOfMqtt(queue.name(), queue.arguments())
+              && !queue.name().equals(InternalQueues.MQTT_RETAINED);
+      share =
+          account == null
+              ? withoutQuota
+              : new Share(queueId, account, isOfClient ? RESERVE_BYTES : 0);
+      if (context.state().queue(queueId) != null) {
+        shares.put(queueId, share);
+        markChanged(share);
+      }
+    }
+    return share;
+  }
+
+  /** Counts what was applied since the last call, and reports it. */
+  @SuppressWarnings("ReferenceEquality") // each burst asks, and there can be many quotas
+  void update() {
+    if (cluster.quotas() != quotas) {
+      recount();
+    }
+    if (!changed.isEmpty()) {
+      changed.forEach(this::count);
+      changed.clear();
+    }
+    while (!proposed.isEmpty() && isSettled(proposed.getFirst())) {
+      Proposed applied = proposed.remove();
+      applied.account().proposed -= applied.bytes();
+    }
+  }
+
+  private boolean isSettled(Proposed operation) {
+    SessionState session = context.state().session(operation.session());
+    return session == null || session.lastSequence() >= operation.sequence();
+  }
+
+  private void count(Share share) {
+    QueueState queue = context.state().queue(share.queueId);
+    long bytes = queue == null ? 0 : bytes(queue);
+    share.account.stored += bytes - share.bytes;
+    share.bytes = bytes;
+    share.isChanged = false;
+    reported.put(share.account.vhost, share.account.stored);
+  }
+
+  private static long bytes(QueueState queue) {
+    StreamState stream = queue.stream();
+    DeduplicationKeys keys = queue.keys();
+    return queue.messages().bytes()
+        + (stream == null ? 0 : stream.bytes())
+        + (keys == null ? 0 : keys.bytes());
+  }
+
+  /** The quotas have changed, or the catalog may know further queues. */
+  void recount() {
+    quotas = cluster.quotas();
+    shares.clear();
+    changed.clear();
+    accounts.clear();
+    quotas.forEach((vhost, quota) -> accounts.put(vhost, new Account(vhost, quota)));
+    for (int left = proposed.size(); left > 0; left--) {
+      Proposed one = proposed.remove();
+      Account account = accounts.get(one.account().vhost);
+      if (account != null) {
+        account.proposed += one.bytes();
+        proposed.add(new Proposed(one.session(), one.sequence(), account, one.bytes()));
+      }
+    }
+    reported = new ConcurrentHashMap<>();
+    if (!quotas.isEmpty()) {
+      context.state().queues().forEach(queue -> onChanged(queue.id()));
+      changed.forEach(this::count);
+      changed.clear();
+    }
+    cluster.lead(context.shard(), reported);
+  }
+
+  void stop() {
+    cluster.endLeading(context.shard());
+  }
+}

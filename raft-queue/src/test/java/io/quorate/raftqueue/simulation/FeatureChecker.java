@@ -1,0 +1,218 @@
+package io.quorate.raftqueue.simulation;
+
+import io.quorate.log.v1.Enqueue;
+import io.quorate.message.v1.MessageKeys;
+import io.quorate.raftqueue.api.KeyHeaders;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.VhostBytes;
+import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.queue.DeduplicationKeys;
+import io.quorate.raftqueue.queue.QueueState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The runs with a delivery rate, deduplication, cancellations and a quota, and their checks. */
+final class FeatureChecker {
+
+  private static final long QUOTA = 6_000;
+  private static final int KEYS = 9;
+  private static final long SLACK_US = 50_000;
+
+  /** A new leader cancels nothing that is due within this time. */
+  private static final long MARGIN_MS = 250 + 2 * Simulation.CLOCK_ERROR_MS;
+
+  private static final List<QueueSettings> RULES =
+      List.of(
+          Simulation.declared(Map.of("x-max-delivery-rate", 150)),
+          Simulation.declared(Map.of("x-message-deduplication", true)),
+          Simulation.declared(Map.of("x-max-priority", 9)), // the workload delays its messages
+          Simulation.declared(Map.of("x-message-deduplication", true, "x-cache-size", 5)),
+          Simulation.declared(Map.of("x-message-deduplication", true, "x-cache-ttl", 100)));
+
+  private record Published(long key, long atMs) {}
+
+  private final Simulation sim;
+  private final Map<String, Published> published = new HashMap<>();
+
+  /** The messages with a key that each queue has stored, in order. */
+  private final Map<Long, List<TrackedMessage>> stored = new HashMap<>();
+
+  private final Set<String> duplicates = new HashSet<>();
+  private final Map<Long, Long> usedUpToUs = new HashMap<>();
+  private long cancelledKey;
+  private int cancelled;
+
+  FeatureChecker(Simulation sim) {
+    this.sim = sim;
+  }
+
+  static QueueSettings settings(long number) {
+    return RULES.get((int) (number % RULES.size()));
+  }
+
+  /** What a node knows of quotas. */
+  static VhostBytes vhostBytes(Simulation sim) {
+    VhostBytes bytes = new VhostBytes();
+    if (sim.hasQuota() && !sim.isMutated(Mutation.QUOTA_IGNORED)) {
+      bytes.setQuotas(List.of(new VhostDefinition("/", Map.of(VhostDefinition.MAX_BYTES, QUOTA))));
+    }
+    return bytes;
+  }
+
+  int cancelled() {
+    return cancelled;
+  }
+
+  // ---- the workload
+
+  /** Gives a message one of a few keys, for deduplication and for its delay. */
+  void addKeys(Enqueue.Builder enqueue) {
+    long key = sim.time().between(1, KEYS + 1);
+    published.put(SimMessages.name(enqueue.getMessage()), new Published(key, sim.timeMs()));
+    MessageKeys.Builder keys = enqueue.getKeysBuilder().setDelayKey(key);
+    keys.addKeysBuilder().setHeader(KeyHeaders.DEDUPLICATION).setLow(key);
+    enqueue.setDelayMs(enqueue.getDelayMs() * 4); // so that some outlast a failover
+  }
+
+  Enqueue.Builder cancellation(long queue) {
+    return Enqueue.newBuilder()
+        .addQueueIds(queue)
+        .setMessage(SimMessages.named("cancellation"))
+        .setKeys(MessageKeys.newBuilder().setCancelledKey(sim.time().between(1, KEYS + 1)));
+  }
+
+  // ---- deduplication
+
+  boolean wasDuplicate(String payload, long queue) {
+    return duplicates.contains(queue + "/" + payload);
+  }
+
+  void onEnqueued(TrackedMessage message) {
+    Published own = published.get(message.payload);
+    if (own != null) {
+      for (TrackedMessage other : mayCount(message.queue, own.key())) {
+        long ttl = sim.queueSettings(message.queue).cacheTtl();
+        long endMs = published.get(other.payload).atMs() + ttl - 2 * Simulation.CLOCK_ERROR_MS;
+        sim.check(
+            // a new leader has no settings of a queue that is being deleted
+            sim.isDeleted(message.queue) || (ttl != 0 && sim.timeMs() >= endMs),
+            message.tag(),
+            "stored although %s has its key",
+            other.payload);
+      }
+      stored.computeIfAbsent(message.queue, queue -> new ArrayList<>()).add(message);
+      checkQuota(message.tag());
+    }
+  }
+
+  void onDuplicate(long queue, String payload) {
+    sim.check(
+        !mayCount(queue, published.get(payload).key()).isEmpty(),
+        "q" + queue,
+        "%s is dropped as a duplicate of nothing",
+        payload);
+    duplicates.add(queue + "/" + payload);
+  }
+
+  /** The messages whose key counts, unless its time has ended. */
+  private List<TrackedMessage> mayCount(long queue, long key) {
+    QueueSettings rules = sim.queueSettings(queue);
+    List<TrackedMessage> all = stored.getOrDefault(queue, List.of());
+    boolean isWindow = rules.cacheSize() != 0 || rules.cacheTtl() != 0;
+    return all.stream()
+        .skip(rules.cacheSize() == 0 ? 0 : Math.max(0, all.size() - rules.cacheSize()))
+        .filter(other -> rules.deduplicationHeader() != null && (isWindow || !other.removed))
+        .filter(other -> published.get(other.payload).key() == key)
+        .toList();
+  }
+
+  // ---- cancellations
+
+  /** Before each operation is applied. */
+  void setOperation(Enqueue enqueue) {
+    cancelledKey = enqueue.getKeys().getCancelledKey();
+  }
+
+  void onCancelling(TrackedMessage message) {
+    sim.log(message.tag(), "cancelled");
+    sim.check(
+        published.get(message.payload).key() == cancelledKey && message.readyAtMs != 0,
+        message.tag(),
+        "cancelled without a request");
+    sim.check(message.timesSent == 0, message.tag(), "cancelled and delivered");
+    message.removed = true;
+    message.exit = BalanceChecker.Exit.CANCELLED;
+    cancelled++;
+  }
+
+  void onCancellationApplied(long queue) {
+    for (TrackedMessage message : stored.getOrDefault(queue, List.of())) {
+      sim.check(
+          message.removed
+              || published.get(message.payload).key() != cancelledKey
+              || message.readyAtMs <= sim.timeMs() + MARGIN_MS,
+          message.tag(),
+          "still delayed after its cancellation");
+    }
+  }
+
+  // ---- deliveries
+
+  /** The rate holds over all leaders together. */
+  void onSent(TrackedMessage message, boolean autoAck) {
+    sim.check(
+        message.exit != BalanceChecker.Exit.CANCELLED, message.tag(), "cancelled and delivered");
+    long intervalUs = sim.queueSettings(message.queue).deliveryIntervalNanos() / 1_000;
+    if (intervalUs > 0 && !autoAck) { // those wait for their ack after they have got a token
+      long now = sim.time().now();
+      long next = usedUpToUs.getOrDefault(message.queue, -intervalUs) + intervalUs;
+      sim.check(next <= now, message.tag(), "delivered %d µs sooner than its rate", next - now);
+      usedUpToUs.put(message.queue, Math.max(next, now - SLACK_US));
+    }
+  }
+
+  // ---- the quota
+
+  /** Of the first queues: a new leader may not know the virtual host of a later one at once. */
+  private void checkQuota(String tag) {
+    long bytes = 0;
+    for (long id = 1; sim.hasQuota() && id <= Simulation.FIRST_QUEUES; id++) {
+      QueueState queue = sim.oracle().state().queue(id);
+      bytes += queue == null || sim.isDeleted(id) ? 0 : bytes(queue);
+    }
+    sim.check(bytes <= QUOTA, tag, "%d bytes are stored, beyond the quota", bytes);
+  }
+
+  private static long bytes(QueueState queue) {
+    DeduplicationKeys keys = queue.keys();
+    return queue.messages().bytes() + (keys == null ? 0 : keys.bytes());
+  }
+
+  /** When the queues are drained: only windows without a time are left, and the leader knows it. */
+  void checkAtRest() {
+    long bytes = 0;
+    for (QueueState queue : sim.oracle().state().queues()) {
+      DeduplicationKeys keys = queue.keys();
+      if (keys != null) {
+        long allowed = sim.queueSettings(queue.id()).cacheSize() * DeduplicationKeys.KEY_BYTES;
+        sim.check(keys.bytes() <= allowed, "q" + queue.id(), "keys are left over");
+      }
+      bytes += bytes(queue);
+    }
+    for (SimProcess process : sim.processes()) {
+      for (Map<String, Long> counted : process.vhostBytes().own().values()) {
+        long used = counted.getOrDefault("/", 0L);
+        sim.check(
+            used == (sim.hasQuota() ? bytes : 0),
+            "",
+            "the leader counts %d bytes of %d",
+            used,
+            bytes);
+      }
+    }
+  }
+}
