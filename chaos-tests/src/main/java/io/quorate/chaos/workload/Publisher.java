@@ -35,6 +35,10 @@ public final class Publisher extends AmqpClient {
   private static final Duration CONFIRM_LIMIT = Duration.ofSeconds(30);
 
   private final PublishPlan plan;
+
+  /** With any, a key takes the place of a message's number, and they publish it too. */
+  private final List<Echo> echoes;
+
   private long intended;
 
   /** Of this publisher of the history. */
@@ -46,7 +50,12 @@ public final class Publisher extends AmqpClient {
   private List<Publish> unanswered = List.of();
 
   public Publisher(Identity identity, PublishPlan plan) {
+    this(identity, plan, List.of());
+  }
+
+  Publisher(Identity identity, PublishPlan plan, List<Echo> echoes) {
     super(identity);
+    this.echoes = echoes;
     this.plan = plan;
   }
 
@@ -76,6 +85,7 @@ public final class Publisher extends AmqpClient {
         Publish publish = next(channel);
         history().record(publish.begin());
         publish.copies().forEach(history()::record);
+        echoes.forEach(echo -> echo.repeat(publish));
         send(channel, unconfirmed, publish);
       }
     }
@@ -106,7 +116,10 @@ public final class Publisher extends AmqpClient {
             .begin(Kind.PUBLISH, destination.queue().isEmpty() ? null : destination.queue())
             .value(new Value(message, Body.checksum(body)))
             .intended(intended)
-            .tag(plan.timer() != Timer.NONE || destination.isDeadLetter() ? waitMs : -1)
+            .tag(
+                plan.timer() != Timer.NONE || destination.isDeadLetter() || !echoes.isEmpty()
+                    ? waitMs
+                    : -1)
             .detail(!destination.exchange().isEmpty() ? route : mandatory ? Event.MANDATORY : null);
     List<Event> copies =
         destination.copies().stream()
@@ -118,7 +131,9 @@ public final class Publisher extends AmqpClient {
 
   private BasicProperties properties(Message message, int waitMs) {
     Map<String, Object> headers = new HashMap<>();
-    if (plan.numbered()) {
+    if (!echoes.isEmpty()) {
+      headers.put("x-deduplication-header", message.publisher() + "." + message.counter());
+    } else if (plan.numbered()) {
       headers.put("x-producer", Integer.toString(message.publisher()));
       headers.put("x-sequence", message.counter() + 1L);
     }

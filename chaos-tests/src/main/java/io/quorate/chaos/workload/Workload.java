@@ -227,6 +227,21 @@ public final class Workload implements AutoCloseable {
     addUser("publisher", node, identity -> new Publisher(identity, plan));
   }
 
+  /** A publisher at each node, whose messages the other nodes get too, with the same keys. */
+  void publishEverywhere(PublishPlan plan) throws IOException {
+    if (cluster.isMixed()) {
+      throw new IOException("keys need feature level 2, and a node runs an earlier release");
+    }
+    Map<Integer, Echo> echoes = new TreeMap<>();
+    nodes().forEach(node -> echoes.put(node, new Echo(identity("echo-" + node, node))));
+    users.addAll(echoes.values());
+    for (int node : nodes()) {
+      List<Echo> others =
+          List.of(echoes.get(nodeAfter(node)), echoes.get(nodeAfter(nodeAfter(node))));
+      addUser("publisher", node, identity -> new Publisher(identity, plan, others));
+    }
+  }
+
   void consume(int node, ConsumePlan plan) {
     addConsumer("consumer", node, identity -> new Consumer(identity, plan));
   }

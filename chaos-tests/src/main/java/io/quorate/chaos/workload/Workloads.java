@@ -245,6 +245,23 @@ public enum Workloads {
     }
   },
 
+  DEDUPLICATION("messages with keys, each published at three nodes at once", Set.of()) {
+    @Override
+    void addClients(Workload workload) throws IOException {
+      Map<String, Object> window =
+          Map.of("x-message-deduplication", true, "x-cache-size", 1_000_000);
+      List<String> queues = new ArrayList<>();
+      for (int node : workload.nodes()) {
+        queues.add(workload.declareQueue("keyed-" + node, node, window));
+      }
+      workload.publishEverywhere(
+          PublishPlan.toQueues(queues, workload.ratePerNode() / 2).numbered(Timer.NONE));
+      for (int node : workload.nodes()) {
+        workload.consume(node, acking(queues).rejecting(0.05, 0).leavingAfter(4000));
+      }
+    }
+  },
+
   DELAYED("numbered messages with delays", Set.of()) {
     @Override
     void addClients(Workload workload) throws IOException {

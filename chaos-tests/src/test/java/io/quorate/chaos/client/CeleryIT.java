@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
 import io.quorate.chaos.cluster.Command;
+import io.quorate.chaos.cluster.Repository;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,5 +38,16 @@ class CeleryIT {
     } finally {
       cluster.heal();
     }
+  }
+
+  @Test
+  void twoWorkersShareTheRateOfTheirQueue(Cluster cluster) {
+    Path script = Repository.module().resolve("src/test/resources/celery/rate.py");
+    Command.Result result =
+        PythonClient.require("celery")
+            .script(script, cluster.amqpUri(1), cluster.amqpUri(2))
+            .withTimeout(Duration.ofSeconds(150))
+            .run();
+    assertThat(result.out().trim()).as(result.output()).endsWith("ok");
   }
 }

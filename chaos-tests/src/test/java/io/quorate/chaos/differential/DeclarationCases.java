@@ -47,7 +47,7 @@ final class DeclarationCases {
           key("x-ha-policy", "all", "nodes"),
           key("x-ha-policy-params", List.of("rabbit@a"), 2),
           key("x-cancel-on-ha-failover", true),
-          key("x-message-deduplication", true),
+          key("x-unknown-plugin", true),
           key("x-max-age", "7D"),
           key("x-stream-max-segment-size-bytes", 1_000_000),
           key("x-stream-filter-size-bytes", 32),
