@@ -304,6 +304,38 @@ class TlsTest {
   }
 
   @Test
+  void stompKeepsToTheMechanismsOfAmqpAndLogsInByACertificate() throws Exception {
+    int plainPort = FreePort.reserve();
+    int tlsPort = FreePort.reserve();
+    node.close();
+    startNode(
+        Map.of(
+            "QUORATE_AMQP_PLAIN",
+            "false",
+            "QUORATE_AMQP_MECHANISMS",
+            "PLAIN,EXTERNAL",
+            "QUORATE_STOMP_PORT",
+            "" + plainPort,
+            "QUORATE_STOMP_TLS_PORT",
+            "" + tlsPort));
+    SocketFactory plain = SocketFactory.getDefault();
+    for (int port : List.of(tlsPort, amqpPort)) {
+      assertThat(askStomp(context(guest).getSocketFactory(), port, "")).startsWith("CONNECTED");
+    }
+    assertThat(askStomp(context(null).getSocketFactory(), tlsPort, "")).contains("Access refused");
+    assertThat(askStomp(plain, plainPort, "")).contains("Access refused");
+    assertThat(askStomp(plain, plainPort, "login:guest\npasscode:guest\n")).startsWith("CONNECTED");
+  }
+
+  private static String askStomp(SocketFactory sockets, int port, String login) throws IOException {
+    try (Socket socket = sockets.createSocket("127.0.0.1", port)) {
+      String frames = "CONNECT\n" + login + "\n\0DISCONNECT\n\n\0";
+      socket.getOutputStream().write(frames.getBytes(StandardCharsets.UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  @Test
   void certificateReplacesThePassword() throws Exception {
     login(guest);
 
