@@ -127,6 +127,42 @@ class QueueRepairTest {
   }
 
   @Test
+  void aShovelWaitsForTheResume() throws Exception {
+    declare(1, "shoveled", Map.of());
+    declare(2, "shoveled.to", Map.of());
+    quorate.succeed("queue pause shoveled");
+    publish("shoveled", "one");
+    api.succeed(
+        "PUT",
+        "parameters/shovel/%2F/waits",
+        "{'value': {'src-uri': 'amqp://', 'src-queue': 'shoveled', 'dest-uri': 'amqp://', 'dest-queue': 'shoveled.to'}}");
+    await(() -> channel.consumerCount("shoveled") == 1);
+    assertThat(channel.messageCount("shoveled")).isEqualTo(1);
+    quorate.succeed("queue resume shoveled");
+    await(() -> channel.messageCount("shoveled.to") == 1);
+    api.succeed("DELETE", "parameters/shovel/%2F/waits", "");
+  }
+
+  @Test
+  void thePauseAndTheAgeSurviveARestart(@TempDir Path own) throws Exception {
+    long arrival;
+    try (TestNodes one = TestNodes.start(own, 1, Map.of())) {
+      CommandCalls calls = new CommandCalls(one.node(1));
+      calls.succeed("queue declare kept");
+      calls.succeed("message publish kept one");
+      calls.succeed("queue pause kept");
+      JsonObject before = new ApiCalls(one.api(1), "guest:guest").get("queues/%2F/kept");
+      arrival = before.get("head_message_timestamp").getAsLong();
+    }
+    try (TestNodes one = TestNodes.start(own, 1, Map.of());
+        Connection again = one.connect(1)) {
+      assertThat(again.createChannel().basicGet("kept", true)).isNull();
+      JsonObject after = new ApiCalls(one.api(1), "guest:guest").get("queues/%2F/kept");
+      assertThat(after.get("head_message_timestamp").getAsLong()).isEqualTo(arrival);
+    }
+  }
+
+  @Test
   void chosenMessagesAreDeletedOrMovedAndTheOthersAreNamed() throws Exception {
     declare(1, "chosen", Map.of());
     declare(3, "chosen.to", Map.of());
