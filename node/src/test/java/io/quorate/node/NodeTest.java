@@ -261,6 +261,8 @@ class NodeTest {
 
   @Test
   void healthAndMetricsDescribeTheNode() throws Exception {
+    settings.put("events.vhost", "/");
+    settings.put("otel.endpoint", "http://127.0.0.1:" + FreePort.reserve()); // nothing is sampled
     settings.put("metrics.interval", "100ms");
     start();
     assertThat(get("/health/live").body()).isEqualTo("live\n");
@@ -321,6 +323,10 @@ class NodeTest {
       metricsWith("quorate_bridge_idle_seconds{");
       new CommandCalls(node).succeed("vhost set / --limit max-bytes=1000000");
       metricsWith("quorate_vhost_max_bytes{vhost=\"/\"} 1000000.0");
+      channel.queueDeclare("repaired", true, false, false, null);
+      channel.basicPublish("", "repaired", null, body("x"));
+      channel.basicGet("repaired", true);
+      new CommandCalls(node).succeed("queue pause repaired");
       String lag = "quorate_stream_consumer_lag{consumer=\"slow\",queue=\"log\",vhost=\"/\"} 1.0";
       assertThat(undocumented(metricsWith(lag))).isEmpty();
 
