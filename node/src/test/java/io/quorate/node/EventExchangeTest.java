@@ -8,10 +8,13 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
 import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +52,7 @@ class EventExchangeTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of("events.vhost", "/"));
+    nodes = TestNodes.start(directory, 3, Map.of("events.vhost", "/", "amqp.timestamps", "keep"));
   }
 
   @AfterAll
@@ -140,6 +143,26 @@ class EventExchangeTest {
         .extracting(Event::key)
         .containsExactly(
             "connection.created", "consumer.created", "consumer.deleted", "connection.closed");
+  }
+
+  @Test
+  void aClientOfStompIsReportedAndSeesTheArrivalOfItsMessage() throws Exception {
+    listen("connection.created", "consumer.created");
+    try (Socket socket = new Socket("127.0.0.1", nodes.node(2).amqpPort())) {
+      socket.setSoTimeout(60_000);
+      String frames =
+          "CONNECT\naccept-version:1.2\nlogin:guest\npasscode:guest\n\n\0"
+              + "SUBSCRIBE\nid:1\ndestination:/queue/stomp\n\n\0"
+              + "SEND\ndestination:/queue/stomp\n\n\0";
+      socket.getOutputStream().write(frames.getBytes(StandardCharsets.UTF_8));
+
+      assertThat(take(2, event -> event.toString().matches("(?i).*stomp.*")))
+          .extracting(event -> event.get("protocol") + " " + event.get("queue"))
+          .containsExactly("{'STOMP',{1,2}} null", "null stomp");
+      Scanner received = new Scanner(socket.getInputStream(), StandardCharsets.UTF_8);
+      assertThat(received.useDelimiter("\0").next()).startsWith("CONNECTED");
+      assertThat(received.next()).contains("\ntimestamp:", "\ntimestamp_in_ms:");
+    }
   }
 
   private static boolean isAbout(Event event, String name) {

@@ -243,8 +243,7 @@ public final class LocalCatalog implements Catalog {
     return read(
         s -> {
           Vhost host = s.vhosts().get(vhost);
-          ExchangeNode source = host == null ? null : host.routes().exchange(exchange);
-          return host != null && source != null && host.bindings().hasSource(source);
+          return host != null && host.hasBindingsFrom(exchange);
         });
   }
 

@@ -131,6 +131,11 @@ final class Vhost {
     return bindings.of(destination).stream().map(this::definition).toList();
   }
 
+  boolean hasBindingsFrom(String exchange) {
+    ExchangeNode source = routes.exchange(exchange);
+    return source != null && bindings.hasSource(source);
+  }
+
   List<BindingDefinition> bindingDefinitionsFrom(String exchange) {
     ExchangeNode source = routes.exchange(exchange);
     return source == null
