@@ -30,6 +30,8 @@ import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueMove;
+import io.quorate.raftqueue.api.QueuePlace;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
@@ -579,6 +581,32 @@ public final class InMemoryCluster {
   }
 
   private final class Copy implements Catalog {
+    @Override
+    public List<QueueMove> moves() {
+      return List.of();
+    }
+
+    @Override
+    public QueuePlace place(long queueId) {
+      QueueDefinition queue = queue(queueId);
+      return queue == null ? null : new QueuePlace(queue.ref().shard(), 0, null, 0);
+    }
+
+    @Override
+    public boolean isDeleted(long queueId) {
+      return queue(queueId) == null;
+    }
+
+    @Override
+    public List<Long> movedQueueIds() {
+      return List.of();
+    }
+
+    @Override
+    public long handoverMark(int shard) {
+      return 0;
+    }
+
     @Override
     public List<ParameterDefinition> parameters() {
       return List.of();

@@ -90,7 +90,7 @@ final class Consumers {
 
   /** Whether a consumer of this channel consumes from this queue. */
   boolean isConsuming(QueueDefinition queue) {
-    return consumers.values().stream().anyMatch(one -> one.queue().ref().equals(queue.ref()));
+    return consumers.values().stream().anyMatch(one -> one.queue().ref().id() == queue.ref().id());
   }
 
   // ---- basic.consume

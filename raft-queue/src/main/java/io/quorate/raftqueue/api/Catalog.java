@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A node's copy of the catalog: virtual hosts, users, exchanges, bindings, queues. Thread-safe;
  * every call sees a consistent state.
  */
-public interface Catalog {
+public interface Catalog extends QueuePlaces {
 
   @Nullable VhostDefinition vhost(String name);
 
@@ -56,6 +56,11 @@ public interface Catalog {
     return queues().stream()
         .filter(queue -> TransitQueue.source(queue.arguments()) != null)
         .toList();
+  }
+
+  /** Why a queue cannot move to another shard; null if it can. */
+  default @Nullable String obstacleToMove(QueueDefinition queue) {
+    return QueueMove.obstacle(queue, transitQueues());
   }
 
   /** The settings of a queue that are in force now. Matches patterns: not for each message. */

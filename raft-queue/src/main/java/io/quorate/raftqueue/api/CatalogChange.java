@@ -162,6 +162,30 @@ public sealed interface CatalogChange {
    */
   record PutMembership(Membership membership) implements CatalogChange {}
 
+  /** A step of the move of a queue to another shard: see {@link QueueMove}. */
+  sealed interface Move extends CatalogChange {
+    /** Of the queue. */
+    long id();
+  }
+
+  /**
+   * Starts to move a queue. Refused with PRECONDITION_FAILED if it cannot move, is in that shard,
+   * or is moving to another.
+   */
+  record MoveQueue(long id, int shard, String reason) implements Move {}
+
+  /** Refused with PRECONDITION_FAILED if the move is committed; without a move it is no error. */
+  record CancelMove(long id) implements Move {}
+
+  /** Of the source's leader, before it seals the queue. Without effect if the move has ended. */
+  record CommitMove(long id, long number) implements Move {}
+
+  /** Of a source that has sealed the queue, for a catalog that has lost the end of its log. */
+  record ResumeMove(long id, long number, int shard) implements Move {}
+
+  /** Of the source's leader, after the target has opened the queue. */
+  record FinishMove(long id, long number, int shard) implements Move {}
+
   /** A connection has ended: its exclusive queues are deleted. */
   record ConnectionClosed(String owner) implements CatalogChange {}
 }

@@ -21,6 +21,12 @@ public record QueueDefinition(
     return new QueueDefinition(ref, vhost, name, durable, exclusive, autoDelete, owner, others);
   }
 
+  public QueueDefinition withShard(int shard) {
+    QueueRef moved = new QueueRef(ref.id(), shard);
+    return new QueueDefinition(
+        moved, vhost, name, durable, exclusive, autoDelete, owner, arguments);
+  }
+
   /** As declared, for users: {@code classic}, {@code quorum} or {@code stream}. */
   public String type() {
     return String.valueOf(arguments.getOrDefault("x-queue-type", "classic"));

@@ -1,7 +1,8 @@
 package io.quorate.raftqueue.api;
 
 /**
- * Identifies a queue and its shard.
+ * Identifies a queue and its shard. A queue can move: the broker then follows an earlier reference,
+ * and only the ids of two references tell whether they mean the same queue.
  *
  * @param id given once by the catalog, never used again
  * @param shard a replicated shard if {@code >= 0}; below -1 the local shard of a node

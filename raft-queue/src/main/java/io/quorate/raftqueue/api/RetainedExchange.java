@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,10 +37,11 @@ public final class RetainedExchange {
   public static List<QueueRef> sessionsBeyond(
       Set<QueueRef> served, Catalog catalog, String vhost, String key, RoutedMessage message) {
     List<QueueRef> routed = catalog.route(vhost, NAME, key, message);
+    Set<Long> servedIds = served.stream().map(QueueRef::id).collect(Collectors.toSet());
     return routed == null
         ? List.of()
         : routed.stream()
-            .filter(to -> !served.contains(to) && isSession(catalog.queue(to.id())))
+            .filter(to -> !servedIds.contains(to.id()) && isSession(catalog.queue(to.id())))
             .toList();
   }
 

@@ -140,6 +140,8 @@ public final class CatalogCodec {
       operation.setPutParameter(Parameters.encode(c.parameter()));
     } else if (change instanceof CatalogChange.DeleteParameter c) {
       operation.setDeleteParameter(Parameters.encode(c));
+    } else if (change instanceof CatalogChange.Move c) {
+      MoveTable.encode(c, operation);
     } else if (change instanceof PutMembership c) {
       operation.setPutMembership(DefinitionCodec.encode(c.membership()));
     } else if (change instanceof ConnectionClosed c) {
@@ -201,6 +203,8 @@ public final class CatalogCodec {
       case PUT_PARAMETER ->
           new CatalogChange.PutParameter(Parameters.decode(operation.getPutParameter()));
       case DELETE_PARAMETER -> Parameters.decodeDeletion(operation.getDeleteParameter());
+      case MOVE_QUEUE, CANCEL_MOVE, COMMIT_MOVE, RESUME_MOVE, FINISH_MOVE ->
+          MoveTable.decode(operation);
       case PUT_MEMBERSHIP ->
           new PutMembership(DefinitionCodec.decode(operation.getPutMembership()));
       case CONNECTION_CLOSED -> new ConnectionClosed(operation.getConnectionClosed());

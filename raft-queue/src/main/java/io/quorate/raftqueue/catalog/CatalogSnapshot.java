@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.log.v1.StoredMove;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
@@ -38,6 +39,7 @@ public record CatalogSnapshot(
     Map<Integer, Long> incarnations,
     List<PolicyDefinition> policies,
     List<ParameterDefinition> parameters,
+    List<StoredMove> moves,
     Membership membership) {
 
   static CatalogSnapshot of(CatalogState state) {
@@ -65,6 +67,7 @@ public record CatalogSnapshot(
         new TreeMap<>(state.incarnations()),
         state.policies().definitions(),
         state.parameters().list(),
+        state.moves().capture(),
         state.membership());
   }
 

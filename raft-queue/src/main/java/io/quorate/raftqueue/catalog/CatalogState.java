@@ -56,6 +56,7 @@ final class CatalogState {
   private final Map<Integer, Long> incarnations = new TreeMap<>();
   private final QueueTable queues = new QueueTable();
   private final Parameters parameters = new Parameters();
+  private final MoveTable moves = new MoveTable();
   private final Changes changes = new Changes();
   private volatile Policies policies = Policies.NONE;
   private volatile Membership membership = Membership.NONE;
@@ -101,6 +102,7 @@ final class CatalogState {
     incarnations.putAll(snapshot.incarnations());
     policies = Policies.of(snapshot.policies());
     snapshot.parameters().forEach(parameters::restore);
+    moves.restore(snapshot.moves(), appliedIndex);
     vhosts.values().forEach(this::setAlternates);
   }
 
@@ -148,6 +150,8 @@ final class CatalogState {
           : Refusals.noVhost(vhost);
     } else if (change instanceof CatalogChange.DeleteParameter c) {
       return parameters.delete(c, changes);
+    } else if (change instanceof CatalogChange.Move c) {
+      return moves.apply(c, verdict, this);
     } else if (change instanceof PutVhost c) {
       return putVhost(c.vhost(), verdict);
     } else if (change instanceof DeleteVhost c) {
@@ -254,6 +258,7 @@ final class CatalogState {
       @Nullable QueueDestination queue, BiConsumer<Vhost, QueueDestination> removal) {
     if (queue != null) {
       queues.remove(queue);
+      moves.onQueueDeleted(queue.definition().ref().id());
       removal.accept(requireVhost(queue.definition().vhost()), queue);
       changes.addDeletedQueue(queue.definition());
     }
@@ -412,7 +417,7 @@ final class CatalogState {
     return deleteQueues(queues.inMemoryOf(command.node()));
   }
 
-  private Vhost requireVhost(String name) {
+  Vhost requireVhost(String name) {
     Vhost vhost = vhosts.get(name);
     if (vhost == null) {
       throw new IllegalArgumentException("no vhost '" + name + "'");
@@ -452,6 +457,10 @@ final class CatalogState {
 
   Map<Integer, Long> incarnations() {
     return incarnations;
+  }
+
+  MoveTable moves() {
+    return moves;
   }
 
   Parameters parameters() {

@@ -12,6 +12,8 @@ import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueMove;
+import io.quorate.raftqueue.api.QueuePlace;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
@@ -32,6 +34,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +58,8 @@ public final class LocalCatalog implements Catalog {
   private final List<Runnable> accessListeners = new CopyOnWriteArrayList<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Consumer<QueueDefinition> onQueueRedefined = queue -> {};
+  private volatile Consumer<List<Long>> beforePlacesChange = ids -> {};
+  private volatile Consumer<List<Long>> afterPlacesChanged = ids -> {};
   private volatile CatalogState state = new CatalogState();
 
   /** An empty catalog without a limit. */
@@ -87,6 +92,16 @@ public final class LocalCatalog implements Catalog {
   /** Lets the clients of this node find the event exchange of a virtual host. */
   public void showEventExchange(String vhost) {
     checks.eventsVhost = vhost;
+  }
+
+  /**
+   * Sets who learns the ids of queues whose place or move changes; on the thread that applies. One
+   * of the two is called for a queue before any reader sees it in another shard: an earlier entry
+   * starts the move, and {@code before} precedes a snapshot.
+   */
+  public void onPlacesChange(Consumer<List<Long>> before, Consumer<List<Long>> after) {
+    beforePlacesChange = before;
+    afterPlacesChanged = after;
   }
 
   /** Sets how {@link #propose} checks transformations. */
@@ -168,6 +183,7 @@ public final class LocalCatalog implements Catalog {
       IntFunction<Verdict> verdicts) {
     List<CommandResult> results = new ArrayList<>(entry.size());
     List<QueueDefinition> deletedQueues;
+    List<Long> movedQueues;
     List<QueueDefinition> redefinedQueues;
     long access = accessVersion();
     long stamp = lock.writeLock();
@@ -182,12 +198,16 @@ public final class LocalCatalog implements Catalog {
       }
       state.changes().collectInto(null);
       deletedQueues = state.changes().takeDeletedQueues();
+      movedQueues = state.moves().takeChanged();
       redefinedQueues = state.changes().takeRedefinedQueues();
     } finally {
       lock.unlockWrite(stamp);
     }
     redefinedQueues.forEach(onQueueRedefined);
     deletedQueues.forEach(onQueueDeleted);
+    if (!movedQueues.isEmpty()) {
+      afterPlacesChanged.accept(movedQueues);
+    }
     if (access != accessVersion()) {
       accessListeners.forEach(Runnable::run);
     }
@@ -209,12 +229,18 @@ public final class LocalCatalog implements Catalog {
    */
   public void restore(@Nullable CatalogSnapshot snapshot) {
     CatalogState restored = snapshot == null ? new CatalogState() : new CatalogState(snapshot);
+    List<Long> moved =
+        Stream.concat(movedQueueIds().stream(), restored.moves().queueIds().stream())
+            .distinct()
+            .toList();
+    beforePlacesChange.accept(moved);
     long stamp = lock.writeLock();
     try {
       state = restored;
     } finally {
       lock.unlockWrite(stamp);
     }
+    afterPlacesChanged.accept(moved);
     accessListeners.forEach(Runnable::run);
     listeners.forEach(Runnable::run);
   }
@@ -366,6 +392,35 @@ public final class LocalCatalog implements Catalog {
   @Override
   public List<QueueDefinition> transitQueues() {
     return read(s -> s.queues().transitQueues());
+  }
+
+  @Override
+  public List<QueueMove> moves() {
+    return read(s -> s.moves().underWay());
+  }
+
+  @Override
+  public @Nullable QueuePlace place(long queueId) {
+    return this.<@Nullable QueuePlace>read(
+        s -> {
+          QueueDestination queue = s.queues().get(queueId);
+          return queue == null ? null : s.moves().place(queue.definition(), s.appliedIndex());
+        });
+  }
+
+  @Override
+  public boolean isDeleted(long queueId) {
+    return read(s -> queueId <= s.lastQueueId() && s.queues().get(queueId) == null);
+  }
+
+  @Override
+  public List<Long> movedQueueIds() {
+    return read(s -> s.moves().queueIds());
+  }
+
+  @Override
+  public long handoverMark(int shard) {
+    return read(s -> s.moves().handoverMark(shard));
   }
 
   @Override

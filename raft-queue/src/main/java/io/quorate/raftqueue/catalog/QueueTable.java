@@ -72,6 +72,17 @@ final class QueueTable {
     counts.merge(definition.ref().shard(), definition.isClaim() ? 0 : 1, Integer::sum);
   }
 
+  /** The queue has another shard than in {@code before}. */
+  void onRelocated(QueueDestination queue, QueueDefinition before) {
+    QueueRef now = queue.definition().ref();
+    of(before.ref().shard()).remove(now.id());
+    counts.merge(before.ref().shard(), -1, Integer::sum);
+    byShard.computeIfAbsent(now.shard(), key -> new TreeMap<>()).put(now.id(), queue);
+    counts.merge(now.shard(), 1, Integer::sum);
+    byName.remove(Name.of(before));
+    byName.put(Name.of(queue.definition()), queue);
+  }
+
   void remove(QueueDestination queue) {
     QueueDefinition definition = queue.definition();
     byId.remove(definition.ref().id());

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.CatalogRecord;
+import io.quorate.log.v1.StoredMove;
 import io.quorate.log.v1.StoredNode;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
@@ -69,6 +70,9 @@ final class SnapshotCodec {
     for (ParameterDefinition parameter : snapshot.parameters()) {
       writer.write(CatalogRecord.newBuilder().setParameter(Parameters.encode(parameter)));
     }
+    for (StoredMove move : snapshot.moves()) {
+      writer.write(CatalogRecord.newBuilder().setMove(move));
+    }
     writer.write(
         CatalogRecord.newBuilder()
             .setEnd(CatalogRecord.End.newBuilder().setRecords(writer.records)));
@@ -117,6 +121,7 @@ final class SnapshotCodec {
             new TreeMap<>(),
             new ArrayList<>(),
             new ArrayList<>(),
+            new ArrayList<>(),
             DefinitionCodec.decode(header.getMembership()));
     long records = 1;
     CatalogRecord record = next(in);
@@ -159,6 +164,7 @@ final class SnapshotCodec {
               .put(record.getNode().getNode(), record.getNode().getIncarnation());
       case POLICY -> snapshot.policies().add(DefinitionCodec.decode(record.getPolicy()));
       case PARAMETER -> snapshot.parameters().add(Parameters.decode(record.getParameter()));
+      case MOVE -> snapshot.moves().add(record.getMove());
       case HEADER, END, KIND_NOT_SET ->
           throw new IllegalArgumentException("unexpected record " + record.getKindCase());
     }

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
@@ -99,6 +100,8 @@ final class Validity {
       return queue == null
           ? Refusals.precondition("this node does not know queue " + c.id() + "; try again")
           : checkArguments(queue, queue.withArguments(c.arguments()));
+    } else if (change instanceof CatalogChange.MoveQueue c) {
+      return checkMove(c.id(), state);
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       return checkExchange(c.exchange());
     } else if (change instanceof CatalogChange.PutPolicy c) {
@@ -112,6 +115,18 @@ final class Validity {
     }
     BindingDefinition binding = binding(change);
     return binding == null ? null : Refusals.checkRoutingKey(binding.routingKey());
+  }
+
+  private static @Nullable Refused checkMove(long id, CatalogState state) {
+    QueueDefinition queue = queue(state, id);
+    if (queue == null) {
+      return Refusals.precondition("this node does not know queue " + id + "; try again");
+    }
+    String obstacle = QueueMove.obstacle(queue, state.queues().transitQueues());
+    return obstacle == null
+        ? null
+        : Refusals.precondition(
+            Refusals.queue(queue.vhost(), queue.name()) + " cannot move: " + obstacle);
   }
 
   private static @Nullable Refused checkArguments(QueueDefinition before, QueueDefinition after) {

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.catalog.routing.Destination;
@@ -15,6 +16,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,6 +153,14 @@ final class Vhost {
         binding.destination().name(),
         binding.routingKey(),
         binding.arguments().table());
+  }
+
+  /** The queue is in another shard. Exchanges keep routes until their bindings change. */
+  void relocate(QueueDestination queue, QueueDefinition changed) {
+    Set<Binding> all = bindings.of(queue);
+    all.forEach(one -> one.source().unbind(one.routingKey(), one.arguments(), queue));
+    routes.redefine(queue, changed);
+    all.forEach(one -> one.source().bind(one.routingKey(), one.arguments(), queue));
   }
 
   void removeQueue(QueueDestination queue) {

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.client;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.PendingRelease;
 import io.quorate.link.v1.Reply;
+import io.quorate.link.v1.Request;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
@@ -15,12 +16,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer as its node knows it. Guarded by the lock of its {@link ShardClient}. */
 final class ClientConsumer implements ConsumerHandle {
 
-  private final ShardClient client;
+  /** Another one when the queue has moved; changed under the locks of both. */
+  volatile ShardClient client;
+
   private final long id;
   private final QueueRef queue;
   private final ConsumerOptions options;
@@ -109,19 +113,58 @@ final class ClientConsumer implements ConsumerHandle {
     return options.autoAck();
   }
 
+  /** Runs an action under the lock of the client that has this consumer. */
+  void withClient(Consumer<ShardClient> action) {
+    while (true) {
+      ShardClient owner = client;
+      synchronized (owner.lock) {
+        if (owner == client) {
+          action.accept(owner);
+          return;
+        }
+      }
+    }
+  }
+
   @Override
   public void grant(int credits, long bytes) {
-    client.grant(this, credits, bytes);
+    withClient(
+        owner -> {
+          owner.consumers.grant(this, credits, bytes);
+          owner.connection.scheduleSender();
+        });
   }
 
   @Override
   public CompletableFuture<Void> drain() {
-    return client.drain(this);
+    return client
+        .request(queue, Request.newBuilder().setDrain(id), null)
+        .thenAccept(reply -> withClient(owner -> credit = unsentCredit));
   }
 
   @Override
   public CompletableFuture<Void> cancel() {
-    return client.cancel(this);
+    withClient(owner -> cancelling = true);
+    return client
+        .request(queue, Request.newBuilder().setCancel(id), null)
+        .thenAccept(reply -> withClient(owner -> owner.consumers.cancelled(this)))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                cancelAgain();
+              }
+            });
+  }
+
+  /**
+   * The caller was refused after the timeout. The consumer must not remain at the queue: further
+   * deliveries to it are requeued, and the cancel is repeated until the leader confirms it.
+   */
+  private void cancelAgain() {
+    if (client.isServing()) {
+      withClient(owner -> orphaned = true);
+      cancel();
+    }
   }
 
   // ---- unacknowledged messages

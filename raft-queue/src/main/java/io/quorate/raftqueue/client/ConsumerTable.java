@@ -3,16 +3,19 @@ package io.quorate.raftqueue.client;
 import io.quorate.link.v1.Attach;
 import io.quorate.link.v1.Credit;
 import io.quorate.link.v1.PendingRelease;
+import io.quorate.link.v1.QueueHandover;
 import io.quorate.link.v1.Turn;
 import io.quorate.link.v1.Work;
+import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.OperationOrBuilder;
 import io.quorate.raftqueue.api.DeliveryListener;
-import io.quorate.raftqueue.api.QueueRef;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,25 +43,63 @@ final class ConsumerTable {
     consumers.put(consumer.id(), consumer);
   }
 
+  // ---- queues that move
+
+  List<ClientConsumer> allOf(long queueId) {
+    return consumers.values().stream().filter(one -> one.queue().id() == queueId).toList();
+  }
+
+  /** Its credit includes what this leader was not sent. */
+  void giveUp(ClientConsumer consumer) {
+    remove(consumer);
+    credited.remove(consumer);
+    consumer.unsentCredit = 0;
+    consumer.unsentBytes = 0;
+  }
+
+  void takeOver(ClientConsumer consumer) {
+    add(consumer);
+    if (consumer.listener() == null && !consumer.ended) {
+      forGets.put(consumer.queue().id(), consumer);
+    }
+  }
+
+  /** Without the credit that is still to be sent: the leader may have a consumer already. */
+  void addStates(long queueId, QueueHandover.Builder handover) {
+    List<ClientConsumer> ofQueue = allOf(queueId);
+    Map<Long, Long> latest = new HashMap<>();
+    ofQueue.forEach(consumer -> consumer.addLatest(latest));
+    for (ClientConsumer consumer : ofQueue) {
+      consumer.retain(latest);
+      if (isHandedOver(consumer)) {
+        handover.addConsumers(
+            consumer
+                .toState(List.of())
+                .setCredit(consumer.credit - consumer.unsentCredit)
+                .setInFlightBytes(consumer.inFlightBytes + consumer.unsentBytes));
+      }
+    }
+  }
+
+  private static boolean isHandedOver(ClientConsumer consumer) {
+    return consumer.active && (consumer.listener() != null || consumer.hasUnacked());
+  }
+
+  // ---- single consumers
+
   @Nullable ClientConsumer find(long id) {
     return consumers.get(id);
   }
 
-  /** The consumer that stands for the gets from a queue. */
-  ClientConsumer forGets(QueueRef queue, Supplier<ClientConsumer> create) {
-    ClientConsumer known = forGets.get(queue.id());
-    if (known == null) {
-      known = create.get();
-      known.active = true;
-      forGets.put(queue.id(), known);
-      consumers.put(known.id(), known);
-    }
-    return known;
-  }
-
-  /** As the other {@code forGets}; the one that sent the request may have been removed since. */
+  /** The consumer that stands for the gets from a queue: this one, unless the table has another. */
   ClientConsumer forGets(ClientConsumer sender) {
-    return forGets(sender.queue(), () -> sender);
+    ClientConsumer known = forGets.putIfAbsent(sender.queue().id(), sender);
+    if (known != null) {
+      return known;
+    }
+    sender.active = true;
+    consumers.put(sender.id(), sender);
+    return sender;
   }
 
   void remove(ClientConsumer consumer) {
@@ -83,12 +124,29 @@ final class ConsumerTable {
     removeIfIdle(consumer);
   }
 
-  /** What an ack or a requeue takes from a consumer; null if the consumer is unknown. */
-  @Nullable Release release(long consumerId, long[] positions) {
-    ClientConsumer consumer = consumers.get(consumerId);
-    return consumer == null
-        ? null
-        : new Release(consumer, positions, consumer.receptions(positions));
+  /** What an operation takes from the consumers that are known here. */
+  List<Release> releases(OperationOrBuilder operation) {
+    return switch (operation.getKindCase()) {
+      case ACK -> release(operation.getAck());
+      case REQUEUE -> release(operation.getRequeue());
+      case TRANSACTION -> releases(operation.getTransaction().getOperationsList());
+      case HOLD -> releases(operation.getHold().getOperationsList());
+      default -> List.of();
+    };
+  }
+
+  private List<Release> releases(List<Operation> parts) {
+    return parts.stream().flatMap(part -> releases(part).stream()).toList();
+  }
+
+  private List<Release> release(DeliveredMessages messages) {
+    ClientConsumer consumer = consumers.get(messages.getConsumer());
+    if (consumer == null) {
+      return List.of();
+    }
+    long[] positions = new long[messages.getPositionsCount()];
+    Arrays.setAll(positions, messages::getPositions);
+    return List.of(new Release(consumer, positions, consumer.receptions(positions)));
   }
 
   void released(Release release) {
@@ -203,7 +261,7 @@ final class ConsumerTable {
   /** Adds all active consumers, with their whole credit, for a new leader. */
   void addStates(Attach.Builder attach, Map<ClientConsumer, List<PendingRelease>> releases) {
     for (ClientConsumer consumer : consumers.values()) {
-      if (consumer.active && (consumer.listener() != null || consumer.hasUnacked())) {
+      if (isHandedOver(consumer)) {
         attach.addConsumers(consumer.toState(releases.getOrDefault(consumer, List.of())));
       }
       consumer.unsentCredit = 0;

@@ -43,6 +43,7 @@ final class LeaderConnection {
   private final ConsumerTable consumers;
   private final PendingOperations operations;
   private final PendingRequests requests;
+  private final ClientMoves moves;
   private Session session;
   private State state = State.DETACHED;
   private @Nullable LeaderRoute route;
@@ -60,7 +61,9 @@ final class LeaderConnection {
       Object lock,
       ConsumerTable consumers,
       PendingOperations operations,
-      PendingRequests requests) {
+      PendingRequests requests,
+      ClientMoves moves) {
+    this.moves = moves;
     this.shard = shard;
     this.session = session;
     this.ids = ids;
@@ -174,6 +177,7 @@ final class LeaderConnection {
         return;
       }
       Attach.Builder attach = Attach.newBuilder().setSession(session);
+      moves.onAttaching();
       consumers.forgetLostMessages();
       consumers.addStates(attach, operations.releases());
       message = message().setAttach(attach).build();
@@ -205,11 +209,13 @@ final class LeaderConnection {
     if (!operations.anyUnsent(limit)
         && !operations.isUrgent()
         && !requests.anyUnsent()
+        && !moves.anyArrived()
         && !consumers.anyCredited()) {
       return null;
     }
     Work.Builder work = Work.newBuilder();
     operations.addTo(work, limit, MESSAGE_BYTES);
+    moves.addHandovers(work);
     consumers.addCredits(work);
     requests.addTo(work);
     return work.build();

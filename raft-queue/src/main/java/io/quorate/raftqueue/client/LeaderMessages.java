@@ -99,6 +99,10 @@ final class LeaderMessages {
     if (pending.request().hasPurge()) {
       connection.scheduleSender(); // operations that waited for the purge
     }
+    if (reply.hasMoved()) {
+      client.moves.onTurnedAway(pending);
+      return;
+    }
     if (reply.hasRefusal()) {
       RefusedException refusal = Refusals.of(reply.getRefusal());
       callbacks.add(() -> pending.future().completeExceptionally(refusal));
@@ -126,7 +130,7 @@ final class LeaderMessages {
   /** A reply came after its request had expired: undoes what it brought. */
   private void undo(PendingRequests.Pending pending, Reply reply) {
     ClientConsumer consumer = pending.consumer();
-    if (consumer == null || reply.hasRefusal()) {
+    if (consumer == null || reply.hasRefusal() || reply.hasMoved()) {
       return;
     }
     if (hasUnackedMessage(pending, reply)) {
@@ -137,7 +141,7 @@ final class LeaderMessages {
       consumer.onAccepted(reply);
       consumer.orphaned = true;
       consumers.add(consumer);
-      client.cancel(consumer);
+      consumer.cancel();
     }
   }
 

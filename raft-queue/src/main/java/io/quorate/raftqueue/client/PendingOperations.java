@@ -5,6 +5,7 @@ import io.quorate.link.v1.Work;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.RefusedOperation;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.NamedQueues;
 import io.quorate.raftqueue.api.Outcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,7 +28,14 @@ final class PendingOperations {
   private record Pending(
       Operation operation, long bytes, Completion completion, List<Release> releases) {}
 
+  /** Takes over an operation that had no effect on queues that have moved. */
+  interface TurnedAway {
+    void accept(
+        Operation operation, RefusedOperation refusal, Completion done, List<Runnable> callbacks);
+  }
+
   private final ConsumerTable consumers;
+  private final TurnedAway turnedAway;
   private final LongConsumer inFlightBytes;
   private final ArrayDeque<Pending> unconfirmed = new ArrayDeque<>();
   private final ArrayDeque<Operation> unsent = new ArrayDeque<>();
@@ -43,7 +51,8 @@ final class PendingOperations {
    * @param inFlightBytes receives the bytes of confirmed operations as negative numbers; the caller
    *     of {@link #add} has counted them
    */
-  PendingOperations(ConsumerTable consumers, LongConsumer inFlightBytes) {
+  PendingOperations(ConsumerTable consumers, LongConsumer inFlightBytes, TurnedAway turnedAway) {
+    this.turnedAway = turnedAway;
     this.consumers = consumers;
     this.inFlightBytes = inFlightBytes;
   }
@@ -71,6 +80,16 @@ final class PendingOperations {
   /** The number of the last operation that is not an ack for which no client waits. */
   long lastUrgentSequence() {
     return lastUrgentSequence;
+  }
+
+  /** Whether an operation without a confirm names a queue. */
+  boolean anyFor(long queueId) {
+    for (Pending pending : unconfirmed) {
+      if (NamedQueues.any(pending.operation(), id -> id == queueId)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   // ---- sending
@@ -153,16 +172,24 @@ final class PendingOperations {
 
   /** All operations up to a number are applied, but for those that were refused. */
   void confirm(long sequence, List<RefusedOperation> refused, List<Runnable> callbacks) {
-    Map<Long, Outcome> outcomes = new HashMap<>();
+    Map<Long, RefusedOperation> refusals = new HashMap<>();
     for (RefusedOperation operation : refused) {
-      outcomes.put(
-          operation.getSequence(), operation.getUnrouted() ? Outcome.UNROUTED : Outcome.REJECTED);
+      refusals.put(operation.getSequence(), operation);
     }
     Pending pending;
     while ((pending = unconfirmed.peek()) != null
         && pending.operation().getSequence() <= sequence) {
       unconfirmed.remove();
-      Outcome outcome = outcomes.getOrDefault(pending.operation().getSequence(), Outcome.ACCEPTED);
+      RefusedOperation refusal = refusals.get(pending.operation().getSequence());
+      if (refusal != null && refusal.getMovedQueueIdsCount() > 0) {
+        inFlightBytes.accept(-pending.bytes());
+        turnedAway.accept(pending.operation(), refusal, pending.completion(), callbacks);
+        continue;
+      }
+      Outcome outcome =
+          refusal == null
+              ? Outcome.ACCEPTED
+              : refusal.getUnrouted() ? Outcome.UNROUTED : Outcome.REJECTED;
       if (outcome != Outcome.REJECTED) { // else the consumers keep their messages
         pending.releases().forEach(consumers::released);
       }

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,12 @@ final class PendingRequests {
     requests.put(request.getId(), new Pending(request, future, consumer, ticks));
     purges += request.hasPurge() ? 1 : 0;
     unsent.add(request);
+  }
+
+  /** Whether the leader may still reply to a request about a queue. */
+  boolean anyFor(long queueId) {
+    return Stream.concat(requests.values().stream(), expired.values().stream())
+        .anyMatch(pending -> pending.request().getQueueId() == queueId);
   }
 
   // ---- sending

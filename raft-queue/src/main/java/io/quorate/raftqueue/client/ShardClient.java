@@ -16,8 +16,10 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
+import io.quorate.raftqueue.api.NamedQueues;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,23 +44,30 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. {@link #lock} guards all parts; callbacks run, and messages are sent, without it.
  * {@link #inbound}, taken first, serializes the leader's messages and expiring requests with their
  * callbacks.
+ *
+ * <p>A call for a queue that is in another shard by now goes to {@link MovedQueues}. A caller that
+ * holds the lock has chosen this client, and is not led elsewhere.
  */
 public final class ShardClient {
 
+  private final int shard;
   private final AtomicLong ids;
+  private final @Nullable MovedQueues moved;
+  private final LongPredicate isElsewhere = this::isElsewhere;
 
   /** Messages that its consumers have received. */
-  private long receptions;
+  long receptions;
 
   private final LongConsumer inFlightBytes;
   private final Object inbound = new Object();
-  private final Object lock = new Object();
+  final Object lock = new Object();
 
   // Guarded by lock.
-  private final ConsumerTable consumers = new ConsumerTable();
-  private final PendingOperations operations;
-  private final PendingRequests requests = new PendingRequests();
-  private final LeaderConnection connection;
+  final ConsumerTable consumers = new ConsumerTable();
+  final PendingOperations operations;
+  final PendingRequests requests = new PendingRequests();
+  final LeaderConnection connection;
+  final ClientMoves moves = new ClientMoves(this, consumers);
   private final LeaderMessages messages;
 
   /**
@@ -65,11 +75,25 @@ public final class ShardClient {
    * @param inFlightBytes is notified of changes of the bytes without a confirm
    */
   public ShardClient(int shard, Session session, AtomicLong ids, LongConsumer inFlightBytes) {
+    this(shard, session, ids, inFlightBytes, null);
+  }
+
+  /**
+   * @param moved null for a shard whose queues cannot move
+   */
+  public ShardClient(
+      int shard,
+      Session session,
+      AtomicLong ids,
+      LongConsumer inFlightBytes,
+      @Nullable MovedQueues moved) {
+    this.shard = shard;
     this.ids = ids;
+    this.moved = moved;
     this.inFlightBytes = inFlightBytes;
-    this.operations = new PendingOperations(consumers, inFlightBytes);
+    this.operations = new PendingOperations(consumers, inFlightBytes, moves::onTurnedAway);
     this.connection =
-        new LeaderConnection(shard, session, ids, lock, consumers, operations, requests);
+        new LeaderConnection(shard, session, ids, lock, consumers, operations, requests, moves);
     this.messages = new LeaderMessages(this, consumers, operations, requests, connection);
   }
 
@@ -93,12 +117,12 @@ public final class ShardClient {
    * @param bytes that count against the limits until the leader confirms
    */
   public void publish(Enqueue.Builder enqueue, long bytes, Completion completion) {
-    submit(Operation.newBuilder().setEnqueue(enqueue), bytes, completion, List.of(), true);
+    submit(Operation.newBuilder().setEnqueue(enqueue), bytes, completion, true);
   }
 
   /** Sends an operation that ends no delivery of this node. */
   public void send(Operation operation, Completion completion) {
-    submit(operation.toBuilder(), 0, completion, List.of(), true);
+    submit(operation.toBuilder(), 0, completion, true);
   }
 
   /**
@@ -108,7 +132,7 @@ public final class ShardClient {
    * @param urgent as in {@link #ack}
    */
   public void send(Operation.Builder operation, long bytes, boolean urgent, Completion completion) {
-    submit(operation, bytes, completion, List.of(), urgent);
+    submit(operation, bytes, completion, urgent);
   }
 
   /**
@@ -117,37 +141,12 @@ public final class ShardClient {
    * @param bytes as in {@link #publish}
    */
   public void commit(Transaction transaction, long bytes, Completion completion) {
-    submit(
-        Operation.newBuilder().setTransaction(transaction),
-        bytes,
-        completion,
-        releases(transaction.getOperationsList()),
-        true);
+    submit(Operation.newBuilder().setTransaction(transaction), bytes, completion, true);
   }
 
   /** Takes deliveries from their consumers for a transaction that another shard decides. */
   public void hold(Hold hold, Completion completion) {
-    submit(
-        Operation.newBuilder().setHold(hold),
-        0,
-        completion,
-        releases(hold.getOperationsList()),
-        true);
-  }
-
-  private List<Release> releases(List<Operation> operations) {
-    List<Release> releases = new ArrayList<>();
-    for (Operation operation : operations) {
-      if (operation.hasAck() || operation.hasRequeue()) {
-        DeliveredMessages messages =
-            operation.hasAck() ? operation.getAck() : operation.getRequeue();
-        releases.addAll(
-            release(
-                messages.getConsumer(),
-                messages.getPositionsList().stream().mapToLong(Long::longValue).toArray()));
-      }
-    }
-    return releases;
+    submit(Operation.newBuilder().setHold(hold), 0, completion, true);
   }
 
   /** As {@link io.quorate.raftqueue.api.Broker#ack}. */
@@ -158,6 +157,13 @@ public final class ShardClient {
 
   /** As {@link io.quorate.raftqueue.api.Broker#hurryAcks}. */
   public void hurryAcks() {
+    hurryOwnAcks();
+    if (moved != null) {
+      moved.successors(shard).forEach(ShardClient::hurryOwnAcks);
+    }
+  }
+
+  private void hurryOwnAcks() {
     synchronized (lock) {
       if (operations.hurry()) {
         connection.scheduleSender();
@@ -220,35 +226,48 @@ public final class ShardClient {
             messages.addPositions(position);
           }
           Operation.Builder operation = kind.apply(Operation.newBuilder(), messages.build());
-          submit(operation, 0, done, release(consumer, some), urgent);
+          submit(operation, 0, done, urgent);
         });
   }
 
-  private List<Release> release(long consumer, long[] positions) {
-    synchronized (lock) {
-      Release release = consumers.release(consumer, positions);
-      return release == null ? List.of() : List.of(release);
-    }
+  private boolean isElsewhere(long queueId) {
+    return moved != null && moved.isElsewhere(queueId, shard);
   }
 
   private void submit(
-      Operation.Builder operation,
-      long bytes,
-      Completion completion,
-      List<Release> releases,
-      boolean urgent) {
+      Operation.Builder operation, long bytes, Completion completion, boolean urgent) {
     inFlightBytes.accept(bytes);
-    Outcome refusal;
+    MovedQueues routes = moved == null || Thread.holdsLock(lock) ? null : moved;
+    Outcome refusal = null;
     synchronized (lock) {
-      if (!connection.isClosed() && !connection.isAbandoned()) {
-        operations.add(operation, bytes, completion, releases, urgent);
+      if (!isServing()) {
+        refusal = connection.isClosed() ? Outcome.UNKNOWN : Outcome.REJECTED;
+      } else if (routes == null || routes.isEmpty() || !NamedQueues.any(operation, isElsewhere)) {
+        operations.add(operation, bytes, completion, consumers.releases(operation), urgent);
         connection.scheduleSender();
         return;
       }
-      refusal = connection.isClosed() ? Outcome.UNKNOWN : Outcome.REJECTED;
     }
-    inFlightBytes.accept(-bytes);
-    completion.done(refusal);
+    if (refusal != null) {
+      inFlightBytes.accept(-bytes);
+      completion.done(refusal);
+    } else if (NamedQueues.isAtomic(operation)) {
+      inFlightBytes.accept(-bytes);
+      CommitCompletion.reportMoved(completion);
+    } else if (routes != null) { // its bytes count here while it waits, so publishers are slowed
+      Completion counted =
+          outcome -> {
+            inFlightBytes.accept(-bytes);
+            completion.done(outcome);
+          };
+      routes.divert(operation.build(), shard, bytes == 0 ? completion : counted, urgent);
+    }
+  }
+
+  boolean isServing() {
+    synchronized (lock) {
+      return !connection.isClosed() && !connection.isAbandoned();
+    }
   }
 
   // ---- requests
@@ -257,16 +276,11 @@ public final class ShardClient {
       QueueRef queue, ConsumerOptions options, DeliveryListener listener) {
     ClientConsumer consumer =
         new ClientConsumer(this, ids.incrementAndGet(), queue, options, listener);
-    synchronized (lock) {
-      consumers.add(consumer);
-    }
     return request(queue, Request.newBuilder().setConsume(consumer.toState(List.of())), consumer)
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {
-                synchronized (lock) {
-                  consumers.remove(consumer);
-                }
+                consumer.withClient(owner -> owner.consumers.remove(consumer));
               }
             })
         .thenApply(reply -> consumer);
@@ -274,7 +288,9 @@ public final class ShardClient {
 
   /** As {@link io.quorate.raftqueue.api.Broker#get}. */
   public CompletableFuture<GetResult> get(QueueRef queue, boolean autoAck) {
-    ClientConsumer consumer = consumerForGets(queue);
+    // Always the same id for a queue: the leader remembers it.
+    ConsumerOptions options = new ConsumerOptions(false, false, 0, 0);
+    ClientConsumer consumer = new ClientConsumer(this, -queue.id(), queue, options, null);
     Get.Builder get = Get.newBuilder().setAutoAck(autoAck).setConsumer(consumer.id());
     return request(queue, Request.newBuilder().setGet(get), consumer)
         .thenApply(
@@ -283,15 +299,6 @@ public final class ShardClient {
                     reply.getGet().hasDelivery() ? reply.getGet().getDelivery() : null,
                     consumer.id(),
                     reply.getGet().getRemaining()));
-  }
-
-  private ClientConsumer consumerForGets(QueueRef queue) {
-    // Always the same id for a queue: the leader remembers it.
-    ConsumerOptions options = new ConsumerOptions(false, false, 0, 0);
-    synchronized (lock) {
-      return consumers.forGets(
-          queue, () -> new ClientConsumer(this, -queue.id(), queue, options, null));
-    }
   }
 
   /** The requests that involve no consumer: statistics, peek, purge and delete. */
@@ -310,80 +317,51 @@ public final class ShardClient {
    */
   CompletableFuture<Reply> request(
       QueueRef queue, Request.Builder request, @Nullable ClientConsumer consumer) {
-    synchronized (lock) {
-      if (connection.isClosed()) {
-        return CompletableFuture.failedFuture(Refusals.stopping());
-      }
-      if (connection.isAbandoned()) {
-        return CompletableFuture.failedFuture(Refusals.unreachable());
-      }
-      CompletableFuture<Reply> future = new CompletableFuture<>();
-      long id = ids.incrementAndGet();
-      if (PendingRequests.isNumbered(request)) {
-        request.setFirstPending(requests.firstNumbered(id));
-      }
-      // An ack does not change the counts that a declaration reports, and would cost it an entry.
-      long after =
-          request.hasRedeclare() ? operations.lastUrgentSequence() : operations.lastSequence();
-      requests.add(
-          request.setId(id).setAfterSequence(after).setQueueId(queue.id()).build(),
-          future,
-          consumer);
-      connection.scheduleSender();
-      return future;
-    }
+    CompletableFuture<Reply> future = new CompletableFuture<>();
+    request(request.setQueueId(queue.id()), consumer, future);
+    return future;
   }
 
-  // ---- for consumers
-
-  CompletableFuture<Void> cancel(ClientConsumer consumer) {
+  void request(
+      Request.Builder request, @Nullable ClientConsumer consumer, CompletableFuture<Reply> future) {
+    MovedQueues routes = moved == null || Thread.holdsLock(lock) ? null : moved;
+    RefusedException refusal = null;
     synchronized (lock) {
-      consumer.cancelling = true;
-    }
-    return request(consumer.queue(), Request.newBuilder().setCancel(consumer.id()), null)
-        .thenAccept(
-            reply -> {
-              synchronized (lock) {
-                consumers.cancelled(consumer);
-              }
-            })
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                cancelAgain(consumer);
-              }
-            });
-  }
-
-  /**
-   * The caller was refused after the timeout. The consumer must not remain at the queue: further
-   * deliveries to it are requeued, and the cancel is repeated until the leader confirms it.
-   */
-  private void cancelAgain(ClientConsumer consumer) {
-    synchronized (lock) {
-      if (connection.isClosed() || connection.isAbandoned()) {
+      if (!isServing()) {
+        refusal = connection.isClosed() ? Refusals.stopping() : Refusals.unreachable();
+      } else if (routes == null || !isElsewhere(request.getQueueId())) {
+        add(request, consumer, future);
         return;
       }
-      consumer.orphaned = true;
     }
-    cancel(consumer);
+    if (refusal != null) {
+      future.completeExceptionally(refusal);
+    } else if (routes != null) {
+      routes.divert(
+          request.getQueueId(), shard, new Detained.Question(request.build(), future, consumer));
+    }
   }
 
-  CompletableFuture<Void> drain(ClientConsumer consumer) {
-    return request(consumer.queue(), Request.newBuilder().setDrain(consumer.id()), null)
-        .thenAccept(
-            reply -> {
-              synchronized (lock) {
-                consumer.credit = consumer.unsentCredit;
-              }
-            });
-  }
-
-  void grant(ClientConsumer consumer, int credits, long bytes) {
-    synchronized (lock) {
-      consumers.grant(consumer, credits, bytes);
-      connection.scheduleSender();
+  private void add(
+      Request.Builder request, @Nullable ClientConsumer consumer, CompletableFuture<Reply> future) {
+    ClientConsumer known = consumer;
+    if (consumer != null) {
+      consumer.client = this;
+      if (request.hasGet()) {
+        known = consumers.forGets(consumer);
+      } else {
+        consumers.add(consumer);
+      }
     }
+    long id = ids.incrementAndGet();
+    if (PendingRequests.isNumbered(request)) {
+      request.setFirstPending(requests.firstNumbered(id));
+    }
+    // An ack does not change the counts that a declaration reports, and would cost it an entry.
+    long after =
+        request.hasRedeclare() ? operations.lastUrgentSequence() : operations.lastSequence();
+    requests.add(request.setId(id).setAfterSequence(after).build(), future, known);
+    connection.scheduleSender();
   }
 
   // ---- time
@@ -458,6 +436,9 @@ public final class ShardClient {
       List<Runnable> callbacks = new ArrayList<>();
       synchronized (lock) {
         event.accept(callbacks);
+        if (moved != null) {
+          moves.notifyAwaited(moved, callbacks);
+        }
       }
       callbacks.forEach(Runnable::run);
     }
@@ -475,6 +456,7 @@ public final class ShardClient {
       }
       operations.finishAll(Outcome.UNKNOWN, callbacks);
       requests.close(callbacks);
+      moves.close(callbacks);
     }
     callbacks.forEach(Runnable::run);
   }

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,14 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
     ShardReplica replica = member.replicas.get(queue.ref().shard());
     if (replica != null) {
       replica.definitionChanged(queue.ref().id());
+    }
+  }
+
+  void onPlacesChanged(List<Long> queueIds) {
+    if (!queueIds.isEmpty()) {
+      member.createClients(); // a snapshot can bring a new shard together with its queues
+      member.moved.afterChange(queueIds);
+      member.replicas.forEach(replica -> replica.placesChanged(queueIds));
     }
   }
 

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.catalog.replica.PropagationTracker;
 import io.quorate.raftqueue.catalog.replica.ReadBarrier;
+import io.quorate.raftqueue.client.MovedQueues;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.backup.BackupSnapshots;
 import io.quorate.raftqueue.cluster.broker.ClusterBroker;
@@ -42,6 +43,7 @@ import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.peer.PeerUsage;
 import io.quorate.raftqueue.cluster.replica.CatalogMessenger;
+import io.quorate.raftqueue.cluster.replica.CatalogMoves;
 import io.quorate.raftqueue.cluster.replica.CatalogQueues;
 import io.quorate.raftqueue.cluster.replica.DeadLetterForwarder;
 import io.quorate.raftqueue.cluster.replica.LocalGroups;
@@ -135,6 +137,7 @@ public final class ClusterMember implements AutoCloseable {
   private final ReplicaReadiness readiness;
   final QueueQuarantine quarantine;
   final Map<Integer, ShardClient> clients = new ConcurrentHashMap<>();
+  final MovedQueues moved;
   private final Session session;
   private final AtomicLong consumerIds = new AtomicLong();
 
@@ -248,7 +251,11 @@ public final class ClusterMember implements AutoCloseable {
         new CatalogMessenger(config.nodeId(), leaders, links, catalogReplica, background);
 
     ReadBarrier readBarrier = new ReadBarrier(groups, background, () -> closed);
-    CatalogQueues definitions = new CatalogQueues(catalog, catalogReplica, usage.vhostBytes());
+    CatalogQueues definitions =
+        new CatalogQueues(
+            catalog, catalogReplica, usage.vhostBytes(), new CatalogMoves(config, catalogReplica, this::broker));
+    this.moved = new MovedQueues(catalog, clients);
+    catalog.onPlacesChange(moved::beforeChange, catalogEvents::onPlacesChanged);
     this.streams =
         new StreamReplicas(
             config, members, leaders, groups, definitions, rpc, background, this::fail);
@@ -318,6 +325,7 @@ public final class ClusterMember implements AutoCloseable {
             catalogReplica,
             readBarrier::await,
             clients,
+            moved,
             new QueuePlacement(config, members, leaders),
             new Authenticator(Tokens.of(config.settings()), Directory.of(config.settings())),
             usage,
@@ -357,7 +365,12 @@ public final class ClusterMember implements AutoCloseable {
   private synchronized void createClient(int shard) {
     if (!clients.containsKey(shard)) {
       ShardClient client =
-          new ShardClient(shard, session, consumerIds, flowControl.budget(shard)::addInFlight);
+          new ShardClient(
+              shard,
+              session,
+              consumerIds,
+              flowControl.budget(shard)::addInFlight,
+              shard < 0 ? null : moved);
       clients.put(shard, client);
       leaders.repeat(shard);
     }
@@ -499,6 +512,7 @@ public final class ClusterMember implements AutoCloseable {
     }
     closed = true;
     fitness.close();
+    moved.close();
     clients.values().forEach(ShardClient::close);
     router.close();
     links.peers().forEach(PeerLink::close);

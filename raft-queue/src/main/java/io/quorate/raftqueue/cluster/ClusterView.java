@@ -52,7 +52,8 @@ final class ClusterView implements ClusterStatus {
   public Backup backup() {
     return new ClusterBackup(
         member.config,
-        member.catalog.membership(),
+        member.catalog,
+        member.broker()::refreshCatalog,
         member.leaders,
         member.links,
         member.snapshots,

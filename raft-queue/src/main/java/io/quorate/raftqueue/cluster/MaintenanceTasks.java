@@ -80,6 +80,7 @@ final class MaintenanceTasks {
     long limit =
         Math.max(1, member.config.settings().millis(ClusterSettings.REQUEST_TIMEOUT) / TICK_MS);
     member.clients.values().forEach(client -> client.tick(limit));
+    member.moved.tick(limit);
   }
 
   private void checkMemory() {

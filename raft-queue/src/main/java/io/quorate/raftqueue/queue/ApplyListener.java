@@ -30,4 +30,7 @@ public interface ApplyListener {
   default void onCloseDecided(QueueState queue) {}
 
   default void onQueueDeleted(QueueState queue) {}
+
+  /** An entry has done a step of the move of a queue. */
+  default void onMove(long queueId, Moves.Event event) {}
 }

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CancelTransaction;
+import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.EndHold;
 import io.quorate.log.v1.Enqueue;
@@ -27,12 +28,14 @@ final class EntryApplier {
   private final ApplyListener listener;
   private final MessageApplier messages;
   private final StreamApplier streams;
+  private final MoveApplier moves;
 
   private EntryApplier(ShardState state, ApplyListener listener, long timeMs) {
     this.state = state;
     this.listener = listener;
     this.streams = new StreamApplier(state, listener, timeMs);
     this.messages = new MessageApplier(state, listener, streams, timeMs);
+    this.moves = new MoveApplier(state, listener);
   }
 
   static void apply(Batch batch, ShardState state, ApplyListener listener) {
@@ -54,7 +57,12 @@ final class EntryApplier {
     }
     long before = session.lastSequence();
     for (Operation operation : run.getOperationsList()) {
-      if (operation.getSequence() == session.lastSequence() + 1) {
+      if (operation.getSequence() != session.lastSequence() + 1) {
+        continue;
+      }
+      if (moves.mayTurnAway(session, operation)) {
+        moves.applyNext(session, operation, this::apply);
+      } else {
         session.advance(apply(operation));
       }
     }
@@ -94,9 +102,12 @@ final class EntryApplier {
         queue.setPaused(operation.getSetPaused().getPaused());
         listener.of(queue).onWatermarkRaised(queue);
       }
-      case CREATE_QUEUE ->
-          state.createQueue(
-              operation.getCreateQueue().getQueueId(), operation.getCreateQueue().getStream());
+      case CREATE_QUEUE -> {
+        CreateQueue create = operation.getCreateQueue();
+        if (!state.moves().isAway(create.getQueueId())) {
+          state.createQueue(create.getQueueId(), create.getStream());
+        }
+      }
       case CLOSE_QUEUE -> {
         QueueState queue = state.reach(operation.getCloseQueue().getQueueId());
         if (queue != null) {
@@ -129,6 +140,12 @@ final class EntryApplier {
       }
       case RETAIN -> streams.applyRetain(operation.getRetain());
       case FORGET_KEYS -> messages.applyForgetKeys(operation.getForgetKeys());
+      case MOVE_PART -> {
+        return moves.applyPart(operation.getMovePart());
+      }
+      case SEAL_QUEUE -> moves.applySeal(operation.getSealQueue());
+      case SETTLE_MOVE -> moves.applySettle(operation.getSettleMove());
+      case FORGET_MOVED -> {} // only the session has changed
       case KIND_NOT_SET -> throw new IllegalStateException("log operation of unknown kind");
     }
     return Outcome.ACCEPTED;
@@ -182,7 +199,11 @@ final class EntryApplier {
       listener.onRefused(hold.getOperationsList());
       return Outcome.REFUSED;
     }
-    state.holds().add(hold);
+    if (hold.getAdds()) {
+      state.holds().join(hold);
+    } else {
+      state.holds().add(hold);
+    }
     listener.onHeld(hold);
     return Outcome.ACCEPTED;
   }

@@ -5,6 +5,7 @@ import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.TransactionId;
+import io.quorate.raftqueue.api.NamedQueues;
 import io.quorate.raftqueue.queue.storage.Digest;
 import java.util.Collection;
 import java.util.Collections;
@@ -36,6 +37,23 @@ public final class Holds {
       countEpochs(before, -1);
     }
     countEpochs(hold, 1);
+  }
+
+  /** As {@link #add}, and keeps what the transaction holds already. */
+  void join(Hold hold) {
+    Hold before = holds.get(hold.getId());
+    add(
+        before == null
+            ? hold
+            : before.toBuilder()
+                .addAllOperations(hold.getOperationsList())
+                .addAllNumbered(hold.getNumberedList())
+                .build());
+  }
+
+  /** Whether a transaction holds a delivery of a queue, or an epoch in it. */
+  public boolean hasAnyOf(long queueId) {
+    return holds.values().stream().anyMatch(hold -> NamedQueues.any(hold, id -> id == queueId));
   }
 
   @Nullable Hold remove(TransactionId id) {

@@ -316,6 +316,13 @@ public final class QueueState {
     digest.add(hash());
   }
 
+  /** The leader knows that it has delivered no more than this, and delivers nothing further. */
+  void lowerDeliveryWatermark(long position) {
+    digest.add(-hash());
+    deliveryWatermark = Math.min(deliveryWatermark, position);
+    digest.add(hash());
+  }
+
   void setHadConsumer(boolean hadConsumer) {
     digest.add(-hash());
     this.hadConsumer = hadConsumer;

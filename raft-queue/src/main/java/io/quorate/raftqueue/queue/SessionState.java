@@ -6,6 +6,7 @@ import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SessionRecord;
 import io.quorate.raftqueue.queue.storage.Digest;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,6 +40,9 @@ public final class SessionState {
   /** How many messages purges and deletions have removed, by request. */
   private final TreeMap<Long, Long> results = new TreeMap<>();
 
+  /** See {@code MoveApplier.applyNext}. */
+  private final TreeSet<Long> turnedAwayBy = new TreeSet<>();
+
   SessionState(long incarnation) {
     this.incarnation = incarnation;
   }
@@ -48,6 +52,7 @@ public final class SessionState {
     lastSequence = record.getLastSequence();
     refused.addAll(record.getRefusedList());
     cancelled.addAll(record.getCancelledList());
+    turnedAwayBy.addAll(record.getMovedQueueIdsList());
     cancelledUpTo = record.getCancelledUpTo();
     record.getResultsList().forEach(result -> results.put(result.getId(), result.getMessages()));
   }
@@ -91,6 +96,37 @@ public final class SessionState {
     }
   }
 
+  /**
+   * The next operation has had no effect on queues that have moved.
+   *
+   * @param ofOthers its outcome in its other queues
+   * @param turnsAwayLater whether these queues turn away later operations too
+   */
+  void advance(ShardState.Outcome ofOthers, Collection<Long> moved, boolean turnsAwayLater) {
+    refused.add(
+        RefusedOperation.newBuilder()
+            .setSequence(++lastSequence)
+            .setUnrouted(ofOthers == ShardState.Outcome.UNROUTED)
+            .setIsRestAccepted(ofOthers == ShardState.Outcome.ACCEPTED)
+            .addAllMovedQueueIds(moved)
+            .build());
+    if (turnsAwayLater) {
+      turnedAwayBy.addAll(moved);
+    }
+  }
+
+  boolean anyTurnedAway() {
+    return !turnedAwayBy.isEmpty();
+  }
+
+  public boolean isTurnedAwayBy(long queueId) {
+    return anyTurnedAway() && turnedAwayBy.contains(queueId);
+  }
+
+  void forgetTurnedAway(long queueId) {
+    turnedAwayBy.remove(queueId);
+  }
+
   void forgetRefused(long upTo) {
     while (anyRefusedUpTo(upTo)) {
       refused.remove();
@@ -132,6 +168,9 @@ public final class SessionState {
     if (cancelledUpTo > 0) {
       digest += Digest.transaction(node, incarnation, cancelledUpTo, -2);
     }
+    for (long queueId : turnedAwayBy) {
+      digest += Digest.move(queueId, -1, node, incarnation);
+    }
     for (long transaction : cancelled) {
       digest += Digest.transaction(node, incarnation, transaction, -1);
     }
@@ -152,6 +191,7 @@ public final class SessionState {
             .setLastSequence(lastSequence)
             .addAllRefused(refused)
             .addAllCancelled(cancelled)
+            .addAllMovedQueueIds(turnedAwayBy)
             .setCancelledUpTo(cancelledUpTo);
     results.forEach(
         (id, messages) ->

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.MoveRecord;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SessionRecord;
@@ -11,6 +12,7 @@ import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
@@ -52,6 +54,7 @@ public final class ShardState {
 
   private final MessageStore store;
   private final Segments segments;
+  private final Moves moves;
   private int level;
 
   /** The records that the streams keep. */
@@ -80,6 +83,7 @@ public final class ShardState {
   public ShardState(Pages pages, Segments segments) {
     this.store = new MessageStore(pages);
     this.segments = segments;
+    this.moves = new Moves(store.digest());
   }
 
   public MessageStore store() {
@@ -102,6 +106,10 @@ public final class ShardState {
     return index;
   }
 
+  public Moves moves() {
+    return moves;
+  }
+
   public Holds holds() {
     return holds;
   }
@@ -119,11 +127,14 @@ public final class ShardState {
     return store.residentBytes() + keys.bytes;
   }
 
-  /** How many messages the queues and streams have, without those in outboxes. */
+  /** How many messages the queues and streams have, without those in outboxes and copies. */
   public long messageCount() {
     long count = store.messages() + streamRecords;
     for (QueueState outbox : outboxes) {
       count -= outbox.messages().count();
+    }
+    for (QueueState copy : moves.copies()) {
+      count -= copy.messages().count();
     }
     return count;
   }
@@ -236,6 +247,8 @@ public final class ShardState {
 
   void deleteQueue(long id, ApplyListener listener) {
     reachedQueueId = id;
+    dropCopy(id);
+    moves.remove(id);
     QueueState queue = queues.remove(id);
     if (queue != null) {
       listener.onQueueDeleted(queue);
@@ -251,7 +264,46 @@ public final class ShardState {
     }
   }
 
+  // ---- queues that move
+
+  /** A queue becomes a copy, which only {@link Moves} has. */
+  void hide(long id) {
+    QueueState queue = Objects.requireNonNull(queues.remove(id));
+    index.remove(queue);
+    moves.putCopy(queue);
+  }
+
+  void createCopy(long id) {
+    QueueRecord empty = QueueRecord.newBuilder().setQueueId(id).setNextPosition(1).build();
+    moves.putCopy(newQueue(empty, store.createQueue(id, 1)));
+  }
+
+  void dropCopy(long id) {
+    QueueState copy = moves.removeCopy(id);
+    if (copy != null) {
+      copy.delete();
+      store.deleteQueue(copy.messages());
+    }
+  }
+
+  /** The messages of a copy and a record of everything else become a queue. */
+  QueueState openCopy(QueueRecord record) {
+    QueueState copy = Objects.requireNonNull(moves.removeCopy(record.getQueueId()));
+    copy.delete();
+    copy.messages().skipTo(record.getNextPosition());
+    add(newQueue(record, copy.messages()));
+    return Objects.requireNonNull(reach(record.getQueueId()));
+  }
+
   // ---- snapshots
+
+  /** After the queues. */
+  public void restoreMove(MoveRecord record) {
+    moves.put(record.toBuilder());
+    if (record.getIsSealed() || record.getIncoming() != 0) {
+      hide(record.getQueueId());
+    }
+  }
 
   public SnapshotHeader.Builder captureHeader() {
     return SnapshotHeader.newBuilder()
@@ -283,17 +335,17 @@ public final class ShardState {
   }
 
   public void restoreQueue(QueueRecord record) {
-    QueueState queue =
-        new QueueState(
-            record,
-            store.createQueue(record.getQueueId(), record.getNextPosition()),
-            segments,
-            store.digest(),
-            annotated,
-            keys);
+    add(newQueue(record, store.createQueue(record.getQueueId(), record.getNextPosition())));
+    streamRecords += record.getStream().getNextOffset() - record.getStream().getFirstOffset();
+  }
+
+  private QueueState newQueue(QueueRecord record, QueueMessages messages) {
+    return new QueueState(record, messages, segments, store.digest(), annotated, keys);
+  }
+
+  private void add(QueueState queue) {
     queues.put(queue.id(), queue);
     index.add(queue);
-    streamRecords += record.getStream().getNextOffset() - record.getStream().getFirstOffset();
     if (Outbox.isOutbox(queue.id())) {
       outboxes.add(queue);
     }

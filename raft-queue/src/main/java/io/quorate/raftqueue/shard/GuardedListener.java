@@ -5,6 +5,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.ApplyListener;
+import io.quorate.raftqueue.queue.Moves;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
@@ -135,5 +136,10 @@ final class GuardedListener implements ApplyListener, QueueListener {
   @Override
   public void onQueueDeleted(QueueState queue) {
     guard(() -> leader.onQueueDeleted(queue));
+  }
+
+  @Override
+  public void onMove(long queueId, Moves.Event event) {
+    guard(() -> leader.onMove(queueId, event));
   }
 }

@@ -309,6 +309,11 @@ public final class ShardReplica implements ReplicatedState {
     }
   }
 
+  /** The catalog has changed the place or the move of these queues, or has deleted them. */
+  public void placesChanged(List<Long> queueIds) {
+    whileLeading(leader -> leader.placesChanged(queueIds));
+  }
+
   /** The definition of a queue was deleted. */
   public void definitionDeleted(long queueId) {
     onCatalog(() -> agenda.check(queueId), leader -> leader.definitionDeleted(queueId));
@@ -471,7 +476,8 @@ public final class ShardReplica implements ReplicatedState {
     Map<Long, Message> found = new HashMap<>();
     loop.execute(
         () -> {
-          QueueState queue = state.queue(queueId);
+          QueueState copy = state.moves().copy(queueId);
+          QueueState queue = copy == null ? state.queue(queueId) : copy;
           AtomicLong bytes = new AtomicLong();
           if (queue == null || failed) {
             reply.complete(found);

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.shard;
 
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.MoveRecord;
 import io.quorate.log.v1.ProducerRecord;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.SessionRecord;
@@ -34,6 +35,7 @@ public final class ShardSnapshot implements AutoCloseable {
   private final List<SessionRecord> sessions;
   private final List<QueueCapture> queues;
   private final List<Hold> holds;
+  private final List<MoveRecord> moves;
   private final Pages.Pin pin;
   private Set<Pages.PageFile> files = Set.of();
 
@@ -42,11 +44,13 @@ public final class ShardSnapshot implements AutoCloseable {
       List<SessionRecord> sessions,
       List<QueueCapture> queues,
       List<Hold> holds,
+      List<MoveRecord> moves,
       Pages.Pin pin) {
     this.header = header;
     this.sessions = sessions;
     this.queues = queues;
     this.holds = holds;
+    this.moves = moves;
     this.pin = pin;
   }
 
@@ -57,11 +61,15 @@ public final class ShardSnapshot implements AutoCloseable {
     for (QueueState queue : state.queues()) {
       queues.add(new QueueCapture(queue.toRecord(), queue.messages().capture()));
     }
+    for (QueueState copy : state.moves().copies()) {
+      queues.add(new QueueCapture(copy.toRecord(), copy.messages().capture()));
+    }
     return new ShardSnapshot(
         state.captureHeader().setAppliedIndex(appliedIndex).build(),
         state.captureSessions(),
         queues,
         List.copyOf(state.holds().all()),
+        List.copyOf(state.moves().all()),
         pin);
   }
 
@@ -82,6 +90,9 @@ public final class ShardSnapshot implements AutoCloseable {
     }
     for (Hold hold : holds) {
       writer.write(SnapshotRecord.newBuilder().setHold(hold));
+    }
+    for (MoveRecord move : moves) {
+      writer.write(SnapshotRecord.newBuilder().setMove(move));
     }
     writer.end();
     files = writer.files();
@@ -150,6 +161,7 @@ public final class ShardSnapshot implements AutoCloseable {
         case SESSION -> state.restoreSession(record.getSession());
         case QUEUE -> restoreQueue(state, record.getQueue());
         case HOLD -> state.restoreHold(record.getHold());
+        case MOVE -> state.restoreMove(record.getMove());
         case END -> {
           if (record.getEnd().getRecords() != records) {
             throw new IOException(

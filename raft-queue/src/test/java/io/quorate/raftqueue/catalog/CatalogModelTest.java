@@ -204,6 +204,7 @@ class CatalogModelTest {
             s.incarnations(),
             s.policies(),
             s.parameters(),
+            s.moves(),
             s.membership()));
   }
 

@@ -17,9 +17,12 @@ class PendingOperationsTest {
   private static final long NO_LIMIT = Long.MAX_VALUE;
 
   private final AtomicLong inFlight = new AtomicLong();
-  private final PendingOperations window =
-      new PendingOperations(new ConsumerTable(), inFlight::addAndGet);
   private final List<String> told = new ArrayList<>();
+  private final PendingOperations window =
+      new PendingOperations(
+          new ConsumerTable(),
+          inFlight::addAndGet,
+          (operation, refusal, done, callbacks) -> told.add("moved"));
 
   @Test
   void operationsAreNumberedInTheOrderOfTheCallsAndSentOnce() {

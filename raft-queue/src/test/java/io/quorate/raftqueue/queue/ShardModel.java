@@ -489,7 +489,8 @@ final class ShardModel {
           queue.keys().remove(0);
         }
       }
-      case KIND_NOT_SET -> throw new AssertionError("no such operation is generated");
+      case MOVE_PART, SEAL_QUEUE, SETTLE_MOVE, FORGET_MOVED, KIND_NOT_SET ->
+          throw new AssertionError("no such operation is generated");
     }
     return Outcome.ACCEPTED;
   }

@@ -8,12 +8,18 @@ final class SimLoop implements EventLoop {
 
   private final SimNode node;
   private final SimTime time;
+  private final boolean mayStall;
   private final ArrayDeque<Runnable> inbox = new ArrayDeque<>();
   private Runnable hook = () -> {};
   private boolean scheduled;
   private boolean direct;
 
   SimLoop(SimNode node, SimTime time) {
+    this(node, time, true);
+  }
+
+  SimLoop(SimNode node, SimTime time, boolean mayStall) {
+    this.mayStall = mayStall;
     this.node = node;
     this.time = time;
   }
@@ -31,7 +37,7 @@ final class SimLoop implements EventLoop {
   private void scheduleBurst() {
     if (!scheduled) {
       scheduled = true;
-      boolean stalls = time.oneIn(500);
+      boolean stalls = mayStall && time.oneIn(500);
       node.later(stalls ? time.between(50_000, 400_000) : time.between(10, 150), this::burst);
     }
   }

@@ -196,7 +196,7 @@ public final class VhostOperations {
         .thenCompose(
             refreshed -> {
               QueueDefinition current = broker.catalog().queue(vhost, refused.name());
-              return current == null || current.ref().equals(refused.ref())
+              return current == null || current.ref().id() == refused.ref().id()
                   ? CompletableFuture.<QueueDefinition>failedFuture(error)
                   : CompletableFuture.completedFuture(requireUnlocked(current));
             });

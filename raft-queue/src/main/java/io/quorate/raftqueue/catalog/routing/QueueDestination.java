@@ -4,13 +4,13 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.List;
 
 /**
- * A queue with prepared routes: routing a message to it alone allocates nothing. Its name and its
- * place never change.
+ * A queue with prepared routes: routing a message to it alone allocates nothing. Its name never
+ * changes.
  */
 public final class QueueDestination implements Destination {
 
   private volatile QueueDefinition definition;
-  private final Routes routes;
+  private volatile Routes routes;
 
   public QueueDestination(QueueDefinition definition) {
     this.definition = definition;
@@ -22,6 +22,9 @@ public final class QueueDestination implements Destination {
   }
 
   void redefine(QueueDefinition changed) {
+    if (!changed.ref().equals(definition.ref())) {
+      routes = new Routes(List.of(changed.ref()), List.of());
+    }
     definition = changed;
   }
 

@@ -230,7 +230,8 @@ public final class BackupRestore {
           in,
           OutputStream.nullOutputStream(),
           queue -> {
-            lastLetters.put(queue.getQueueId(), queue.getLastLetter());
+            // A queue that moves has an older copy in another shard.
+            lastLetters.merge(queue.getQueueId(), queue.getLastLetter(), Math::max);
             return queue;
           });
     }

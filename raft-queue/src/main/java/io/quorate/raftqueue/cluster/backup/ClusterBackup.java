@@ -7,6 +7,7 @@ import io.quorate.link.v1.SnapshotReply;
 import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
+import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
@@ -27,12 +28,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
 /**
  * Reads a backup from the replicas of all groups. First it takes all snapshots, that of the catalog
- * last: so each queue in a shard is defined, or was deleted. Then it reads their files, one chunk
- * at a time, and ends with the manifest.
+ * last: so each queue in a shard is defined, or was deleted. It takes those again that {@link
+ * HandoverWatch} names. Then it reads their files, one chunk at a time, and ends with the manifest.
  */
 public final class ClusterBackup implements Backup {
 
@@ -41,13 +45,21 @@ public final class ClusterBackup implements Backup {
 
   public static final String MANIFEST = "manifest";
 
+  /** How often snapshots are taken again, and the pause in which a move can end before that. */
+  private static final int MAX_REPETITIONS = 30;
+
+  private static final Executor AFTER_PAUSE =
+      CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
+
   private static final Part PROGRESS = new Part("", ByteString.EMPTY, false);
 
   /** A snapshot on a node, and what is known of its files. */
   private record Source(int node, SnapshotReply snapshot, BackupGroup.Builder group) {}
 
   private final int self;
-  private final Membership membership;
+  private final Catalog catalog;
+  private final Supplier<CompletableFuture<Void>> refreshCatalog;
+  private final HandoverWatch handovers;
   private final LeaderDirectory leaders;
   private final NodeLinks links;
   private final BackupSnapshots local;
@@ -62,17 +74,23 @@ public final class ClusterBackup implements Backup {
   private long offset;
   private final CRC32C checksum = new CRC32C();
 
+  private int repetitions;
+  private boolean areSnapshotsTaken;
   private volatile boolean closed;
 
   public ClusterBackup(
       ClusterConfig config,
-      Membership membership,
+      Catalog catalog,
+      Supplier<CompletableFuture<Void>> refreshCatalog,
       LeaderDirectory leaders,
       NodeLinks links,
       BackupSnapshots local,
       NodeRpc rpc) {
     this.self = config.nodeId();
-    this.membership = membership;
+    this.catalog = catalog;
+    this.refreshCatalog = refreshCatalog;
+    this.handovers = new HandoverWatch(catalog);
+    Membership membership = catalog.membership();
     this.leaders = leaders;
     this.links = links;
     this.local = local;
@@ -91,13 +109,17 @@ public final class ClusterBackup implements Backup {
 
   @Override
   public CompletableFuture<Part> next() {
-    if (membership.version() == 0) {
+    if (catalog.membership().version() == 0) {
       return RefusedException.future(
           Reason.UNAVAILABLE, "the cluster is not founded yet: try again");
     }
     Integer group = groupsToSave.poll();
     if (group != null) {
+      handovers.beforeSnapshot(group);
       return save(group, candidates(group)).thenApply(saved -> PROGRESS);
+    }
+    if (!areSnapshotsTaken) {
+      return refreshCatalog.get().thenCompose(current -> repeatDisturbed());
     }
     return source < sources.size()
         ? read(sources.get(source))
@@ -108,6 +130,27 @@ public final class ClusterBackup implements Backup {
                 true));
   }
 
+  private synchronized CompletableFuture<Part> repeatDisturbed() {
+    List<Integer> disturbed = handovers.disturbed(catalog.membership().shards().keySet());
+    if (disturbed.isEmpty()) {
+      areSnapshotsTaken = true;
+      return CompletableFuture.completedFuture(PROGRESS);
+    }
+    if (++repetitions > MAX_REPETITIONS) {
+      return RefusedException.future(
+          Reason.UNAVAILABLE,
+          "queues keep moving from or to the shards %s: try again later".formatted(disturbed));
+    }
+    groupsToSave.addAll(disturbed);
+    groupsToSave.add(RaftGroup.CATALOG);
+    List<Source> outdated =
+        sources.stream().filter(one -> groupsToSave.contains(one.group().getGroup())).toList();
+    outdated.forEach(this::release);
+    sources.removeAll(outdated);
+    manifest.clearNodes().addAllNodes(catalog.membership().nodes().keySet());
+    return CompletableFuture.supplyAsync(() -> PROGRESS, AFTER_PAUSE);
+  }
+
   /**
    * The nodes that may have the group: this one first, since its files need no link, then
    * followers.
@@ -115,7 +158,7 @@ public final class ClusterBackup implements Backup {
   private Deque<Integer> candidates(int group) {
     LeaderDirectory.Leader leader = leaders.leader(group);
     Deque<Integer> nodes = new ArrayDeque<>();
-    membership.groups().getOrDefault(group, List.of()).stream()
+    catalog.membership().groups().getOrDefault(group, List.of()).stream()
         .filter(links::isReachable)
         .sorted(
             Comparator.comparing((Integer node) -> node != self)

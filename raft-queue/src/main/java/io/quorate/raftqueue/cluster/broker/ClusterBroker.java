@@ -38,6 +38,7 @@ import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.JoinedCompletion;
+import io.quorate.raftqueue.client.MovedQueues;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -51,6 +52,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -62,6 +64,10 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterBroker implements Broker {
 
   private static final String NO_CATALOG_LEADER = "no leader of the catalog answered in time";
+
+  /** For a transaction that waits for a queue which moves. */
+  private static final Executor AFTER_PAUSE =
+      CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final String clusterName;
   private final @Nullable String defaultQueueType;
@@ -92,6 +98,7 @@ public final class ClusterBroker implements Broker {
       CatalogReplica catalog,
       Supplier<CompletableFuture<Void>> readBarrier,
       Map<Integer, ShardClient> clients,
+      MovedQueues moved,
       QueuePlacement placement,
       Authenticator authenticator,
       PeerUsage usage,
@@ -113,7 +120,7 @@ public final class ClusterBroker implements Broker {
     this.flowControl = flowControl;
     this.messageCounts = new MessageCounts(catalog.catalog());
     catalog.catalog().onAccessChanged(messageCounts::forgetDeletedVhosts);
-    this.committer = new Committer(session, clock, catalog.catalog(), clients);
+    this.committer = new Committer(session, clock, catalog.catalog(), clients, moved, AFTER_PAUSE);
   }
 
   @Override
@@ -333,7 +340,8 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Map<Long, QueueStats>> stats(int shard, List<Long> queues) {
-    return request(new QueueRef(0, shard), client -> client.requests().stats(shard, queues));
+    return request(new QueueRef(0, shard), client -> client.requests().stats(shard, queues))
+        .thenCompose(found -> MovedStatistics.addTo(found, shard, queues, this));
   }
 
   @Override

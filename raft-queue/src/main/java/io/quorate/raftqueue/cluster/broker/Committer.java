@@ -13,25 +13,32 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.NamedQueues;
+import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.LocalCatalog;
-import io.quorate.raftqueue.client.JoinedCompletion;
+import io.quorate.raftqueue.client.CommitCompletion;
+import io.quorate.raftqueue.client.MovedQueues;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.Outbox;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +52,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * Most transactions concern one shard and skip the first and the last step. Without acks or
- * numbered messages in other shards there is nothing to hold. Thread-safe.
+ * numbered messages in other shards there is nothing to hold.
+ *
+ * <p>A step that meets a queue which moves has no effect. The transaction is then planned again,
+ * and keeps what it holds. Thread-safe.
  */
 final class Committer {
 
@@ -63,17 +73,47 @@ final class Committer {
   private static final String REFUSED_WITH_OFFSETS =
       "the transaction had no effect: another offset was stored for its consumer, its stream is deleted, a queue refuses its messages, or a delivery was requeued";
 
+  /** What the attempts of a transaction share. Only one of its steps runs at a time. */
+  private static final class Held {
+    /** Null until a hold is sent; from then on the home stays. */
+    @Nullable TransactionId id;
+
+    int home;
+    final Set<Integer> shards = new LinkedHashSet<>();
+
+    /** Those whose parts are held. They cannot move until the hold ends. */
+    final Set<Long> queueIds = ConcurrentHashMap.newKeySet();
+  }
+
+  /** A step had no effect, since a queue moves. */
+  private static final class MovedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    MovedException() {
+      super(null, null, false, false);
+    }
+  }
+
+  private final MovedQueues moved;
+  private final Executor later;
   private final Session session;
   private final ClusterClock clock;
   private final LocalCatalog catalog;
   private final Map<Integer, ShardClient> clients;
   private final AtomicLong numbers = new AtomicLong();
 
+  /**
+   * @param later runs the next attempt of a transaction, after a short pause
+   */
   Committer(
       Session session,
       ClusterClock clock,
       LocalCatalog catalog,
-      Map<Integer, ShardClient> clients) {
+      Map<Integer, ShardClient> clients,
+      MovedQueues moved,
+      Executor later) {
+    this.moved = moved;
+    this.later = later;
     this.session = session;
     this.clock = clock;
     this.catalog = catalog;
@@ -82,6 +122,40 @@ final class Committer {
 
   /** As {@link io.quorate.raftqueue.api.Broker#commit}. */
   CompletableFuture<Void> commit(Commit commit) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    attempt(commit, new Held(), result);
+    return result;
+  }
+
+  private void attempt(Commit commit, Held held, CompletableFuture<Void> result) {
+    Commit located = moved.isEmpty() ? commit : Relocation.of(commit, moved::locate);
+    if (located == null && moved.isStopped()) {
+      result.completeExceptionally(
+          new RefusedException(Reason.UNAVAILABLE, "the node is stopping"));
+      return;
+    }
+    CompletableFuture<Void> planned =
+        located == null
+            ? CompletableFuture.failedFuture(new MovedException())
+            : plan(located, held);
+    planned.whenComplete(
+        (committed, failure) -> {
+          if (failure == null) {
+            result.complete(null);
+          } else if (RefusedException.cause(failure) instanceof MovedException) {
+            later.execute(() -> attempt(commit, held, result));
+          } else {
+            TransactionId id = held.id;
+            if (id != null && isRefusal(failure)) {
+              held.shards.forEach(
+                  shard -> client(shard).send(Outbox.endHold(id, false), done -> {}));
+            }
+            result.completeExceptionally(failure);
+          }
+        });
+  }
+
+  private CompletableFuture<Void> plan(Commit commit, Held held) {
     TreeMap<Integer, Long> shards = weights(commit);
     if (shards.isEmpty()) {
       return CompletableFuture.completedFuture(null);
@@ -91,12 +165,19 @@ final class Committer {
       return CompletableFuture.failedFuture(invalid);
     }
     // Only the entry that commits can compare an offset.
-    int home = commit.offsets().isEmpty() ? home(shards) : commit.offsets().get(0).stream().shard();
+    int home =
+        held.id != null
+            ? held.home
+            : commit.offsets().isEmpty() ? home(shards) : commit.offsets().get(0).stream().shard();
     Transaction.Builder transaction = Transaction.newBuilder();
     commit.offsets().forEach(offset -> transaction.addOperations(operation(offset)));
     Map<Integer, Hold.Builder> holds = new LinkedHashMap<>();
-    BiConsumer<Integer, Operation> end =
-        (shard, operation) -> {
+    BiConsumer<QueueRef, Operation> end =
+        (queue, operation) -> {
+          int shard = queue.shard();
+          if (held.queueIds.contains(queue.id())) {
+            return;
+          }
           if (shard == home) {
             transaction.addOperations(operation);
           } else if (shards.containsKey(shard)) {
@@ -105,8 +186,8 @@ final class Committer {
                 .addOperations(operation);
           }
         };
-    commit.releases().forEach(one -> end.accept(one.queue().shard(), operation(one)));
-    commit.withdrawals().forEach(one -> end.accept(one.queue().shard(), operation(one)));
+    commit.releases().forEach(one -> end.accept(one.queue(), operation(one)));
+    commit.withdrawals().forEach(one -> end.accept(one.queue(), operation(one)));
     long now = clock.millis();
     long queues = 0;
     for (Commit.Publish publish : commit.messages()) {
@@ -119,12 +200,18 @@ final class Committer {
               transaction.addOperations(Operation.newBuilder().setEnqueue(enqueue));
               return;
             }
-            if (enqueue.hasProducer()) {
+            List<Long> unheld =
+                enqueue.hasProducer()
+                    ? enqueue.getQueueIdsList().stream()
+                        .filter(id -> !held.queueIds.contains(id))
+                        .toList()
+                    : List.of();
+            if (!unheld.isEmpty()) {
               holds
                   .computeIfAbsent(shard, key -> Hold.newBuilder().setHome(home))
                   .addNumbered(
                       Enqueue.newBuilder()
-                          .addAllQueueIds(enqueue.getQueueIdsList())
+                          .addAllQueueIds(unheld)
                           .setProducer(enqueue.getProducer()));
             }
             enqueue.setCommittedAtMs(now);
@@ -143,7 +230,7 @@ final class Committer {
               .formatted(MAX_BYTES, bytes));
     }
     return requireRoom(commit, home)
-        .thenCompose(room -> holdAndCommit(home, transaction, holds, cost));
+        .thenCompose(room -> holdAndCommit(home, transaction, holds, held, cost));
   }
 
   /**
@@ -276,38 +363,47 @@ final class Committer {
   }
 
   private CompletableFuture<Void> holdAndCommit(
-      int home, Transaction.Builder transaction, Map<Integer, Hold.Builder> holds, long bytes) {
-    if (holds.isEmpty()) {
+      int home,
+      Transaction.Builder transaction,
+      Map<Integer, Hold.Builder> holds,
+      Held held,
+      long bytes) {
+    if (held.id == null && !holds.isEmpty()) {
+      held.id =
+          TransactionId.newBuilder()
+              .setSession(session)
+              .setNumber(numbers.incrementAndGet())
+              .build();
+      held.home = home;
+    }
+    TransactionId id = held.id;
+    if (id == null) {
       return commit(home, transaction.build(), bytes);
     }
-    TransactionId id =
-        TransactionId.newBuilder().setSession(session).setNumber(numbers.incrementAndGet()).build();
+    List<CompletableFuture<Void>> holding = new ArrayList<>();
+    holds.forEach(
+        (shard, parts) -> {
+          Hold hold = parts.setId(id).setAdds(!held.shards.add(shard)).build();
+          List<Long> queueIds =
+              NamedQueues.matching(Operation.newBuilder().setHold(hold), queue -> true);
+          holding.add(
+              run(done -> client(shard).hold(hold, done), REFUSED)
+                  .thenRun(() -> held.queueIds.addAll(queueIds)));
+        });
     transaction.setId(id);
-    for (int shard : holds.keySet()) {
+    for (int shard : held.shards) {
       // Before the messages: one with the key of an acked message is no duplicate of it.
       transaction.addOutgoing(0, Outbox.outgoing(home, shard, Outbox.endHold(id, true)));
     }
-    return all(
-            holds.entrySet(),
-            (hold, done) -> client(hold.getKey()).hold(hold.getValue().setId(id).build(), done),
-            REFUSED)
-        .thenCompose(held -> commit(home, transaction.build(), bytes))
-        .whenComplete(
-            (committed, failure) -> {
-              if (failure != null && isRefusal(failure)) {
-                holds
-                    .keySet()
-                    .forEach(shard -> client(shard).send(Outbox.endHold(id, false), done -> {}));
-              }
-            });
+    return CompletableFuture.allOf(holding.toArray(CompletableFuture<?>[]::new))
+        .thenCompose(all -> commit(home, transaction.build(), bytes));
   }
 
   private CompletableFuture<Void> commit(int home, Transaction transaction, long bytes) {
     boolean hasOffsets =
         transaction.getOperationsCount() > 0 && transaction.getOperations(0).hasStoreOffset();
-    return all(
-            List.of(transaction),
-            (one, done) -> client(home).commit(one, bytes, done),
+    return run(
+            done -> client(home).commit(transaction, bytes, done),
             hasOffsets ? REFUSED_WITH_OFFSETS : REFUSED)
         .thenCompose(committed -> awaitForwarded(home, transaction));
   }
@@ -336,29 +432,29 @@ final class Committer {
 
   // ---- outcomes
 
-  /** Runs an operation for each part. Completes when all are applied, and fails if one was not. */
-  private static <T> CompletableFuture<Void> all(
-      Collection<T> parts, BiConsumer<T, Completion> operation, String refusal) {
+  /** Completes when an operation is applied, and fails if it was not. */
+  private static CompletableFuture<Void> run(Consumer<Completion> operation, String refusal) {
     CompletableFuture<Void> result = new CompletableFuture<>();
-    if (parts.isEmpty()) {
-      result.complete(null);
-      return result;
-    }
-    Completion joined =
-        new JoinedCompletion(
-            outcome -> {
-              switch (outcome) {
-                case ACCEPTED, UNROUTED -> result.complete(null);
-                case REJECTED ->
-                    result.completeExceptionally(
-                        new RefusedException(Reason.PRECONDITION_FAILED, refusal));
-                case UNKNOWN ->
-                    result.completeExceptionally(
-                        new RefusedException(Reason.UNAVAILABLE, "the node is stopping"));
-              }
-            },
-            parts.size());
-    parts.forEach(part -> operation.accept(part, joined));
+    operation.accept(
+        new CommitCompletion() {
+          @Override
+          public void done(Outcome outcome) {
+            switch (outcome) {
+              case ACCEPTED, UNROUTED -> result.complete(null);
+              case REJECTED ->
+                  result.completeExceptionally(
+                      new RefusedException(Reason.PRECONDITION_FAILED, refusal));
+              case UNKNOWN ->
+                  result.completeExceptionally(
+                      new RefusedException(Reason.UNAVAILABLE, "the node is stopping"));
+            }
+          }
+
+          @Override
+          public void onMoved() {
+            result.completeExceptionally(new MovedException());
+          }
+        });
     return result;
   }
 

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.queue.leader.MoveContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +22,13 @@ public final class CatalogQueues implements QueueDefinitions {
 
   private final LocalCatalog catalog;
   private final CatalogReplica replica;
+  private final MoveContext moves;
 
   private final VhostBytes vhostBytes;
 
-  public CatalogQueues(LocalCatalog catalog, CatalogReplica replica, VhostBytes vhostBytes) {
+  public CatalogQueues(LocalCatalog catalog, CatalogReplica replica, VhostBytes vhostBytes, MoveContext moves) {
     this.vhostBytes = vhostBytes;
+    this.moves = moves;
     this.catalog = catalog;
     this.replica = replica;
   }
@@ -77,6 +80,11 @@ public final class CatalogQueues implements QueueDefinitions {
   public List<QueueDefinition> queuesNamed(
       int shard, NameRange range, @Nullable String afterName, int max) {
     return catalog.queuesNamed(shard, range, afterName, max);
+  }
+
+  @Override
+  public MoveContext moves() {
+    return moves;
   }
 
   @Override

@@ -20,7 +20,7 @@ import java.util.Set;
 final class ConsumerHandover {
 
   /** How many timeouts longer than deliveries the deletion of queues waits for a slow node. */
-  private static final long SLOW_NODE_FACTOR = 10;
+  static final long SLOW_NODE_FACTOR = 10;
 
   private final QueueLeaders queues;
   private final LeaderContext context;

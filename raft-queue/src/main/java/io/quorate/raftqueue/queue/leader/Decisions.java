@@ -27,16 +27,18 @@ final class Decisions {
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
   private final Transactions transactions;
+  private final ShardMoves moves;
   private final VhostQuota quota;
   private boolean hasLoggedOversized;
 
   Decisions(
-      LeaderContext context, QueueLeaders queues, Transactions transactions, VhostQuota quota) {
+      LeaderContext context, QueueLeaders queues, Transactions transactions, VhostQuota quota, ShardMoves moves) {
     this.quota = quota;
     this.context = context;
     this.definitions = context.definitions();
     this.queues = queues;
     this.transactions = transactions;
+    this.moves = moves;
   }
 
   void forgetRefused(FrontendSession frontend, long answered) {
@@ -65,7 +67,7 @@ final class Decisions {
       return true;
     }
     try {
-      return decideNext(frontend, operation);
+      return decideNext(frontend, moves.withoutAbsentQueues(operation));
     } catch (RuntimeException e) {
       failures.add(Attempt.of(frontend.session(), operation), e, context);
       return true; // the frontend sends it to the next leadership
@@ -73,6 +75,11 @@ final class Decisions {
   }
 
   private boolean decideNext(FrontendSession frontend, Operation operation) {
+    if (operation.getMovedQueueIdsCount() > 0 && !operation.hasEnqueue()) {
+      frontend.resent.remove(operation.getSequence());
+      append(frontend, operation);
+      return true;
+    }
     Operation decided = operation;
     switch (operation.getKindCase()) {
       case ENQUEUE -> {
@@ -117,6 +124,11 @@ final class Decisions {
                 ? refusal(operation)
                 : transactions.decide(
                     frontend, operation, meant, part -> decide(frontend, part, meant));
+      }
+      case MOVE_PART -> {
+        if (operation.getMovePart().getQueueId() > definitions.lastQueueId()) {
+          return false; // without its settings the queue would lose its dead letters
+        }
       }
       case CANCEL_TRANSACTION ->
           queues.outbox(operation.getCancelTransaction().getOutgoing().getQueueId());

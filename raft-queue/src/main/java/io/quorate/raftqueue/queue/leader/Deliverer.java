@@ -265,6 +265,13 @@ final class Deliverer {
     }
   }
 
+  /** The queue has left the shard: its gets follow it. */
+  void onLeft() {
+    gets.forEach(get -> get.frontend().turnAway(get.requestId()));
+    gets.clear();
+    onDeleted();
+  }
+
   /** The queue is deleted: every request about it gets its reply. */
   void onDeleted() {
     gets.forEach(Deliverer::refuse);

@@ -238,6 +238,20 @@ final class FrontendSession {
     confirm(requestId);
   }
 
+  /** Whether its requests for a queue have to go to another shard, or behind its operations. */
+  boolean isTurnedAwayBy(long queueId) {
+    if (context.state().moves().isEmpty()) {
+      return false;
+    }
+    SessionState state = context.state().session(session);
+    return context.state().moves().isAway(queueId)
+        || (state != null && state.isTurnedAwayBy(queueId));
+  }
+
+  void turnAway(long requestId) {
+    reply(Reply.newBuilder().setId(requestId).setMoved(Empty.getDefaultInstance()));
+  }
+
   void refuse(long requestId, RefusedException.Reason reason, String text) {
     reply(
         Reply.newBuilder()

@@ -122,14 +122,7 @@ final class FrontendSessions {
     if (earlier != null) {
       fresh.follow(earlier);
     }
-    for (ConsumerState consumer : attach.getConsumersList()) {
-      Attempt attempt = Attempt.ofHandover(session, consumer);
-      if (!context
-          .failedDecisions()
-          .runUnlessRefused(attempt, () -> handOver(fresh, consumer), context)) {
-        fresh.consumerEnded(consumer.getId()); // or its node could never attach
-      }
-    }
+    handOver(fresh, attach.getConsumersList());
     if (before != null) {
       removeConsumers(before);
       for (QueueLeader queue : queuesOf(before)) {
@@ -144,8 +137,22 @@ final class FrontendSessions {
     }
   }
 
+  void handOver(FrontendSession session, List<ConsumerState> consumers) {
+    for (ConsumerState consumer : consumers) {
+      Attempt attempt = Attempt.ofHandover(session.session(), consumer);
+      if (!context
+          .failedDecisions()
+          .runUnlessRefused(attempt, () -> handOver(session, consumer), context)) {
+        session.consumerEnded(consumer.getId()); // or its node could never attach
+      }
+    }
+  }
+
   private void handOver(FrontendSession session, ConsumerState consumer) {
     long queueId = consumer.getQueueId();
+    if (state.moves().isAway(queueId)) {
+      return; // its node hands it over to the other shard
+    }
     if (context.definitions().exists(queueId) || queueId > context.definitions().lastQueueId()) {
       queues
           .get(queueId, consumer.getReadsStream())
@@ -238,7 +245,7 @@ final class FrontendSessions {
     }
   }
 
-  /** A queue rests. Only consumers that stand for gets, or are cancelled, can be left of it. */
+  /** A queue has moved, or rests and has only consumers that stand for gets or are cancelled. */
   void forget(long queueId) {
     takeUsers(queueId).forEach(session -> session.consumers().removeAllOf(queueId));
   }

@@ -78,6 +78,10 @@ final class Peeks {
     }
 
     void begin() {
+      if (frontend.isTurnedAwayBy(queue.id())) {
+        frontend.turnAway(requestId);
+        return;
+      }
       QueueState state = queue.state();
       if (state == null) {
         end();

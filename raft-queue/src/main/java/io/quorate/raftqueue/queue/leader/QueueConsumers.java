@@ -22,6 +22,14 @@ final class QueueConsumers {
     consumers.sort(Comparator.comparingLong(Consumer::priority).reversed());
   }
 
+  /** Before the others of its priority. */
+  void putFirst(Consumer consumer) {
+    if (consumers.remove(consumer)) {
+      consumers.add(0, consumer);
+      consumers.sort(Comparator.comparingLong(Consumer::priority).reversed());
+    }
+  }
+
   void remove(Consumer consumer) {
     consumers.remove(consumer);
   }

@@ -60,6 +60,11 @@ public interface QueueDefinitions {
     delete(queueId);
   }
 
+  /** Null where queues do not move. */
+  default @Nullable MoveContext moves() {
+    return null;
+  }
+
   default boolean exists(long queueId) {
     return find(queueId) != null;
   }

@@ -95,7 +95,7 @@ final class QueueDeletion {
     if (delete.getIfUnused() && queue.consumers().count() > 0) {
       return refuse(frontend, request, "in use");
     }
-    if (delete.getIfUnused() && !leaders.consumersKnown()) {
+    if (delete.getIfUnused() && !leaders.consumersKnown(queue.id())) {
       return false;
     }
     if (delete.getIfEmpty() && !queue.isEmpty()) {

@@ -44,6 +44,7 @@ final class QueueLeaders {
       new LinkedHashMap<>(); // so that a loop costs what is awake now
   private final Map<Long, OutboxLeader> outboxes = new HashMap<>();
   final Peeks peeks;
+  final MovingQueues moving = new MovingQueues();
   final DeadLetters.Budget letterBudget = new DeadLetters.Budget();
 
   /** Queues that may have something to deliver. */
@@ -403,6 +404,16 @@ final class QueueLeaders {
     return consumersKnown;
   }
 
+  /** Also of a queue that has just moved into this shard. */
+  boolean consumersKnown(long queueId) {
+    return consumersKnown && !moving.awaitsConsumers(queueId);
+  }
+
+  /** Whether the figures of a queue would be wrong: it has left, or lacks its consumers. */
+  boolean isChangingShard(long queueId) {
+    return context.state().moves().isAway(queueId) || moving.isHalted(queueId);
+  }
+
   void endHandover() {
     consumersKnown = true;
     touchAll();
@@ -457,7 +468,7 @@ final class QueueLeaders {
   }
 
   private int deliver(ScheduledQueue queue, int maxSteps) {
-    if (queue.isDeleted() || !knows(queue.id())) {
+    if (queue.isDeleted() || !knows(queue.id()) || moving.isHalted(queue.id())) {
       return 0;
     }
     FailedDecisions failures = context.failedDecisions();

@@ -48,7 +48,7 @@ final class QueueLease {
     if (queue.isDeleted() || queue.settings().expires() == QueueSettings.UNLIMITED) {
       return;
     }
-    if (queue.consumers().count() > 0 || !queue.leaders.consumersKnown()) {
+    if (queue.consumers().count() > 0 || !queue.leaders.consumersKnown(queue.id())) {
       lastUsedNanos = queue.context.nanoTime();
     }
     long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.context.nanoTime() - lastUsedNanos);

@@ -73,6 +73,17 @@ final class RequestHandler {
       replyRemoved(frontend, request, known, removed);
       return true;
     }
+    if (request.hasLastDeliveries()) {
+      frontend.confirmLast(request.getId());
+      return true;
+    }
+    if (frontend.isTurnedAwayBy(queueId)) {
+      frontend.turnAway(request.getId());
+      return true;
+    }
+    if (queues.moving.isHalted(queueId)) {
+      return false;
+    }
     if (request.getKindCase() == Request.KindCase.CANCEL) {
       if (known != null) {
         return known.deliverPending() && known.serve(frontend, request);

@@ -6,6 +6,7 @@ import io.quorate.link.v1.Work;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.ApplyListener;
+import io.quorate.raftqueue.queue.Moves;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.SessionState;
@@ -32,6 +33,7 @@ public final class ShardLeader implements ApplyListener {
   private final RequestHandler requests;
   private final Transactions transactions;
   private final Decisions decisions;
+  private final ShardMoves moves;
   private final QueueUpkeep upkeep;
   private final VhostQuota quota;
 
@@ -52,8 +54,9 @@ public final class ShardLeader implements ApplyListener {
     this.frontends = new FrontendSessions(context, queues, handover);
     this.requests = new RequestHandler(context, queues);
     this.transactions = new Transactions(context, queues);
+    this.moves = new ShardMoves(context, queues, frontends);
     this.quota = new VhostQuota(context);
-    this.decisions = new Decisions(context, queues, transactions, quota);
+    this.decisions = new Decisions(context, queues, transactions, quota, moves);
     this.upkeep = new QueueUpkeep(context, queues, frontends);
     applySettings();
   }
@@ -76,6 +79,9 @@ public final class ShardLeader implements ApplyListener {
 
   private void receive(FrontendSession frontend, Work work) {
     frontend.lastBeforeAttached = work.getLastBeforeAttached();
+    for (int i = 0; i < work.getHandoversCount(); i++) {
+      moves.onHandover(frontend, work.getHandovers(i));
+    }
     if (work.getOperationsCount() > 0) { // no entry for this alone
       decisions.forgetRefused(frontend, work.getAnsweredSequence());
     }
@@ -121,6 +127,7 @@ public final class ShardLeader implements ApplyListener {
   public void catalogRefreshed() {
     queues.catalogRefreshed();
     quota.recount();
+    moves.catalogRefreshed();
     catalogChanged();
     queues.closeAbandoned(); // it may not have known that they are auto-delete
   }
@@ -160,6 +167,10 @@ public final class ShardLeader implements ApplyListener {
 
   public void definitionChanged(long queueId) {
     upkeep.definitionChanged(queueId);
+  }
+
+  public void placesChanged(List<Long> queueIds) {
+    moves.placesChanged(queueIds);
   }
 
   public void definitionDeleted(long queueId) {
@@ -202,6 +213,16 @@ public final class ShardLeader implements ApplyListener {
   }
 
   @Override
+  public void onMove(long queueId, Moves.Event event) {
+    moves.onMove(queueId, event);
+    if (event == Moves.Event.ARRIVED) {
+      quota.onChanged(queueId);
+    } else if (event == Moves.Event.LEFT) {
+      quota.onDeleted(queueId);
+    }
+  }
+
+  @Override
   public void onQueueDeleted(QueueState queue) {
     quota.onDeleted(queue.id());
     upkeep.onQueueDeleted(queue.id());
@@ -233,6 +254,7 @@ public final class ShardLeader implements ApplyListener {
   public void deliver() {
     queues.beginBurst();
     upkeep.run();
+    moves.endBurst();
     queues.recordAttachedConsumers();
     for (FrontendSession frontend : frontends.all()) {
       requests.run(frontend);

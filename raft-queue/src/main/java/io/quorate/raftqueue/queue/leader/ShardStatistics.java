@@ -65,6 +65,9 @@ final class ShardStatistics {
   static StatsReply of(QueueLeaders queues, QueueDefinitions definitions, List<Long> queueIds) {
     StatsReply.Builder reply = StatsReply.newBuilder();
     for (long id : queueIds) {
+      if (queues.isChangingShard(id)) {
+        continue; // the node asks for it alone
+      }
       QueueLeader queue =
           queues.isUnused(id) && !definitions.isStream(id) ? null : queues.inspect(id);
       if (queue == null ? definitions.exists(id) : !queue.deletion().isClosed()) {

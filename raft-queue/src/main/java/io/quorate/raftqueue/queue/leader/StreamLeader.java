@@ -173,7 +173,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
                       ? StatsReply.getDefaultInstance() // none has messages
                       : statistics.inDetail()));
       case DRAIN, ROOM -> frontend.confirm(request.getId());
-      case GET, PURGE, PEEK, DELETE, FORWARDED, KIND_NOT_SET ->
+      case GET, PURGE, PEEK, DELETE, FORWARDED, LAST_DELIVERIES, KIND_NOT_SET ->
           frontend.refuse(
               request.getId(), Reason.PRECONDITION_FAILED, "expected a queue, got a stream");
     }

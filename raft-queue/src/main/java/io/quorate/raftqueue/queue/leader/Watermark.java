@@ -18,6 +18,7 @@ final class Watermark {
   private final ScheduledQueue queue;
   private final WatermarkStep step;
   private long requested;
+  private long lastAdmitted;
 
   /** Messages up to here may have been delivered by an earlier leader. */
   private long redeliveredUpTo;
@@ -73,7 +74,13 @@ final class Watermark {
       step.deliveryWaits();
       return false;
     }
+    lastAdmitted = Math.max(lastAdmitted, position);
     return true;
+  }
+
+  /** A message beyond it was not delivered, or its delivery count says so. */
+  long deliveredUpTo() {
+    return Math.max(redeliveredUpTo, lastAdmitted);
   }
 
   /** Whether a higher watermark is in the log and not applied. */
@@ -87,11 +94,11 @@ final class Watermark {
 
   /** Whether a consumer that is not handed over yet may have a message. */
   boolean mayBeUnacked(long position) {
-    return position <= redeliveredUpTo && !queue.leaders.consumersKnown();
+    return position <= redeliveredUpTo && !queue.leaders.consumersKnown(queue.id());
   }
 
   boolean anyMayBeUnacked() {
-    return redeliveredUpTo != 0 && !queue.leaders.consumersKnown();
+    return redeliveredUpTo != 0 && !queue.leaders.consumersKnown(queue.id());
   }
 
   void onLostWithLink(long position) {

@@ -50,6 +50,7 @@ final class Withdrawals {
     QueueState state = queue.state();
     if (state == null
         || !queue.leaders.isDelivering() // a new leader does not know yet what consumers have
+        || queue.leaders.moving.isHalted(queue.id())
         || queue.purging
         || queue.isSetAside()
         || queue.context.definitions().level() < Release.LEVEL_2) {

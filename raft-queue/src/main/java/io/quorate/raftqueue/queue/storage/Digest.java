@@ -18,6 +18,8 @@ public final class Digest {
   private static final long RESULT = 0x55;
   private static final long STREAM = 0x56;
 
+  private static final long MOVE = 0x4d;
+
   private long sum;
 
   /** Adds a hash; its negative removes it. */
@@ -73,6 +75,11 @@ public final class Digest {
   /** The hash of a pair of numbers in a part of a stream's state. */
   public static long stream(long id, int part, long first, long second) {
     return mix(mix(mix(mix(STREAM + ((long) part << 8)) + id) + first) + second);
+  }
+
+  /** The hash of a pair of numbers in what a shard knows of the moves of a queue. */
+  public static long move(long queue, int part, long first, long second) {
+    return mix(mix(mix(mix(MOVE + ((long) part << 8)) + queue) + first) + second);
   }
 
   /** The finalizer of SplitMix64: each bit of the result depends on each bit of the value. */

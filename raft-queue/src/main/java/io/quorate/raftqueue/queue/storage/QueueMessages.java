@@ -238,6 +238,13 @@ public final class QueueMessages {
     return position;
   }
 
+  /** The next message gets this position, unless it would get a higher one. */
+  public void skipTo(long position) {
+    long skipped = Math.max(0, position - nextPosition);
+    nextPosition += skipped;
+    totals.digest.add(skipped * digestOfPosition);
+  }
+
   /**
    * Adds a message after the last.
    *
@@ -419,11 +426,15 @@ public final class QueueMessages {
     if (chunk == null || !chunk.has(slot)) {
       return false;
     }
+    setDeliveryCount(chunk, position, chunk.deliveryCount(slot) + 1);
+    return true;
+  }
+
+  void setDeliveryCount(Chunk chunk, long position, int deliveryCount) {
     Chunk counted = index.writable(chunk);
     long before = counted.digest;
-    counted.setDeliveryCount(slot, counted.deliveryCount(slot) + 1);
+    counted.setDeliveryCount(counted.slot(position), deliveryCount);
     totals.digest.add(counted.digest - before);
-    return true;
   }
 
   // ---- paging and snapshots

@@ -52,7 +52,7 @@ public final class SnapshotReader {
       case PAGE_FILE -> files.add(store.pages().openSnapshotFile(record.getPageFile().getName()));
       case ENTRIES -> readEntries(record.getEntries());
       case CHUNK -> readChunk(record.getChunk());
-      case HEADER, SESSION, QUEUE, HOLD, END, KIND_NOT_SET ->
+      case HEADER, SESSION, QUEUE, HOLD, MOVE, END, KIND_NOT_SET ->
           throw new IOException("unexpected snapshot record " + record.getKindCase());
     }
   }

@@ -37,6 +37,7 @@ public final class MemoryPages implements Pages {
   private final BooleanSupplier unforced;
   private final Set<Extent> used = new HashSet<>();
   private final List<File> files = new ArrayList<>();
+  private BooleanSupplier mayMove = () -> true;
   private int pins;
   private boolean closed;
   private int created;
@@ -110,6 +111,12 @@ public final class MemoryPages implements Pages {
     public String toString() {
       return name;
     }
+  }
+
+  /** Without this, a state that does not change can move a record at each burst. */
+  public MemoryPages movingOnlyIf(BooleanSupplier condition) {
+    mayMove = condition;
+    return this;
   }
 
   /** Number of records in use. */
@@ -216,7 +223,7 @@ public final class MemoryPages implements Pages {
    */
   @Override
   public List<Extent> extentsToMove() {
-    return used.size() % 3 == 1
+    return used.size() % 3 == 1 && mayMove.getAsBoolean()
         ? used.stream()
             .filter(extent -> extent.isUsed() && extent.length() < 16 * FILE_BYTES)
             .min(

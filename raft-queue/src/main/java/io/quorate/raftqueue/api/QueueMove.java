@@ -1,0 +1,46 @@
+package io.quorate.raftqueue.api;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue on its way to another shard. {@link CatalogChange.MoveQueue} starts it, and the leader of
+ * the source does the rest.
+ *
+ * @param number higher than that of each earlier move of the queue
+ * @param isCommitted whether the source may have sealed the queue: the move cannot be cancelled
+ * @param reason for the operator
+ */
+public record QueueMove(
+    long queueId, long number, int from, int to, boolean isCommitted, String reason) {
+
+  /** In the whole cluster. It decides the replicated state: another value needs a feature level. */
+  public static final int MAX_UNDER_WAY = 16;
+
+  /** Why a queue cannot move; null if it can. */
+  public static @Nullable String obstacle(
+      QueueDefinition queue, List<QueueDefinition> transitQueues) {
+    if (!queue.ref().replicated()) {
+      return "it is exclusive or transient, and lives in the memory of its node";
+    }
+    if (queue.isStream()) {
+      return "it is a stream, whose segments are not in the log of its shard";
+    }
+    if (queue.isInternal()) {
+      return "the broker keeps its own state in it";
+    }
+    if (queue.autoDelete()) {
+      return "it is auto-delete, and the other shard could take a late consumer for a lost one";
+    }
+    if (TransitQueue.source(queue.arguments()) != null) {
+      return "it is the transit queue of a bridge, and stays beside its source";
+    }
+    for (QueueDefinition transit : transitQueues) {
+      if (transit.vhost().equals(queue.vhost())
+          && queue.name().equals(TransitQueue.source(transit.arguments()))) {
+        return "a bridge reads it through the transit queue '" + transit.name() + "'";
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,252 @@
+package io.quorate.raftqueue.catalog;
+
+import io.quorate.log.v1.CatalogOperation;
+import io.quorate.log.v1.StoredMove;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CatalogChange.CancelMove;
+import io.quorate.raftqueue.api.CatalogChange.CommitMove;
+import io.quorate.raftqueue.api.CatalogChange.FinishMove;
+import io.quorate.raftqueue.api.CatalogChange.MoveQueue;
+import io.quorate.raftqueue.api.CatalogChange.ResumeMove;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueMove;
+import io.quorate.raftqueue.api.QueuePlace;
+import io.quorate.raftqueue.api.QueuePlaces;
+import io.quorate.raftqueue.catalog.routing.QueueDestination;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The moves of queues.
+ *
+ * <pre>
+ *   none --MoveQueue--> copying --CommitMove--> committed --FinishMove--> none, in the target
+ *                          '--CancelMove--> none
+ * </pre>
+ *
+ * The deletion of the queue ends a move in any state.
+ */
+final class MoveTable {
+
+  private static final String RESUMED = "it had begun before the loss of a majority";
+
+  private final Map<Long, QueueMove> underWay = new TreeMap<>();
+
+  /** The last finished move of each queue that has had one. */
+  private final Map<Long, Long> placedBy = new TreeMap<>();
+
+  // No part of the replicated state.
+  private final Set<Long> changed = new TreeSet<>();
+  private final Map<Integer, Long> handoverMarks = new HashMap<>();
+  private long restoredMark;
+
+  CommandResult apply(CatalogChange.Move change, Verdict verdict, CatalogState state) {
+    CommandResult.Refused refused = verdict.refusal();
+    if (refused != null) {
+      return refused;
+    }
+    long index = state.appliedIndex();
+    QueueDestination destination = state.queues().get(change.id());
+    if (destination == null) {
+      return change instanceof MoveQueue
+          ? Refusals.precondition("the queue has been deleted")
+          : CommandResult.DONE;
+    }
+    QueueDefinition queue = destination.definition();
+    QueueMove known = underWay.get(change.id());
+    if (change instanceof MoveQueue start) {
+      return start(start, queue, index, state.membership());
+    } else if (change instanceof CancelMove && known != null) {
+      if (known.isCommitted()) {
+        return refuse(
+            queue, "has been copied to shard %d: it is too late to cancel".formatted(known.to()));
+      }
+      underWay.remove(change.id());
+    } else if (change instanceof CommitMove commit
+        && known != null
+        && known.number() == commit.number()) {
+      underWay.put(
+          change.id(),
+          new QueueMove(
+              change.id(), known.number(), known.from(), known.to(), true, known.reason()));
+      mark(known.from(), known.to(), index);
+    } else if (change instanceof ResumeMove resume
+        && resume.number() > placedBy(change.id())
+        && (known == null || known.number() != resume.number() || !known.isCommitted())) {
+      int from = queue.ref().shard();
+      underWay.put(
+          change.id(),
+          new QueueMove(change.id(), resume.number(), from, resume.shard(), true, RESUMED));
+      mark(from, resume.shard(), index);
+    } else if (change instanceof FinishMove finish && finish.number() > placedBy(change.id())) {
+      // Also without a record: a catalog that has lost its majority may have forgotten the move.
+      underWay.remove(change.id());
+      placedBy.put(change.id(), finish.number());
+      mark(queue.ref().shard(), finish.shard(), index);
+      state.requireVhost(queue.vhost()).relocate(destination, queue.withShard(finish.shard()));
+      state.queues().onRelocated(destination, queue);
+      state.changes().addRedefinedQueue(destination.definition());
+    }
+    changed.add(change.id());
+    return CommandResult.DONE;
+  }
+
+  private CommandResult start(
+      MoveQueue start, QueueDefinition queue, long index, Membership membership) {
+    QueueMove known = underWay.get(start.id());
+    if (known != null) {
+      return known.to() == start.shard()
+          ? CommandResult.DONE
+          : refuse(queue, "is moving to shard %d already".formatted(known.to()));
+    }
+    if (start.shard() == queue.ref().shard()) {
+      return refuse(queue, "is in shard %d already".formatted(start.shard()));
+    }
+    if (!membership.shards().containsKey(start.shard())) {
+      return refuse(
+          queue,
+          "cannot move: expected one of the shards %s, got %d"
+              .formatted(membership.shards().keySet(), start.shard()));
+    }
+    if (underWay.size() >= QueueMove.MAX_UNDER_WAY) {
+      return refuse(queue, "cannot move now: %d queues are moving".formatted(underWay.size()));
+    }
+    long number = Math.max(index, placedBy(start.id()) + 1);
+    underWay.put(
+        start.id(),
+        new QueueMove(
+            start.id(), number, queue.ref().shard(), start.shard(), false, start.reason()));
+    changed.add(start.id());
+    return CommandResult.DONE;
+  }
+
+  private static CommandResult refuse(QueueDefinition queue, String text) {
+    return Refusals.precondition(Refusals.queue(queue.vhost(), queue.name()) + " " + text);
+  }
+
+  private void mark(int from, int to, long index) {
+    handoverMarks.put(from, index);
+    handoverMarks.put(to, index);
+  }
+
+  void onQueueDeleted(long id) {
+    boolean wasMoving = underWay.remove(id) != null;
+    if (placedBy.remove(id) != null || wasMoving) {
+      changed.add(id);
+    }
+  }
+
+  /** The queues whose place or move has changed since the last call. */
+  List<Long> takeChanged() {
+    List<Long> taken = List.copyOf(changed);
+    changed.clear();
+    return taken;
+  }
+
+  private long placedBy(long id) {
+    return placedBy.getOrDefault(id, 0L);
+  }
+
+  QueuePlace place(QueueDefinition queue, long index) {
+    long id = queue.ref().id();
+    return new QueuePlace(queue.ref().shard(), placedBy(id), underWay.get(id), index);
+  }
+
+  List<QueueMove> underWay() {
+    return List.copyOf(underWay.values());
+  }
+
+  List<Long> queueIds() {
+    Set<Long> ids = new TreeSet<>(placedBy.keySet());
+    ids.addAll(underWay.keySet());
+    return List.copyOf(ids);
+  }
+
+  /** See {@link QueuePlaces#handoverMark}. */
+  long handoverMark(int shard) {
+    for (QueueMove move : underWay.values()) {
+      if (move.isCommitted() && (move.from() == shard || move.to() == shard)) {
+        return QueuePlaces.HANDING_OVER;
+      }
+    }
+    return handoverMarks.getOrDefault(shard, restoredMark);
+  }
+
+  // ---- formats
+
+  List<StoredMove> capture() {
+    List<StoredMove> records = new ArrayList<>();
+    for (long id : queueIds()) {
+      StoredMove.Builder record = StoredMove.newBuilder().setQueueId(id).setPlacedBy(placedBy(id));
+      QueueMove move = underWay.get(id);
+      if (move != null) {
+        record
+            .setNumber(move.number())
+            .setFromShard(move.from())
+            .setToShard(move.to())
+            .setIsCommitted(move.isCommitted())
+            .setReason(move.reason());
+      }
+      records.add(record.build());
+    }
+    return records;
+  }
+
+  void restore(List<StoredMove> records, long index) {
+    restoredMark = records.isEmpty() ? 0 : index;
+    for (StoredMove record : records) {
+      if (record.getPlacedBy() != 0) {
+        placedBy.put(record.getQueueId(), record.getPlacedBy());
+      }
+      if (record.getNumber() != 0) {
+        underWay.put(
+            record.getQueueId(),
+            new QueueMove(
+                record.getQueueId(),
+                record.getNumber(),
+                record.getFromShard(),
+                record.getToShard(),
+                record.getIsCommitted(),
+                record.getReason()));
+      }
+    }
+  }
+
+  static void encode(CatalogChange.Move change, CatalogOperation.Builder operation) {
+    StoredMove.Builder move = StoredMove.newBuilder().setQueueId(change.id());
+    if (change instanceof MoveQueue start) {
+      operation.setMoveQueue(move.setToShard(start.shard()).setReason(start.reason()));
+    } else if (change instanceof CommitMove commit) {
+      operation.setCommitMove(move.setNumber(commit.number()));
+    } else if (change instanceof ResumeMove resume) {
+      operation.setResumeMove(move.setNumber(resume.number()).setToShard(resume.shard()));
+    } else if (change instanceof FinishMove finish) {
+      operation.setFinishMove(move.setNumber(finish.number()).setToShard(finish.shard()));
+    } else {
+      operation.setCancelMove(move);
+    }
+  }
+
+  static CatalogChange decode(CatalogOperation operation) {
+    if (operation.hasMoveQueue()) {
+      StoredMove move = operation.getMoveQueue();
+      return new MoveQueue(move.getQueueId(), move.getToShard(), move.getReason());
+    } else if (operation.hasCommitMove()) {
+      StoredMove move = operation.getCommitMove();
+      return new CommitMove(move.getQueueId(), move.getNumber());
+    } else if (operation.hasResumeMove()) {
+      StoredMove move = operation.getResumeMove();
+      return new ResumeMove(move.getQueueId(), move.getNumber(), move.getToShard());
+    } else if (operation.hasFinishMove()) {
+      StoredMove move = operation.getFinishMove();
+      return new FinishMove(move.getQueueId(), move.getNumber(), move.getToShard());
+    }
+    return new CancelMove(operation.getCancelMove().getQueueId());
+  }
+}

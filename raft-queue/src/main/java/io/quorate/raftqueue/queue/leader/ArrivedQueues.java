@@ -1,0 +1,112 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.link.v1.QueueHandover;
+import io.quorate.log.v1.ActiveConsumer;
+import io.quorate.log.v1.MoveRecord;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The queues that have just moved into this shard. Each waits for the consumers and unacknowledged
+ * messages of all nodes, as a whole shard does in {@link ConsumerHandover}. The time counts from
+ * the change of the catalog: no node hands anything over before it.
+ */
+final class ArrivedQueues {
+
+  private static final class Arrival {
+    final MoveRecord record;
+    final Set<Integer> reported = new HashSet<>();
+    boolean isTimed;
+
+    Arrival(MoveRecord record) {
+      this.record = record;
+    }
+  }
+
+  private final LeaderContext context;
+  private final QueueLeaders queues;
+  private final FrontendSessions frontends;
+  private final Map<Long, Arrival> arrivals = new HashMap<>();
+
+  ArrivedQueues(LeaderContext context, QueueLeaders queues, FrontendSessions frontends) {
+    this.context = context;
+    this.queues = queues;
+    this.frontends = frontends;
+  }
+
+  void begin(MoveRecord record) {
+    arrivals.put(record.getQueueId(), new Arrival(record));
+    queues.moving.halted.add(record.getQueueId());
+    queues.moving.awaitingConsumers.add(record.getQueueId());
+  }
+
+  /** The catalog has the queue in this shard. */
+  void onPlaced(long id) {
+    Arrival arrival = arrivals.get(id);
+    if (arrival == null || arrival.isTimed) {
+      return;
+    }
+    arrival.isTimed = true;
+    int timeoutMs = context.options().handoverTimeoutMs();
+    context.schedule(
+        () -> {
+          if (arrivals.get(id) == arrival) {
+            beginDelivery(id);
+            endIfComplete(id, arrival); // the missing nodes may be gone
+          }
+        },
+        timeoutMs);
+    context.schedule(
+        () -> {
+          if (arrivals.get(id) == arrival) {
+            end(id);
+          }
+        },
+        (ConsumerHandover.SLOW_NODE_FACTOR + 1) * timeoutMs);
+  }
+
+  void onHandover(FrontendSession frontend, QueueHandover handover) {
+    long id = handover.getQueueId();
+    frontends.handOver(
+        frontend,
+        handover.getConsumersList().stream()
+            .filter(consumer -> frontend.consumers().get(consumer.getId()) == null)
+            .toList());
+    Arrival arrival = arrivals.get(id);
+    if (arrival == null || handover.getMove() != arrival.record.getArrivedBy()) {
+      return;
+    }
+    ActiveConsumer active = arrival.record.getActive();
+    Consumer consumer =
+        active.getNode() == frontend.node() ? frontend.consumers().get(active.getConsumer()) : null;
+    if (consumer != null && queues.moving.isHalted(id)) {
+      queues.get(id).consumers().putFirst(consumer);
+    }
+    arrival.reported.add(frontend.node());
+    onPlaced(id);
+    endIfComplete(id, arrival);
+  }
+
+  private void endIfComplete(long id, Arrival arrival) {
+    if (frontends.all().stream().allMatch(one -> arrival.reported.contains(one.node()))) {
+      end(id);
+    }
+  }
+
+  void end(long id) {
+    if (arrivals.remove(id) != null) {
+      queues.moving.awaitingConsumers.remove(id);
+      beginDelivery(id);
+    }
+  }
+
+  private void beginDelivery(long id) {
+    queues.moving.halted.remove(id);
+    QueueLeader queue = queues.find(id);
+    if (queue != null) {
+      queue.touch();
+    }
+  }
+}

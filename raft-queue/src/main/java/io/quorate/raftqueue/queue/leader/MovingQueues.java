@@ -1,0 +1,22 @@
+package io.quorate.raftqueue.queue.leader;
+
+import java.util.HashSet;
+import java.util.Set;
+
+/** What {@link ShardMoves} demands of the rest of the leader. Nearly always nothing. */
+final class MovingQueues {
+
+  /** They deliver nothing and their requests wait: a seal is in the log, or they have arrived. */
+  final Set<Long> halted = new HashSet<>();
+
+  /** A node may not have handed over its consumers from the source yet. */
+  final Set<Long> awaitingConsumers = new HashSet<>();
+
+  boolean isHalted(long queueId) {
+    return !halted.isEmpty() && halted.contains(queueId);
+  }
+
+  boolean awaitsConsumers(long queueId) {
+    return !awaitingConsumers.isEmpty() && awaitingConsumers.contains(queueId);
+  }
+}

@@ -1,0 +1,112 @@
+package io.quorate.raftqueue.catalog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CatalogChange.CancelMove;
+import io.quorate.raftqueue.api.CatalogChange.CommitMove;
+import io.quorate.raftqueue.api.CatalogChange.FinishMove;
+import io.quorate.raftqueue.api.CatalogChange.MoveQueue;
+import io.quorate.raftqueue.api.CatalogChange.ResumeMove;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.QueueMove;
+import io.quorate.raftqueue.api.QueueRef;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class MoveTableTest {
+
+  private final LocalCatalog catalog = new LocalCatalog(queue -> {});
+  private long index;
+
+  private void found(int level) {
+    Membership shards = Membership.NONE.with(0, List.of(1)).with(1, List.of(1));
+    apply(
+        new CatalogChange.PutMembership(
+            new Membership(1, level, shards.nodes(), shards.shards(), Set.of(), "")));
+    apply(new CatalogChange.DeclareQueue("/", "q", true, false, false, null, 0, Map.of()));
+  }
+
+  private CommandResult apply(CatalogChange change) {
+    return catalog.applyProposals(++index, List.of(catalog.propose(change))).get(0);
+  }
+
+  private long start() {
+    assertThat(apply(new MoveQueue(1, 1, "why"))).isEqualTo(CommandResult.DONE);
+    return catalog.moves().get(0).number();
+  }
+
+  @Test
+  void aMoveNeedsLevel2() {
+    found(1);
+    assertThatThrownBy(this::start).hasMessageContaining("needs feature level 2");
+  }
+
+  @Test
+  void aLateCommitDoesNotReviveACancelledMoveOrCommitTheNext() {
+    found(2);
+    long cancelled = start();
+    apply(new CancelMove(1));
+    apply(new CommitMove(1, cancelled));
+    assertThat(catalog.moves()).isEmpty();
+
+    long next = start();
+    apply(new CommitMove(1, cancelled));
+    assertThat(catalog.moves()).containsExactly(new QueueMove(1, next, 0, 1, false, "why"));
+  }
+
+  @Test
+  void aCommittedMoveSurvivesASnapshotAndCannotBeCancelled() throws IOException {
+    found(2);
+    long number = start();
+    apply(new CommitMove(1, number));
+    byte[] snapshot = CatalogModelTest.written(catalog.capture());
+    catalog.restore(CatalogSnapshot.readFrom(new ByteArrayInputStream(snapshot)));
+
+    assertThat(apply(new CancelMove(1)).toString()).contains("too late to cancel");
+    assertThat(catalog.moves()).containsExactly(new QueueMove(1, number, 0, 1, true, "why"));
+  }
+
+  @Test
+  void exchangesRouteToTheNewShard() {
+    found(2);
+    List<String> exchanges = List.of("", "amq.direct", "amq.fanout", "amq.topic", "amq.headers");
+    exchanges
+        .subList(1, 5)
+        .forEach(one -> apply(new CatalogChange.BindQueue("/", one, "q", "q", Map.of())));
+    exchanges.forEach(
+        one ->
+            assertThat(catalog.route("/", one, "q", Map::of)).containsExactly(new QueueRef(1, 0)));
+
+    apply(new FinishMove(1, start(), 1));
+
+    exchanges.forEach(
+        one ->
+            assertThat(catalog.route("/", one, "q", Map::of)).containsExactly(new QueueRef(1, 1)));
+    assertThat(catalog.queuesOf(0, 0, 10)).isEmpty();
+    assertThat(catalog.queuesOf(1, 0, 10)).hasSize(1);
+  }
+
+  /**
+   * After the loss of a majority, a source can have sealed a queue for a move that is forgotten.
+   */
+  @Test
+  void aForgottenMoveIsResumedOnce() {
+    found(2);
+    apply(new ResumeMove(1, 70, 1));
+    assertThat(catalog.moves())
+        .singleElement()
+        .matches(move -> move.isCommitted() && move.number() == 70);
+    apply(new FinishMove(1, 70, 1));
+    apply(new ResumeMove(1, 70, 1));
+    assertThat(catalog.moves()).isEmpty();
+
+    apply(new MoveQueue(1, 0, ""));
+    assertThat(catalog.moves().get(0).number()).isGreaterThan(70);
+  }
+}

@@ -1,0 +1,91 @@
+package io.quorate.raftqueue.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.admin.Backup;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup takes the snapshot of shard 0, then that of shard 1, then that of the catalog. */
+class MovedBackupTest {
+
+  private static final int MESSAGES = 2_000;
+  private static final String PADDING = " " + "x".repeat(1_000);
+
+  @TempDir Path directory;
+
+  @Test
+  void aBackupHasTheQueuesThatMoveWhileItIsTaken() throws Exception {
+    Path backup = directory.resolve("backup");
+    try (TestCluster cluster = new TestCluster(directory, 1).steady().pageOutBytes(300_000)) {
+      cluster.startAll();
+      Broker broker = cluster.broker(1);
+      QueueRef evading = ClusterMemberTest.declare(broker, "evading", 1);
+      QueueRef copied = ClusterMemberTest.declare(broker, "copied", 0);
+      fill(broker, List.of(evading, copied));
+
+      Backup taken = cluster.member(1).status().backup();
+      taken.next().get(30, TimeUnit.SECONDS);
+      // It would be in neither snapshot.
+      move(broker, evading, 0);
+      TestCluster.await(() -> broker.catalog().queue(evading.id()).ref().shard() == 0);
+
+      // Without room in the target, this move stays at its beginning.
+      cluster.freeSpace(1).set(0);
+      TestCluster.await(() -> !broker.isWritable(List.of(new QueueRef(0, 1))));
+      move(broker, copied, 1);
+      BackupTest.write(taken, backup);
+      assertThat(broker.catalog().moves()).hasSize(1);
+      cluster.stop(1);
+
+      int restored = cluster.restore(backup);
+      cluster.awaitReady();
+      Broker next = cluster.broker(restored);
+      TestCluster.await(() -> next.catalog().queue(copied.id()).ref().shard() == 1);
+      assertHasAll(next, evading);
+      assertHasAll(next, copied);
+    }
+  }
+
+  private static void move(Broker broker, QueueRef queue, int shard) throws Exception {
+    broker
+        .changeCatalog(new CatalogChange.MoveQueue(queue.id(), shard, ""))
+        .get(30, TimeUnit.SECONDS);
+  }
+
+  private static void fill(Broker broker, List<QueueRef> queues) {
+    AtomicInteger confirmed = new AtomicInteger();
+    for (int i = 0; i < MESSAGES; i++) {
+      broker.publish(
+          ClusterMemberTest.message(i + PADDING),
+          PublishOptions.NONE,
+          queues,
+          outcome -> confirmed.addAndGet(outcome == Outcome.ACCEPTED ? 1 : 0));
+    }
+    TestCluster.await(() -> confirmed.get() == MESSAGES);
+  }
+
+  /** By the reference from before the move. */
+  private static void assertHasAll(Broker broker, QueueRef queue) throws Exception {
+    assertThat(broker.stats(queue.shard(), List.of(queue.id())).get(30, TimeUnit.SECONDS))
+        .hasEntrySatisfying(queue.id(), stats -> assertThat(stats.ready()).isEqualTo(MESSAGES));
+    ClusterMemberTest.Collector collector = new ClusterMemberTest.Collector();
+    broker
+        .consume(queue, new ConsumerOptions(false, false, 0, MESSAGES), collector)
+        .get(30, TimeUnit.SECONDS);
+    TestCluster.await(() -> collector.deliveries.size() == MESSAGES);
+    assertThat(collector.texts())
+        .isEqualTo(IntStream.range(0, MESSAGES).mapToObj(i -> i + PADDING).toList());
+  }
+}

@@ -1,0 +1,89 @@
+package io.quorate.raftqueue.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.quorate.raftqueue.api.system.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * {@code -Dquorate.moves.seeds=N} sets the number of simulations, and {@code
+ * -Dquorate.moves.first=N} the first seed. 45 seeds in a row have each party fail at each step.
+ */
+class MoveSimulationTest {
+
+  private static final int SEEDS = Integer.getInteger("quorate.moves.seeds", 45);
+  private static final int FIRST = Integer.getInteger("quorate.moves.first", 1);
+
+  @TempDir Path directory;
+
+  @Test
+  void queuesSurviveTheirMovesAndAFailureOfEachPartyAtEachStep() throws IOException {
+    Set<List<?>> faults = new HashSet<>();
+    List<String> findings = new ArrayList<>();
+    int[] totals = new int[5];
+    for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
+      MoveSimulation simulation = simulation(seed, MoveMutation.NONE);
+      try {
+        simulation.run();
+      } catch (RuntimeException | AssertionError e) {
+        if (findings.isEmpty()) {
+          System.out.println(simulation.trace());
+          e.printStackTrace(System.out);
+        }
+        findings.add("seed " + seed + ": " + e.getMessage());
+        System.out.println("failed: " + findings.get(findings.size() - 1));
+      }
+      if (simulation.faultsAtStep > 0) {
+        faults.add(List.of(simulation.step, simulation.party));
+      }
+      totals[0] += simulation.model.arrivals;
+      totals[1] += simulation.model.turnedAway;
+      totals[2] += simulation.clients.commits;
+      totals[3] += simulation.backups;
+      totals[4] += simulation.model.turnedAwayAfterReturn;
+    }
+    System.out.printf(
+        "%d seeds: %d moves, %d operations turned away (%d after a return), %d commits, %d backups%n",
+        SEEDS, totals[0], totals[1], totals[4], totals[2], totals[3]);
+    assertThat(findings).isEmpty();
+    assertThat(totals[0]).isGreaterThan(3 * SEEDS);
+    assertThat(totals[1]).isGreaterThan(3 * SEEDS);
+    assertThat(totals[2]).isGreaterThan(10 * SEEDS);
+    assertThat(totals[3]).isGreaterThan(SEEDS);
+    assertThat(totals[4]).isGreaterThanOrEqualTo(SEEDS / 45);
+    assertThat(faults.size()).isGreaterThanOrEqualTo(Math.min(30, SEEDS / 3));
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void detectsMutation(MoveMutation mutation) throws IOException {
+    for (long seed = 3; seed <= 300; seed += 3) {
+      try {
+        simulation(seed, mutation).run();
+      } catch (Violation e) {
+        if (e.getMessage().contains(mutation.finding)) {
+          System.out.printf("%s: seed %d: %s%n", mutation, seed, e.getMessage());
+          return;
+        }
+      }
+    }
+    fail("no violation with the text '%s'", mutation.finding);
+  }
+
+  private MoveSimulation simulation(long seed, MoveMutation mutation) throws IOException {
+    Path files = directory.resolve("run");
+    DurableFiles.delete(files);
+    return new MoveSimulation(seed, mutation, Files.createDirectory(files));
+  }
+}
