@@ -418,7 +418,7 @@ class QuorateTest {
                 + "\"oldest_ms\":null,\"time_in_queue\":[]},"
                 + "\"stats_error\":\"\",\"policy\":\"\",\"operator_policy\":\"\",\"problem\":"
                 + "\"No consumer reads the queue. 11 messages wait.\",\"type\":\"classic\",\"stream\":null,"
-                + "\"paused\":false}");
+                + "\"paused\":false,\"moving_to_shard\":null}");
     assertThat(answer.getAsJsonArray("replicas").get(1).toString())
         .isEqualTo(
             "{\"node\":2,\"reachable\":true,\"role\":\"leader\",\"term\":1,\"commit_index\":22,"

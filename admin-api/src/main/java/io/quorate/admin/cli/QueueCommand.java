@@ -285,6 +285,21 @@ final class QueueCommand extends CommandGroup {
   }
 
   @Command(
+      name = "move",
+      description = {
+        "Move a queue to another shard while clients use it, and wait until it is there.",
+        "",
+        "Its messages are copied first; then clients pause for a moment. The move goes on if the command is ended."
+      },
+      footer = {"  quorate queue move orders 2 --plan", "  quorate queue move orders --cancel"})
+  void move(@Mixin ShardMove move, @Mixin VhostOption vhost) {
+    if (move.cancel == (move.shard != null)) {
+      throw invalid("expected either SHARD or --cancel");
+    }
+    move.run(root, vhost.name);
+  }
+
+  @Command(
       name = "move-messages",
       description = {
         "Move the ready messages of a queue to another one, and wait until they are there.",

@@ -67,7 +67,10 @@ final class QueueText {
       printDropped(queue.getStats(), out);
     }
     if (queue.hasShard()) {
-      out.println("Shard:     " + queue.getShard());
+      out.println(
+          "Shard:     "
+              + queue.getShard()
+              + (queue.hasMovingToShard() ? ", moving to shard " + queue.getMovingToShard() : ""));
     }
     out.println("Leader:    " + (queue.hasLeader() ? "node " + queue.getLeader() : "none"));
     if (reply.getReplicasCount() > 0) {

@@ -54,6 +54,7 @@ final class Authorization implements ServerInterceptor {
           Map.entry("QueueService/PurgeQueue", Right.MANAGEMENT),
           Map.entry("QueueService/PauseQueue", Right.MANAGEMENT),
           Map.entry("QueueService/DeleteQueue", Right.MANAGEMENT),
+          Map.entry("QueueService/MoveQueue", Right.ADMINISTRATOR),
           Map.entry("QueueService/QuarantineQueue", Right.ADMINISTRATOR),
           Map.entry("StreamService/ListOffsets", Right.MANAGEMENT),
           Map.entry("StreamService/SetOffset", Right.MANAGEMENT),

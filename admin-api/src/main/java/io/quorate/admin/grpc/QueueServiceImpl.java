@@ -18,6 +18,8 @@ import io.quorate.admin.v1.GetQueueRequest;
 import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
+import io.quorate.admin.v1.MoveQueueRequest;
+import io.quorate.admin.v1.MoveQueueResponse;
 import io.quorate.admin.v1.PauseQueueRequest;
 import io.quorate.admin.v1.PauseQueueResponse;
 import io.quorate.admin.v1.PurgeQueueRequest;
@@ -32,6 +34,8 @@ import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueAges;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueMove;
+import io.quorate.raftqueue.api.QueuePlace;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
@@ -187,6 +191,15 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
   }
 
   @Override
+  public void moveQueue(MoveQueueRequest request, StreamObserver<MoveQueueResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            find(call.user(), Replies.vhost(request.getVhost()), request.getName())
+                .thenCompose(queue -> services.moves().change(queue, request, call.statsMs())));
+  }
+
+  @Override
   public void deleteQueue(
       DeleteQueueRequest request, StreamObserver<DeleteQueueResponse> observer) {
     replies.replyWith(
@@ -311,7 +324,12 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
             .setStatsError(figures.problem())
             .setProblem(QueueProblem.of(figures, broker.catalog().settings(queue)));
     if (queue.ref().replicated()) {
-      result.setShard(queue.ref().shard());
+      QueuePlace place = broker.catalog().place(queue.ref().id()); // both of one moment
+      QueueMove move = place == null ? null : place.move();
+      result.setShard(place == null ? queue.ref().shard() : place.shard());
+      if (move != null) {
+        result.setMovingToShard(move.to());
+      }
     }
     if (figures.leader() != null) {
       result.setLeader(figures.leader());

@@ -7,6 +7,7 @@ import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.ClusterSummary;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.GetStatusResponse;
+import io.quorate.admin.v1.MoveQueueRequest;
 import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.NodeState;
 import io.quorate.admin.v1.Replica;
@@ -51,6 +52,13 @@ record MaintenanceResource(Services services) implements Routes.Resource {
 
   record LeaderView(int leader, @Nullable Integer previousLeader) {}
 
+  /**
+   * @param toShard null if there is nothing to do
+   * @param messages of a plan
+   */
+  record QueueMoveView(
+      int fromShard, @Nullable Integer toShard, @Nullable Long messages, @Nullable Long bytes) {}
+
   @Override
   public void addTo(Routes routes) {
     routes
@@ -72,6 +80,20 @@ record MaintenanceResource(Services services) implements Routes.Resource {
             "transfers the leadership of a Raft group to the replica on a node")
         .body("node integer")
         .oneLater(LeaderView.class, this::transferLeader);
+    routes
+        .put(
+            "/quorate/v1/queues/:vhost/:name/shard-move",
+            ADMINISTRATOR,
+            "starts to move a queue to another shard; with plan only says what would be copied")
+        .body("shard integer", "plan boolean?")
+        .oneLater(QueueMoveView.class, this::startMove);
+    routes
+        .delete(
+            "/quorate/v1/queues/:vhost/:name/shard-move",
+            ADMINISTRATOR,
+            "cancels the move of a queue, unless its messages are copied already")
+        .oneLater(
+            QueueMoveView.class, call -> move(call, MoveQueueRequest.newBuilder().setCancel(true)));
   }
 
   private ClusterHealthView health(List<Shard> groups) {
@@ -146,6 +168,30 @@ record MaintenanceResource(Services services) implements Routes.Resource {
             done ->
                 new LeaderView(
                     done.getLeader(), done.hasPreviousLeader() ? done.getPreviousLeader() : null));
+  }
+
+  private CompletableFuture<QueueMoveView> startMove(Call call) {
+    JsonItem body = call.body();
+    int shard = body.integer("shard", -1);
+    if (shard < 0) {
+      throw HttpError.badRequest("expected the number of a shard in 'shard'");
+    }
+    return move(
+        call, MoveQueueRequest.newBuilder().setShard(shard).setPlan(body.flag("plan", false)));
+  }
+
+  private CompletableFuture<QueueMoveView> move(Call call, MoveQueueRequest.Builder request) {
+    String vhost = call.vhost();
+    String name = call.path("name");
+    return call.find(() -> services.catalog().queue(vhost, name), "no queue '" + name + "'")
+        .thenCompose(queue -> services.moves().change(queue, request.build(), call.statsMs()))
+        .thenApply(
+            done ->
+                new QueueMoveView(
+                    done.getFromShard(),
+                    done.hasToShard() ? done.getToShard() : null,
+                    done.hasMessages() ? done.getMessages() : null,
+                    done.hasBytes() ? done.getBytes() : null));
   }
 
   private static int integer(Call call, String name) {

@@ -81,6 +81,10 @@ public record Services(
     return broker.catalog();
   }
 
+  public QueueMoves moves() {
+    return new QueueMoves(this);
+  }
+
   public CatalogChanges changes() {
     return definitions.changes();
   }

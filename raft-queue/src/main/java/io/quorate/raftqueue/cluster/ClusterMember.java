@@ -253,7 +253,10 @@ public final class ClusterMember implements AutoCloseable {
     ReadBarrier readBarrier = new ReadBarrier(groups, background, () -> closed);
     CatalogQueues definitions =
         new CatalogQueues(
-            catalog, catalogReplica, usage.vhostBytes(), new CatalogMoves(config, catalogReplica, this::broker));
+            catalog,
+            catalogReplica,
+            usage.vhostBytes(),
+            new CatalogMoves(config, catalogReplica, this::broker));
     this.moved = new MovedQueues(catalog, clients);
     catalog.onPlacesChange(moved::beforeChange, catalogEvents::onPlacesChanged);
     this.streams =

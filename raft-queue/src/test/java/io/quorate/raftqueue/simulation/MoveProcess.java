@@ -1,19 +1,19 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.api.VhostBytes;
-import io.quorate.raftqueue.api.NameRange;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueuePlaces;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.client.JoinedCompletion;
 import io.quorate.raftqueue.client.MovedQueues;

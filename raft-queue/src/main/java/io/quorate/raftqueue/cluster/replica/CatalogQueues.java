@@ -26,7 +26,8 @@ public final class CatalogQueues implements QueueDefinitions {
 
   private final VhostBytes vhostBytes;
 
-  public CatalogQueues(LocalCatalog catalog, CatalogReplica replica, VhostBytes vhostBytes, MoveContext moves) {
+  public CatalogQueues(
+      LocalCatalog catalog, CatalogReplica replica, VhostBytes vhostBytes, MoveContext moves) {
     this.vhostBytes = vhostBytes;
     this.moves = moves;
     this.catalog = catalog;

@@ -32,7 +32,11 @@ final class Decisions {
   private boolean hasLoggedOversized;
 
   Decisions(
-      LeaderContext context, QueueLeaders queues, Transactions transactions, VhostQuota quota, ShardMoves moves) {
+      LeaderContext context,
+      QueueLeaders queues,
+      Transactions transactions,
+      VhostQuota quota,
+      ShardMoves moves) {
     this.quota = quota;
     this.context = context;
     this.definitions = context.definitions();
