@@ -19,6 +19,9 @@ final class MessageBalanceChecker extends Checker {
   private static final Set<String> FROM_PUBLISHERS =
       Set.of("entered published", "entered transaction");
 
+  private static final String MOVED_IN = "entered from_other_shard";
+  private static final String MOVED_OUT = "left to_other_shard";
+
   /** What one replica said at the end. */
   private record Reading(int node, long applied, Map<String, Long> counts) {
     long sum(String prefix) {
@@ -112,10 +115,13 @@ final class MessageBalanceChecker extends Checker {
     // In all workloads a dead letter has exactly one queue to go to.
     long forwarded = totals.getOrDefault(ExpectedBalance.DEAD_LETTERED, 0L);
     for (String name : names) {
+      long moved = totals.getOrDefault(name.equals(MOVED_IN) ? MOVED_OUT : MOVED_IN, 0L);
       Range range =
           name.equals(ENTERED_AS_DEAD_LETTER)
               ? new Range(forwarded, forwarded)
-              : expected.range(name);
+              : name.equals(MOVED_IN) || name.equals(MOVED_OUT)
+                  ? new Range(moved, moved)
+                  : expected.range(name);
       long count = totals.getOrDefault(name, 0L);
       if (!range.contains(count)) {
         findings.violation("%s: expected %s, got %d".formatted(name, range, count));

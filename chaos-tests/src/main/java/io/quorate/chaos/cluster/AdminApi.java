@@ -13,6 +13,7 @@ import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.ListShardsRequest;
+import io.quorate.admin.v1.MoveQueueRequest;
 import io.quorate.admin.v1.NodeState;
 import io.quorate.admin.v1.Policy;
 import io.quorate.admin.v1.PolicyServiceGrpc;
@@ -34,6 +35,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC admin API of one node. Each question has a connection of its own: gRPC waits before it
@@ -71,7 +73,8 @@ public record AdminApi(String address) {
    * @param ready -1 if the leader did not answer
    * @param unacked -1 if the leader did not answer
    */
-  public record QueueStatus(String name, int shard, int leader, long ready, long unacked) {
+  public record QueueStatus(
+      String name, int shard, int leader, long ready, long unacked, boolean isMoving) {
     public boolean isEmpty() {
       return ready == 0 && unacked == 0;
     }
@@ -131,7 +134,8 @@ public record AdminApi(String address) {
         queue.hasShard() ? queue.getShard() : -1,
         queue.getLeader(),
         queue.hasStats() ? notDelivered(queue.getStats()) : -1,
-        queue.hasStats() ? queue.getStats().getUnacked() : -1);
+        queue.hasStats() ? queue.getStats().getUnacked() : -1,
+        queue.hasMovingToShard());
   }
 
   /** Delayed messages and dead letters are still to come. */
@@ -234,6 +238,21 @@ public record AdminApi(String address) {
                 .withDeadlineAfter(TRANSFER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .transferLeader(
                     TransferLeaderRequest.newBuilder().setShard(shard).setNode(node).build()));
+  }
+
+  /**
+   * Starts to move a queue.
+   *
+   * @param shard null to cancel its move instead
+   */
+  public void moveQueue(String queue, @Nullable Integer shard) throws AdminException {
+    MoveQueueRequest.Builder request = MoveQueueRequest.newBuilder().setName(queue);
+    call(
+        channel ->
+            QueueServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .moveQueue(
+                    (shard == null ? request.setCancel(true) : request.setShard(shard)).build()));
   }
 
   /** As the first user of a new cluster. */

@@ -87,6 +87,12 @@ public final class Main implements Callable<Integer> {
   private int rate;
 
   @Option(
+      names = "--moves",
+      description =
+          "queues move between shards all the time; the faults go on until so many have arrived")
+  private int moves;
+
+  @Option(
       names = "--output",
       description = "the directory for the folders of runs; default: chaos-tests/target/runs")
   private @Nullable Path output;
@@ -236,7 +242,8 @@ public final class Main implements Callable<Integer> {
       Duration time = timeOr(entry.time());
       long next = first + (suite == null ? 0 : plans.size());
       plans.add(
-          new RunPlan(entry.workload(), entry.faults(), time, next, rate, mutant, chosen, earlier));
+          new RunPlan(
+              entry.workload(), entry.faults(), time, next, rate, mutant, chosen, earlier, moves));
     }
     return plans;
   }

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     none
  * @param provider what the nodes run in
  * @param earlierRelease the archive that node 1 runs; null for the distribution under test
+ * @param moves how often queues move to another shard beside the faults, at least
  */
 record RunPlan(
     Workloads workload,
@@ -36,7 +37,8 @@ record RunPlan(
     int ratePerSecond,
     String mutant,
     Provider provider,
-    @Nullable Path earlierRelease) {
+    @Nullable Path earlierRelease,
+    int moves) {
 
   static final int USUAL_RATE = 600;
 
@@ -51,7 +53,7 @@ record RunPlan(
       long seed,
       int ratePerSecond,
       String mutant) {
-    this(workload, faultList, time, seed, ratePerSecond, mutant, Provider.PROCESSES, null);
+    this(workload, faultList, time, seed, ratePerSecond, mutant, Provider.PROCESSES, null, 0);
   }
 
   /**
@@ -123,6 +125,7 @@ record RunPlan(
         + (ratePerSecond == USUAL_RATE ? "" : " --rate " + ratePerSecond)
         + (provider == Provider.PROCESSES ? "" : " --provider " + provider.text())
         + (earlierRelease == null ? "" : " --earlier " + earlierRelease)
+        + (moves == 0 ? "" : " --moves " + moves)
         + (mutant.isEmpty() ? "" : " --mutant " + mutant);
   }
 }

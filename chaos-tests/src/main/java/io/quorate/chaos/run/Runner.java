@@ -11,6 +11,7 @@ import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.fault.FaultInjector;
 import io.quorate.chaos.fault.FaultLog;
+import io.quorate.chaos.fault.QueueMover;
 import io.quorate.chaos.fault.Schedule;
 import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.HistoryWriter;
@@ -115,8 +116,14 @@ final class Runner {
           Event.phase("faults")
               .on(faults.stream().map(Fault::text).collect(Collectors.joining(" "))));
       FaultInjector injector = new FaultInjector(cluster, history, log);
-      injector.injectFaults(new Schedule(plan.seed(), faults), plan.time());
-      injector.healAll();
+      Schedule schedule = new Schedule(plan.seed(), faults);
+      try (QueueMover mover = QueueMover.start(cluster, log, plan.seed(), plan.moves())) {
+        injector.injectFaults(schedule, plan.time());
+        while (mover.needsMoreTime()) {
+          injector.injectFaults(schedule, plan.time().dividedBy(2));
+        }
+        injector.healAll();
+      }
       if (faults.stream().anyMatch(fault -> fault.group() == Fault.Group.MEMBERSHIP)) {
         injector.awaitRest();
       }
