@@ -8,6 +8,7 @@ CONNECTION_START, CONNECTION_TUNE, CONNECTION_OPEN_OK, CONNECTION_CLOSE_OK = (10
 CHANNEL_OPEN_OK, EXCHANGE_DECLARE_OK = (20, 11), (40, 11)
 QUEUE_DECLARE_OK, QUEUE_BIND_OK, QUEUE_DELETE_OK, EXCHANGE_DELETE_OK = (50, 11), (50, 21), (50, 41), (40, 21)
 CONFIRM_SELECT_OK, BASIC_ACK, BASIC_NACK = (85, 11), (60, 80), (60, 120)
+BASIC_QOS_OK, BASIC_CONSUME_OK = (60, 11), (60, 21)
 CLOSES = {(10, 50), (20, 40)}
 FRAME_METHOD, FRAME_HEADER, FRAME_BODY, FRAME_END = 1, 2, 3, 0xCE
 PERSISTENT_HEADER = struct.pack(">HB", 0x1000, 2)
@@ -116,6 +117,29 @@ class Connection:
             if method == BASIC_ACK:
                 highest = max(highest or 0, struct.unpack(">Q", payload[4:12])[0])
         return highest
+
+    def consume(self, queue, prefetch):
+        self.call((60, 10), struct.pack(">IHB", 0, prefetch, 0), BASIC_QOS_OK)
+        self.call((60, 20), b"\0\0" + short(queue) + short("") + b"\0" + table({}), BASIC_CONSUME_OK)
+
+    def bodies(self, wait_s):
+        """Waits for deliveries until the timeout. Returns their bodies, each of which has to fit into one frame."""
+        if select.select([self.socket], [], [], wait_s)[0]:
+            data = self.socket.recv(1 << 18)
+            if not data:
+                raise AmqpError("the broker closed the connection")
+            self.buffer += data
+        found = []
+        while (item := self._next_frame()) is not None:
+            kind, _, payload = item
+            if kind == FRAME_BODY:
+                found.append(payload)
+            elif kind == FRAME_METHOD:
+                self._check_open(struct.unpack(">HH", payload[:4]), payload[4:])
+        return found
+
+    def ack_up_to(self, tag):
+        self._send(1, BASIC_ACK, struct.pack(">QB", tag, 1))
 
     def call(self, method, arguments, answer, channel=1):
         self._send(channel, method, arguments)

@@ -86,11 +86,11 @@ class Quorate(Broker):
                 return
             time.sleep(1)
 
-    def cli(self, *arguments):
+    def cli(self, *arguments, timeout_s=60):
         endpoints = ",".join(f"127.0.0.1:{7670 + node + self.port_offset}" for node in self.numbers())
         result = subprocess.run(
             [str(self.directory / "dist" / "bin" / "quorate"), "--endpoint", endpoints, *arguments],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60, check=False,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout_s, check=False,
             env=self.environment,
         )
         return result.stdout
