@@ -28,6 +28,9 @@ public interface Source {
 
     void onDelivery(Parcel parcel);
 
+    /** A delivery is no message. The parcel only serves to reject it. */
+    void onUnreadable(Parcel parcel, String reason);
+
     /** The consumer has started or ended. */
     void onConsumerChanged();
 

@@ -367,6 +367,13 @@ final class Transfer {
     }
 
     @Override
+    public void onUnreadable(Parcel parcel, String reason) {
+      if (this == input && remaining != held()) {
+        onInvalid(parcel, reason);
+      }
+    }
+
+    @Override
     public void onConsumerChanged() {
       wake.run();
     }

@@ -505,6 +505,14 @@ class ShovelTest {
   }
 
   @Test
+  void aSourceOfAmqp10NeedsADestination() throws Exception {
+    String value =
+        "{'value':{'src-protocol':'amqp10','src-uri':'%s','src-address':'a','dest-uri':'amqp://'}}";
+    assertThat(api.send("PUT", "parameters/shovel/%2F/" + name, value.formatted(uri(true))).body())
+        .contains("expected dest-queue or dest-exchange");
+  }
+
+  @Test
   void aMessageThatIsTooLargeForAnEndOfAmqp10IsNamed() throws Exception {
     declare(Route.PUSH, null, null);
     source.basicPublish("", from, null, new byte[3 << 20]);

@@ -112,7 +112,7 @@ public final class BasicFormat {
   }
 
   /** A text that fits; others are lost. */
-  static @Nullable String shortText(@Nullable String text) {
+  public static @Nullable String shortText(@Nullable String text) {
     return text == null || OctetText.encode(text).length > FieldWriter.MAX_SHORT_STRING_OCTETS
         ? null
         : text;

@@ -9,6 +9,7 @@ import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.message.Amqp10Message;
+import io.quorate.frontend.message.BasicFormat;
 import io.quorate.message.v1.Message;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -49,6 +50,7 @@ public final class Amqp10Source implements Source {
   /** What has been read of the first unread delivery. */
   private ByteString begun = ByteString.EMPTY;
 
+  private boolean isTooLarge;
   private long bytes;
   private long deliveries;
   private boolean isWanted;
@@ -99,8 +101,10 @@ public final class Amqp10Source implements Source {
         begun = begun.concat(UnsafeByteOperations.unsafeWrap(Peer.bytes(next.readAll())));
       }
       if (begun.size() > MAX_MESSAGE_BYTES) {
-        throw new IllegalStateException("a message has more than " + MAX_MESSAGE_BYTES + " bytes");
-      } else if (next.isPartial() && !next.isAborted()) {
+        begun = ByteString.EMPTY;
+        isTooLarge = true;
+      }
+      if (next.isPartial() && !next.isAborted()) {
         return;
       }
       ByteString whole = begun;
@@ -111,23 +115,42 @@ public final class Amqp10Source implements Source {
       } else {
         deliver(next, whole);
       }
+      isTooLarge = false;
     }
   }
 
   private void deliver(IncomingDelivery delivery, ByteString payload) {
-    Amqp10Message read = Amqp10Message.read(payload);
-    Message message =
-        Message.newBuilder()
-            .setFormat(Message.Format.AMQP_1_0)
-            .setExchange(read.annotation("x-exchange") instanceof String name ? name : "")
-            .setRoutingKey(read.annotation("x-routing-key") instanceof String key ? key : "")
-            .setProperties(read.sections())
-            .setBody(read.body())
-            .build();
-    Parcel parcel = new Parcel(deliveries++, message, read.header().deliveryCount() > 0, null);
+    Message message = Message.getDefaultInstance();
+    String problem = isTooLarge ? "it has more than " + MAX_MESSAGE_BYTES + " bytes" : null;
+    try {
+      message = isTooLarge ? message : toMessage(Amqp10Message.read(payload));
+    } catch (RuntimeException e) {
+      problem = Context.reason(e);
+    }
+    Parcel parcel = new Parcel(deliveries++, message, false, null);
     unsettled.put(parcel, delivery);
     bytes += parcel.bytes();
-    listener().onDelivery(parcel);
+    if (problem == null) {
+      listener().onDelivery(parcel);
+    } else {
+      listener().onUnreadable(parcel, problem);
+    }
+  }
+
+  private static Message toMessage(Amqp10Message read) {
+    return Message.newBuilder()
+        .setFormat(Message.Format.AMQP_1_0)
+        .setExchange(name(read.annotation("x-exchange")))
+        .setRoutingKey(name(read.annotation("x-routing-key")))
+        .setProperties(read.sections())
+        .setBody(read.body())
+        .build();
+  }
+
+  /** Consumers of AMQP 0-9-1 cannot receive a name of more than 255 bytes. */
+  private static String name(@Nullable Object annotation) {
+    return Objects.requireNonNullElse(
+        annotation instanceof String text ? BasicFormat.shortText(text) : null, "");
   }
 
   @Override

@@ -205,6 +205,8 @@ final class ShovelReader {
     String queue = place("dest-queue");
     if ((queue != null && exchange != null) || "".equals(queue)) {
       throw keys.invalid("expected at most one of dest-queue and dest-exchange, with a name");
+    } else if (isAmqp10("src") && queue == null && exchange == null) {
+      throw keys.invalid("expected dest-queue or dest-exchange: AMQP 1.0 tells no exchange");
     }
     Map<String, Object> arguments = keys.table("dest-queue-args");
     return new To(

@@ -1,0 +1,66 @@
+package io.quorate.bridge;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.message.v1.Message;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** No broker at hand delivers a malformed message, so both ends only note their calls. */
+class UnreadableDeliveryTest {
+
+  private final List<String> calls = new ArrayList<>();
+  private Source.Listener events;
+
+  private <T> T end(Class<T> type) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (self, method, arguments) -> {
+              calls.add(method.getName());
+              if (arguments != null && arguments[0] instanceof Source.Listener listener) {
+                events = listener;
+                listener.onOpen(0, 0);
+              } else if (arguments != null && arguments[0] instanceof Destination.Listener to) {
+                to.onOpen();
+              }
+              return switch (method.getName()) {
+                case "close" -> CompletableFuture.completedFuture(null);
+                case "room" -> 1L;
+                case "isConsuming" -> false;
+                default -> null;
+              };
+            }));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void itIsRejectedOrStopsTheBridge(boolean rejects) {
+    Duration delay = Duration.ofSeconds(1);
+    var options = new BridgeSpec.Options(1, delay, delay, false, rejects, -1, Duration.ZERO, false);
+    Transfer transfer =
+        new Transfer(
+            options,
+            Hooks.NONE,
+            () -> end(Source.class),
+            () -> end(Destination.class),
+            () -> 0,
+            () -> {});
+    transfer.step();
+    transfer.step();
+
+    events.onUnreadable(new Parcel(1, Message.getDefaultInstance(), false, null), "malformed");
+    transfer.step();
+
+    assertThat(calls).doesNotContain("offer", "ack");
+    assertThat(calls.contains("reject")).isEqualTo(rejects);
+    assertThat(transfer.ended().isDone()).isEqualTo(!rejects);
+    assertThat(transfer.reason().contains("malformed")).isEqualTo(!rejects);
+  }
+}
