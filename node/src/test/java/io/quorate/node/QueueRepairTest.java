@@ -27,6 +27,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pause, delete, move, retry and ages. Clients, HTTP API and command line use three nodes. */
 @Timeout(180)
@@ -213,13 +215,14 @@ class QueueRepairTest {
     assertThat(drain("dead")).containsExactly("never dead", "orphan");
   }
 
-  @Test
-  void aFullTargetLeavesTheRestUntouched() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"reject-publish", "drop-head"})
+  void aFullTargetLeavesTheRestUntouched(String overflow) throws Exception {
     for (int node = 1; node <= 2; node++) {
-      String from = "many" + node;
-      String to = "small" + node;
+      String from = "many" + node + overflow;
+      String to = "small" + node + overflow;
       declare(1, from, Map.of("x-delivery-limit", 0));
-      declare(node, to, Map.of("x-max-length", 3, "x-overflow", "reject-publish"));
+      declare(node, to, Map.of("x-max-length", 3, "x-overflow", overflow));
       publish(from, "1", "2", "3", "4", "5");
 
       assertThat(quorate.fail("message move %s %s --position 1,2,3,4".formatted(from, to)))
@@ -294,6 +297,17 @@ class QueueRepairTest {
     api.succeed(
         "PUT", "permissions/%2F/mine", "{'configure': '', 'write': '^mine', 'read': '^mine'}");
     ApiCalls user = new ApiCalls(nodes.api(2), "mine:secret");
+    assertThat(
+            user.send(
+                    "POST",
+                    "quorate/v1/queues/%2F/mine/messages/move",
+                    "{'all': true, 'to': 'mine.to'}")
+                .body())
+        .contains("amq.default");
+    api.succeed(
+        "PUT",
+        "permissions/%2F/mine",
+        "{'configure': '', 'write': '^mine|^amq.default$', 'read': '^mine'}");
 
     assertThat(user.send("PUT", "queues/%2F/mine/pause", "").body()).contains("configure access");
     assertThat(user.send("POST", route("theirs", "delete"), "{'all': true}").body())

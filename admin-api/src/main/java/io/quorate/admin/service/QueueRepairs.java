@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** What a user does to repair one queue. Refusals are thrown at once, or fail the future. */
 public record QueueRepairs(Services services, UserDefinition user, String vhost, String name) {
@@ -50,7 +51,12 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
     long endNanos = System.nanoTime() + CALL_NANOS;
     BooleanSupplier hasTime = () -> isAwaited.getAsBoolean() && System.nanoTime() - endNanos < 0;
     return find("its messages stay until it is trimmed, and can be replayed to a queue")
-        .thenCompose(queue -> services.messages().repair(user, queue, repair, hasTime))
+        .thenCompose(
+            queue ->
+                services
+                    .messages()
+                    .repair(user, queue, repair, hasTime)
+                    .whenComplete((result, failure) -> auditFailure(repair, failure)))
         .thenApply(result -> audit(repair, result));
   }
 
@@ -68,6 +74,20 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
       AuditLog.write("repair", "done", user.name(), "", details);
     }
     return result;
+  }
+
+  /** The text of the failure tells how many messages were handled before it. */
+  private void auditFailure(Repair repair, @Nullable Throwable failure) {
+    if (!repair.isPlan() && failure != null) {
+      String details =
+          "%s in queue '%s' in vhost '%s': %s"
+              .formatted(
+                  repair.action().label(),
+                  name,
+                  vhost,
+                  RefusedException.cause(failure).getMessage());
+      AuditLog.write("repair", "failed", user.name(), "", details);
+    }
   }
 
   private CompletableFuture<QueueDefinition> find(String ofStream) {

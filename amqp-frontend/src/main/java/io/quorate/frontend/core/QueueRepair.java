@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
@@ -266,14 +267,40 @@ final class QueueRepair {
     Commit.Withdrawal withdrawal =
         new Commit.Withdrawal(
             source.ref(), List.copyOf(part.deliveryCounts.keySet()), !queues.isEmpty());
-    // A commit drops what it has for a queue that is closed, or lost with its node.
     return CompletableFuture.allOf(
-            queues.stream().map(broker::stats).toArray(CompletableFuture<?>[]::new))
+            part.counts.keySet().stream()
+                .map(target -> requireRoom(target, part))
+                .toArray(CompletableFuture<?>[]::new))
         .thenCompose(
             alive ->
                 broker.commit(new Commit(part.copies, List.of(), List.of(), List.of(withdrawal))))
         .handleAsync((committed, failure) -> onOutcome(part, failure), executor)
         .thenCompose(outcome -> outcome);
+  }
+
+  /**
+   * A commit would drop what it has for a queue that is closed or lost with its node, and the
+   * oldest messages of one that overflows.
+   */
+  private CompletableFuture<?> requireRoom(QueueDefinition target, Part part) {
+    QueueSettings limits = broker.catalog().settings(target);
+    List<Message> added =
+        part.copies.stream()
+            .filter(copy -> copy.queues().contains(target.ref()))
+            .map(Commit.Publish::message)
+            .toList();
+    long bytes = added.stream().mapToLong(MessageSize::payload).sum();
+    return broker
+        .stats(target.ref())
+        .thenAccept(
+            stats -> {
+              if (limits.overflow() == QueueSettings.Overflow.DROP_HEAD
+                  && (stats.ready() + added.size() > limits.maxLength()
+                      || stats.bytes() + bytes > limits.maxBytes())
+                  && !target.isStream()) {
+                throw new RefusedException(Reason.PRECONDITION_FAILED, "it is full");
+              }
+            });
   }
 
   private CompletableFuture<?> onOutcome(Part part, @Nullable Throwable failure) {

@@ -163,6 +163,7 @@ public final class Access {
 
   /** Moves messages into it, without an exchange. */
   public void fillQueue(String queue) {
+    publish("");
     requireQueue(Right.WRITE, queue);
   }
 
