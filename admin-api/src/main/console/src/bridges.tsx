@@ -13,9 +13,11 @@ interface Shovel {
   blocked_status?: string
   reason?: string
   src_uri?: string
+  src_address?: string
   src_queue?: string
   src_exchange?: string
   dest_uri?: string
+  dest_address?: string
   dest_queue?: string
   dest_exchange?: string
   forwarded?: number
@@ -118,8 +120,8 @@ function Shovels({ mayEdit }: { mayEdit: boolean }) {
         empty="None. A shovel takes messages from one queue or exchange to another, also in another broker."
         columns={[
           { name: 'Name', cell: (one) => <Name name={nameOf(one)} reason={one.reason} /> },
-          { name: 'From', wide: true, cell: (one) => <End name={one.src_queue ?? one.src_exchange} uri={one.src_uri} /> },
-          { name: 'To', wide: true, cell: (one) => <End name={one.dest_queue ?? one.dest_exchange} uri={one.dest_uri} /> },
+          { name: 'From', wide: true, cell: (one) => <End name={one.src_queue ?? one.src_exchange ?? one.src_address} uri={one.src_uri} /> },
+          { name: 'To', wide: true, cell: (one) => <End name={one.dest_queue ?? one.dest_exchange ?? one.dest_address} uri={one.dest_uri} /> },
           { name: 'Forwarded', number: true, wide: true, cell: (one) => count(one.forwarded ?? 0) },
           { name: 'State', cell: (one) => <State state={one.blocked_status ?? one.state} /> },
           ...(mayEdit ? [{ name: '', cell: actions }] : []),
