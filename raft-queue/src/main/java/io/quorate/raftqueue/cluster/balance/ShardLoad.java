@@ -1,0 +1,21 @@
+package io.quorate.raftqueue.cluster.balance;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * What a shard has carried in one interval.
+ *
+ * @param node its preferred leader
+ * @param cost in messages that were published or delivered per second; a large one counts as several
+ * @param queues how many it has
+ * @param movable the cost of some queues that can move, by id: the busiest, and idle ones with 0
+ */
+record ShardLoad(int shard, int node, double cost, int queues, Map<Long, Double> movable) {
+
+  ShardLoad times(double factor) {
+    Map<Long, Double> scaled = new HashMap<>(movable);
+    scaled.replaceAll((id, load) -> load * factor);
+    return new ShardLoad(shard, node, cost * factor, queues, scaled);
+  }
+}
