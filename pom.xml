@@ -405,8 +405,9 @@
           <configuration>
             <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <environmentVariables>
-              <!-- The nodes that tests start have the same shards on any machine. -->
+              <!-- The nodes that tests start have the same shards on any machine, and their queues stay there. -->
               <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
+              <QUORATE_CLUSTER_BALANCE_INTERVAL>0s</QUORATE_CLUSTER_BALANCE_INTERVAL>
             </environmentVariables>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>true</trimStackTrace>
@@ -419,8 +420,9 @@
           <configuration>
             <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <environmentVariables>
-              <!-- The nodes that tests start have the same shards on any machine. -->
+              <!-- The nodes that tests start have the same shards on any machine, and their queues stay there. -->
               <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
+              <QUORATE_CLUSTER_BALANCE_INTERVAL>0s</QUORATE_CLUSTER_BALANCE_INTERVAL>
             </environmentVariables>
           </configuration>
           <executions>

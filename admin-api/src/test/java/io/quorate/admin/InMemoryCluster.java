@@ -267,6 +267,11 @@ public final class InMemoryCluster {
     }
 
     @Override
+    public String balance() {
+      return balance;
+    }
+
+    @Override
     public Membership outcome(Membership changed) {
       return changed;
     }
@@ -344,6 +349,14 @@ public final class InMemoryCluster {
   }
 
   private volatile Membership membership = threeNodes();
+
+  private volatile List<QueueMove> moves = List.of();
+  private volatile String balance = "";
+
+  void setBalance(String remark, QueueMove move) {
+    balance = remark;
+    moves = List.of(move);
+  }
 
   void setVoters(Integer... nodes) {
     membership = membership.withVoters(List.of(nodes));
@@ -583,7 +596,7 @@ public final class InMemoryCluster {
   private final class Copy implements Catalog {
     @Override
     public List<QueueMove> moves() {
-      return List.of();
+      return moves;
     }
 
     @Override

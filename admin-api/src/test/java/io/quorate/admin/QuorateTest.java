@@ -10,6 +10,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.admin.TestCluster.Result;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Problem;
@@ -118,6 +119,18 @@ class QuorateTest {
     cluster.state.setVoters(1, 3);
     assertThat(cluster.quorate("cluster", "status").out())
         .contains("Voters:  nodes 1, 3; the others follow the catalog without a vote\n");
+  }
+
+  @Test
+  void clusterStatusSaysWhichQueuesMoveAndWhy() {
+    QueueRef queue = cluster.state.declare("shop", "busy", 0);
+    cluster.state.setBalance("queues are moving", new QueueMove(queue.id(), 1, 0, 2, false, "hot"));
+    assertThat(cluster.quorate("cluster", "status").out())
+        .contains(
+            """
+            Balance: queues are moving
+            Moving:  queue 'busy' in 'shop' from shard 0 to 2: hot
+            """);
   }
 
   @Test

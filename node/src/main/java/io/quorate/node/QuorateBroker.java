@@ -158,6 +158,7 @@ public final class QuorateBroker implements AutoCloseable {
       values.put("cluster.nodes", members);
       values.put("data.dir", directory.resolve("node-" + id).toString());
       values.put("node.leads", "1"); // the cores and the heap are the application's
+      values.put("cluster.balance-interval", "0s"); // its nodes share one machine
       values.putAll(settings);
       all.add(Configuration.load(null, Map.of(), values));
     }

@@ -10,6 +10,7 @@ import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.Copy;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
+import io.quorate.admin.v1.MovingQueue;
 import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.UpgradeRequest;
 import io.quorate.admin.v1.UpgradeResponse;
@@ -63,6 +64,10 @@ final class ClusterCommand extends CommandGroup {
     }
     out.printf("Source:  node %d, version %s%n", status.getAnsweredBy(), status.getVersion());
     status.getCopiesList().forEach(copy -> out.println("Moving:  " + describe(copy)));
+    if (!status.getBalance().isEmpty()) {
+      out.println("Balance: " + Table.printable(status.getBalance()));
+    }
+    status.getMovingQueuesList().forEach(queue -> out.println("Moving:  " + describe(queue)));
     if (status.hasNextLevel()) {
       boolean waits = status.getUpgradeObstaclesCount() > 0;
       out.printf(
@@ -100,6 +105,17 @@ final class ClusterCommand extends CommandGroup {
                 node.getVersion().isEmpty()
                     ? "-"
                     : node.getMinLevel() + " to " + node.getMaxLevel());
+  }
+
+  private static String describe(MovingQueue queue) {
+    return Table.printable(
+        "queue '%s' in '%s' from shard %d to %d: %s"
+            .formatted(
+                queue.getName(),
+                queue.getVhost(),
+                queue.getFromShard(),
+                queue.getToShard(),
+                queue.getReason()));
   }
 
   private static String describe(Copy copy) {

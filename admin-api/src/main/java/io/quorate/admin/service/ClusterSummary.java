@@ -9,6 +9,8 @@ import io.quorate.admin.v1.Replica;
 import io.quorate.admin.v1.Shard;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
@@ -82,7 +84,19 @@ public final class ClusterSummary {
             .collect(Collectors.toSet());
     all.forEach(group -> addHealth(group, silent, response));
     all.forEach(group -> response.addAllCopies(group.getCopiesList()));
-    return response.build();
+    for (QueueMove move : broker.catalog().moves()) {
+      QueueDefinition queue = broker.catalog().queue(move.queueId());
+      if (queue != null) {
+        response
+            .addMovingQueuesBuilder()
+            .setVhost(queue.vhost())
+            .setName(queue.name())
+            .setFromShard(move.from())
+            .setToShard(move.to())
+            .setReason(move.reason());
+      }
+    }
+    return response.setBalance(status.balance()).build();
   }
 
   static String noRoom(List<Integer> shards) {

@@ -232,6 +232,7 @@ public final class Cluster implements AutoCloseable {
         nodes().stream().map(each -> each + "@" + address(each)).collect(Collectors.joining(",")));
     settings.put(NodeSettings.NODE_ID, "" + node);
     settings.put(NodeSettings.LEADS, "1"); // on any machine
+    settings.put(NodeSettings.BALANCE_INTERVAL, "0s"); // faults aim at the shard of a queue
     settings.put(NodeSettings.BIND_HOST, subnet.isPrivate() ? "0.0.0.0" : host(node));
     settings.put(NodeSettings.AMQP_PORT, "" + amqpPort(node));
     settings.put(NodeSettings.RAFT_PORT, "" + (RAFT_PORT + node));

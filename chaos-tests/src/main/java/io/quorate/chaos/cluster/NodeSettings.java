@@ -12,6 +12,7 @@ public final class NodeSettings {
   public static final String REQUEST_TIMEOUT = "request.timeout";
   public static final String UNLIMITED_PREFETCH = "amqp.unlimited-prefetch";
 
+  static final String BALANCE_INTERVAL = "cluster.balance-interval";
   static final String LEADS = "node.leads";
   static final String DISK_FREE_LIMIT = "disk.free-limit";
   static final String LOOPBACK_USERS = "amqp.loopback-users";

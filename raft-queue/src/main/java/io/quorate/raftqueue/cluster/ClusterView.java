@@ -124,6 +124,11 @@ final class ClusterView implements ClusterStatus {
   }
 
   @Override
+  public String balance() {
+    return member.maintenance.queueBalancer.remark();
+  }
+
+  @Override
   public boolean isBlockingPublishers(Node node) {
     return member.flowControl.blocksAllPublishers(node.id());
   }

@@ -180,6 +180,7 @@ final class LinkDispatcher implements LinkListener {
     }
     member.standbyLag.report(ping);
     member.usage.report(ping);
+    member.maintenance.queueBalancer.report(ping);
     Ping sent = ping.build();
     member.diskSpace.read(member.config.nodeId(), sent);
     return sent;
@@ -191,6 +192,7 @@ final class LinkDispatcher implements LinkListener {
         node, member.members.isStandby(node) ? NodeAlarms.NONE : NodeAlarms.fromPing(ping));
     member.standbyLag.read(node, ping);
     member.usage.read(ping);
+    member.maintenance.queueBalancer.read(node, ping);
     member.diskSpace.read(node, ping);
     member.raft.onPing(node, PeerLink.PING_MS);
     member.fitness.onPing(node, ping);

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.client.ShardClient;
+import io.quorate.raftqueue.cluster.balance.QueueBalancer;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.membership.LeaderBalancer;
@@ -32,6 +33,7 @@ final class MaintenanceTasks {
   private final ClusterMember member;
   private final MemoryAlarm memoryAlarm;
   private final LeaderBalancer balancer;
+  final QueueBalancer queueBalancer;
 
   /**
    * @param member has all its other parts
@@ -43,6 +45,15 @@ final class MaintenanceTasks {
             () -> member.replicas.residentBytes() + member.streams.listBytes(),
             LimitSettings.memoryAlarmBytes(member.config.settings()));
     this.balancer = new LeaderBalancer(member.config, member.status(), member.fitness::report);
+    this.queueBalancer =
+        new QueueBalancer(
+            member.config,
+            member.status(),
+            member.leaders,
+            member.catalog,
+            member.catalogReplica,
+            member.replicas,
+            member.membership::isAtRest);
   }
 
   void start(ScheduledExecutorService background) {
@@ -54,6 +65,8 @@ final class MaintenanceTasks {
         "check for due snapshots",
         () -> member.replicas.forEach(ShardReplica::wake));
     PeriodicTask.schedule(background, TICK_MS, "membership", member.membership::run);
+    queueBalancer.start();
+    PeriodicTask.schedule(background, TICK_MS, "queue balancing", queueBalancer::tick);
     PeriodicTask.schedule(
         background, SCRUB_MS, "page verification", () -> member.replicas.scrub(SCRUB_MS));
     PacedTask.schedule(

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.shard;
 
 import com.google.protobuf.CodedInputStream;
+import io.quorate.link.v1.ShardCost;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
@@ -263,6 +264,16 @@ public final class ShardReplica implements ReplicatedState {
 
   public void routeClosed(FrontendRoute route) {
     whileLeading(leader -> leader.routeClosed(route));
+  }
+
+  /** See {@code ShardLeader.reportCost}. Null unless this replica leads. */
+  public CompletableFuture<@Nullable ShardCost> reportCost() {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          LeadingReplica leader = leadership.leader();
+          return leader == null ? null : leader.leader().reportCost();
+        },
+        loop::execute);
   }
 
   /** Stops deliveries until {@link #resumeDelivery} or the next leadership. */

@@ -231,6 +231,7 @@ final class TestCluster implements AutoCloseable {
     ClusterConfig config =
         new ClusterConfig("test", id, known, "127.0.0.1", directory(id), SettingValues.DEFAULTS)
             .with(ClusterSettings.SHARDS, 2)
+            .with(ClusterSettings.BALANCE_INTERVAL, Duration.ZERO)
             .with(ClusterSettings.KEY, keyFile)
             .with(ClusterSettings.JOIN, asked.getOrDefault(id, ""))
             .with(

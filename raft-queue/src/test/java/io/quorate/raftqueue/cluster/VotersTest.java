@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster;
 import static io.quorate.raftqueue.cluster.MembershipTest.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.CatalogChange.PutMembership;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.State;
 import io.quorate.raftqueue.api.QueueRef;

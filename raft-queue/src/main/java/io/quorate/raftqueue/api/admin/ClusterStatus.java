@@ -34,6 +34,11 @@ public interface ClusterStatus {
     return null;
   }
 
+  /** A sentence on the balance of the queues; empty while the nodes carry about the same. */
+  default String balance() {
+    return "";
+  }
+
   /** Whether an alarm of a node blocks the publishers of the cluster. */
   default boolean isBlockingPublishers(Node node) {
     return !node.alarms().isEmpty();

@@ -137,7 +137,8 @@ final class Leveler {
       Choice choice = giver.moves < QueuePlanner.MAX_MOVES ? choose(giver, to, gap) : null;
       if (choice != null) {
         // A bin that is only cold because another one is hot is not the cause.
-        String reason = describe(giver.measured > mean * (1 + BEGIN) || !isCold(receiver) ? giver : receiver);
+        String reason =
+            describe(giver.measured > mean * (1 + BEGIN) || !isCold(receiver) ? giver : receiver);
         choice.from.movable.remove(choice.queueId);
         add(giver, choice.from, -choice.load);
         add(receiver, to, choice.load);
@@ -161,7 +162,8 @@ final class Leveler {
     Choice largest = null;
     Choice smallest = null;
     List<Slot> slots = new ArrayList<>(giver.slots);
-    slots.sort(Comparator.comparingDouble(slot -> -slot.load)); // of equal queues the first is taken
+    slots.sort(
+        Comparator.comparingDouble(slot -> -slot.load)); // of equal queues the first is taken
     for (Slot from : slots) {
       for (Map.Entry<Long, Double> queue : from.movable.entrySet()) {
         double load = queue.getValue();

@@ -78,7 +78,8 @@ final class QueuePlanner {
     Plan plan =
         plan(
             latest.values().stream()
-                .collect(Collectors.groupingBy(ShardLoad::node, TreeMap::new, Collectors.toList())));
+                .collect(
+                    Collectors.groupingBy(ShardLoad::node, TreeMap::new, Collectors.toList())));
     if (plan.moves().isEmpty()) {
       intervals.remove(0);
     } else {
@@ -168,7 +169,8 @@ final class QueuePlanner {
     for (ShardLoad shard : shards) {
       Map<Long, Double> most = new HashMap<>();
       intervals.forEach(
-          interval -> of(interval, shard).movable().forEach((id, cost) -> most.merge(id, cost, Math::max)));
+          interval ->
+              of(interval, shard).movable().forEach((id, cost) -> most.merge(id, cost, Math::max)));
       Map<Long, Double> idle = new TreeMap<>();
       most.forEach(
           (id, cost) -> {

@@ -7,7 +7,8 @@ import java.util.Map;
  * What a shard has carried in one interval.
  *
  * @param node its preferred leader
- * @param cost in messages that were published or delivered per second; a large one counts as several
+ * @param cost in messages that were published or delivered per second; a large one counts as
+ *     several
  * @param queues how many it has
  * @param movable the cost of some queues that can move, by id: the busiest, and idle ones with 0
  */

@@ -76,6 +76,15 @@ public final class ClusterSettings {
           "How long a node may be unreachable before other nodes take over its replicas. "
               + "This happens only if the cluster has more nodes than each shard has replicas.");
 
+  public static final Setting<Duration> BALANCE_INTERVAL =
+      GROUP.declare(
+          "cluster.balance-interval",
+          ValueTypes.duration(Duration.ZERO, Duration.ofDays(1)),
+          "30s",
+          "How often the cluster measures the load of its nodes. If it is uneven three times in a"
+              + " row, queues move to other shards. With 0s, no queue moves by itself. Use the same"
+              + " value on every node.");
+
   public static final Setting<String> RESTORE =
       GROUP.declare(
           "cluster.restore",

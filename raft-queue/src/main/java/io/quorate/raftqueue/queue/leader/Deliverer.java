@@ -172,6 +172,7 @@ final class Deliverer {
         queue.watermark.isRedelivered(message.position(), message.deliveryCount());
     boolean isAutoAck = get == null ? consumer.autoAck() : get.autoAck();
     queue.statistics().onDelivered(MessageEvent.ofDelivery(get != null, isAutoAck), redelivered);
+    queue.charge(CostMeter.MESSAGE);
     Delivery delivery =
         Delivery.newBuilder()
             .setPosition(message.position())

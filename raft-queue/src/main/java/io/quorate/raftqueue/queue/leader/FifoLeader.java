@@ -341,6 +341,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   @Override
   public void onEnqueued(QueueState state, long position) {
     statistics.onPublished();
+    charge(CostMeter.MESSAGE + state.messages().payload(position));
     rules.onEnqueued(state.messages(), position);
     ready.addPriority(state.messages().value(Column.PRIORITY, position), position);
     touch();

@@ -45,6 +45,7 @@ final class QueueLeaders {
   private final Map<Long, OutboxLeader> outboxes = new HashMap<>();
   final Peeks peeks;
   final MovingQueues moving = new MovingQueues();
+  final CostMeter costs;
   final DeadLetters.Budget letterBudget = new DeadLetters.Budget();
 
   /** Queues that may have something to deliver. */
@@ -85,6 +86,7 @@ final class QueueLeaders {
   QueueLeaders(LeaderContext context) {
     this.context = context;
     this.peeks = new Peeks(context);
+    this.costs = new CostMeter(context);
     this.beganNanos = context.nanoTime();
     context.state().outboxes().forEach(outbox -> outbox(outbox.id()));
   }

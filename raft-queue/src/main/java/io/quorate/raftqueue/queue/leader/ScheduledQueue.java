@@ -18,6 +18,8 @@ abstract class ScheduledQueue implements QueueListener {
   /** Whether it is listed in {@link QueueLeaders#touch}. */
   boolean touched;
 
+  private CostMeter.@Nullable Account account;
+
   private boolean isUsed;
 
   ScheduledQueue(long id, LeaderContext context, QueueLeaders leaders) {
@@ -53,6 +55,11 @@ abstract class ScheduledQueue implements QueueListener {
   }
 
   /** Also if the queue has rested meanwhile: it is not this leader's any more. */
+  /** Counts work for this queue, in the units of {@link CostMeter}. */
+  final void charge(long cost) {
+    account = leaders.costs.add(id, account, cost);
+  }
+
   final boolean isDeleted() {
     return !leaders.isCurrent(this);
   }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.Credit;
+import io.quorate.link.v1.ShardCost;
 import io.quorate.link.v1.ToShard;
 import io.quorate.link.v1.Work;
 import io.quorate.log.v1.Hold;
@@ -236,6 +237,11 @@ public final class ShardLeader implements ApplyListener {
   /** Since when the oldest of them has waited at this leader. */
   public long oldestOutboxNanos() {
     return queues.oldestOutboxNanos();
+  }
+
+  /** What the queues have cost since the last call; null at the first. */
+  public @Nullable ShardCost reportCost() {
+    return queues.costs.report();
   }
 
   // ---- bursts of the event loop

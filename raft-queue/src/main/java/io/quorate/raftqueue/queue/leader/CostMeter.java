@@ -1,0 +1,126 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.link.v1.ShardCost;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.queue.QueueState;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the queues of a leader have cost since its last report. It begins with the first request for
+ * one, and knows only the queues that were used since.
+ */
+final class CostMeter {
+
+  /** To publish or deliver a message costs as much as this many bytes of its body. */
+  static final int MESSAGE = 4 << 10;
+
+  /** Records of streams are handled in blocks. */
+  static final int RECORD = MESSAGE / 16;
+
+  /** Of the busiest queues in a report, and of the idle ones. */
+  static final int REPORTED = 64;
+
+  /** Further queues count for the shard only. The busiest come early in each interval. */
+  private static final int MAX_ACCOUNTS = 32 << 10;
+
+  /** The cost of one queue in one interval. The queue keeps it, to save a look-up. */
+  static final class Account {
+    private final long queueId;
+    private final int interval;
+    private long cost;
+
+    private Account(long queueId, int interval) {
+      this.queueId = queueId;
+      this.interval = interval;
+    }
+  }
+
+  private final LeaderContext context;
+  private Map<Long, Account> accounts = new HashMap<>();
+
+  /** 0 until the first report. */
+  private int interval;
+
+  private long beginNanos;
+  private long total;
+
+  /** Each report looks for idle queues among the next ones. */
+  private long lastSampledId;
+
+  CostMeter(LeaderContext context) {
+    this.context = context;
+  }
+
+  /**
+   * @param known what the last call for this queue has returned
+   */
+  @Nullable Account add(long queueId, @Nullable Account known, long cost) {
+    if (interval == 0) {
+      return null;
+    }
+    total += cost;
+    Account account = known;
+    if (account == null || account.interval != interval) {
+      if (accounts.size() >= MAX_ACCOUNTS) {
+        return null;
+      }
+      account = accounts.computeIfAbsent(queueId, id -> new Account(id, interval));
+    }
+    account.cost += cost;
+    return account;
+  }
+
+  /** Ends the interval and begins the next. Returns null the first time. */
+  @Nullable ShardCost report() {
+    long now = context.nanoTime();
+    double perSecond = TimeUnit.SECONDS.toNanos(1) / (double) Math.max(1, now - beginNanos);
+    ShardCost report = interval == 0 ? null : describe(perSecond / MESSAGE);
+    accounts = new HashMap<>();
+    interval++;
+    beginNanos = now;
+    total = 0;
+    return report;
+  }
+
+  private ShardCost describe(double factor) {
+    ShardCost.Builder report =
+        ShardCost.newBuilder().setShard(context.shard()).setCost(total * factor);
+    PriorityQueue<Account> busiest = new PriorityQueue<>(Comparator.comparingLong(one -> one.cost));
+    for (Account account : accounts.values()) {
+      if (busiest.size() < REPORTED || account.cost > busiest.element().cost) {
+        busiest.add(account);
+        if (busiest.size() > REPORTED) {
+          busiest.remove();
+        }
+      }
+    }
+    busiest.forEach(account -> addQueue(report, account.queueId, account.cost * factor));
+    List<QueueDefinition> sample =
+        context.definitions().queuesOf(context.shard(), lastSampledId, REPORTED);
+    lastSampledId = sample.size() < REPORTED ? 0 : sample.get(REPORTED - 1).ref().id();
+    if (accounts.size() < MAX_ACCOUNTS) { // else a queue without an account may be busy
+      sample.stream()
+          .map(queue -> queue.ref().id())
+          .filter(id -> !accounts.containsKey(id))
+          .forEach(id -> addQueue(report, id, 0));
+    }
+    return report.build();
+  }
+
+  private void addQueue(ShardCost.Builder report, long id, double cost) {
+    QueueState state = context.state().queue(id);
+    if (!context.state().quarantines().has(id)) {
+      report
+          .addQueuesBuilder()
+          .setId(id)
+          .setCost(cost)
+          .setBytes(state == null ? 0 : state.messages().bytes());
+    }
+  }
+}
