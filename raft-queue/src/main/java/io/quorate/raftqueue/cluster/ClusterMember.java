@@ -470,13 +470,9 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   private boolean isReady(IntPredicate isSettled) {
-    Membership current = members.current();
-    // No queue is placed in a shard that is being added, so clients need not wait for it.
-    boolean isGrowing = !current.founding().containsAll(current.shards().keySet());
     return start.isAnnounced()
         && catalog.membership().version() > 0
-        && current.groups().keySet().stream()
-            .filter(group -> !(isGrowing && current.founding().contains(group)))
+        && members.groupsInUse().keySet().stream()
             .allMatch(
                 group ->
                     isSettled.test(group)

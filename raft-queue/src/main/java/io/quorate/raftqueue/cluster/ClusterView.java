@@ -152,7 +152,7 @@ final class ClusterView implements ClusterStatus {
   @Override
   public List<Group> groups() {
     List<Group> groups = new ArrayList<>();
-    member.members.current().groups().forEach((id, nodes) -> groups.add(group(id, nodes)));
+    member.members.groupsInUse().forEach((id, nodes) -> groups.add(group(id, nodes)));
     return groups;
   }
 

@@ -146,4 +146,24 @@ class VotersTest {
       MembershipTest.awaitRest(cluster, 1);
     }
   }
+
+  @Test
+  void aShardThatIsBeingAddedIsNoFault() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).steady()) {
+      cluster.startAll();
+      TestCluster.await(
+          LIMIT, () -> cluster.member(cluster.leader(1, RaftGroup.CATALOG)).membership.isAtRest());
+      int leader = cluster.leader(1, RaftGroup.CATALOG);
+      int down = leader % 3 + 1;
+      cluster.stop(down);
+      Membership added = membership(cluster, leader).withNew(2, List.of(down));
+      cluster.broker(leader).changeCatalog(new PutMembership(added)).get(60, TimeUnit.SECONDS);
+
+      cluster.awaitReady();
+      assertThat(cluster.member(leader).status().groups()).noneMatch(group -> group.id() == 2);
+
+      cluster.start(down);
+      TestCluster.await(LIMIT, () -> cluster.member(leader).status().groups().size() == 4);
+    }
+  }
 }

@@ -86,6 +86,21 @@ public final class Members {
         ClusterId.random());
   }
 
+  /**
+   * As {@link Membership#groups}, without the shards that are being added to a cluster. No queue is
+   * placed there yet, so it is no fault that they have no leader.
+   */
+  public Map<Integer, List<Integer>> groupsInUse() {
+    Membership current = current();
+    Map<Integer, List<Integer>> groups = current.groups();
+    if (!current.founding().containsAll(current.shards().keySet())) {
+      current.founding().stream()
+          .filter(shard -> catalog.countQueues(id -> id == shard) == 0)
+          .forEach(groups::remove);
+    }
+    return groups;
+  }
+
   public boolean isStandby(int node) {
     Membership.Node known = current().nodes().get(node);
     return known != null && known.state() == Membership.State.STANDBY;
