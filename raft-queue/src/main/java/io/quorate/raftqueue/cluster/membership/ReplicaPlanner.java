@@ -258,6 +258,10 @@ public record ReplicaPlanner(
       }
       replicas.add(added);
     }
+    // A node that has just joined may not be reachable yet. Its shard must not go to another.
+    if (usable.stream().anyMatch(node -> difference(load.leaders, replicas.get(0), node) > 0)) {
+      return null;
+    }
     return current.withNew(
         current.shards().isEmpty() ? 0 : current.shards().lastKey() + 1, replicas);
   }

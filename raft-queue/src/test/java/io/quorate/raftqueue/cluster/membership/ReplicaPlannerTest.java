@@ -193,6 +193,14 @@ class ReplicaPlannerTest {
   }
 
   @Test
+  void theShardOfAJoiningNodeWaitsUntilThatIsReachable() {
+    Membership cluster = settle(cluster(3, 3).with(node(4, State.ACTIVE)), 0, Set.of(4), Set.of());
+    assertThat(cluster.shards()).hasSize(3);
+
+    assertThat(settle(cluster, 0, Set.of(), Set.of()).shards().get(3)).startsWith(4);
+  }
+
+  @Test
   void aSmallNodeLeadsOneShard() {
     long mib = 1L << 20;
     assertThat(ClusterSettings.shardsFor(2, 65_536 * mib)).isEqualTo(1);
