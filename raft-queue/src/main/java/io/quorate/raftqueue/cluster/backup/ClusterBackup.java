@@ -75,7 +75,6 @@ public final class ClusterBackup implements Backup {
   private final CRC32C checksum = new CRC32C();
 
   private int repetitions;
-  private boolean areSnapshotsTaken;
   private volatile boolean closed;
 
   public ClusterBackup(
@@ -116,10 +115,10 @@ public final class ClusterBackup implements Backup {
     Integer group = groupsToSave.poll();
     if (group != null) {
       handovers.beforeSnapshot(group);
-      return save(group, candidates(group)).thenApply(saved -> PROGRESS);
-    }
-    if (!areSnapshotsTaken) {
-      return refreshCatalog.get().thenCompose(current -> repeatDisturbed());
+      CompletableFuture<Void> saved = save(group, candidates(group));
+      return group == RaftGroup.CATALOG
+          ? saved.thenCompose(last -> refreshCatalog.get()).thenCompose(now -> repeatDisturbed())
+          : saved.thenApply(one -> PROGRESS);
     }
     return source < sources.size()
         ? read(sources.get(source))
@@ -133,7 +132,6 @@ public final class ClusterBackup implements Backup {
   private synchronized CompletableFuture<Part> repeatDisturbed() {
     List<Integer> disturbed = handovers.disturbed(catalog.membership().shards().keySet());
     if (disturbed.isEmpty()) {
-      areSnapshotsTaken = true;
       return CompletableFuture.completedFuture(PROGRESS);
     }
     if (++repetitions > MAX_REPETITIONS) {
