@@ -134,7 +134,15 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
         socket.onReceived(input.readableBytes());
         ByteBuffer octets = input.nioBuffer();
         if (header.hasRemaining()) {
+          int before = header.position();
           readHeader(ctx, octets.duplicate(), socket);
+          // AMQP 0-9-1 would refuse these at once, so it gets them when all eight have come.
+          if (protocol instanceof Amqp091Protocol other && mayBeStompOrStream(header.get(0))) {
+            if (header.hasRemaining()) {
+              return;
+            }
+            other.onInput(header.duplicate().flip().limit(before));
+          }
         }
         ClientProtocol spoken = protocol;
         if (spoken != null) {
@@ -144,6 +152,10 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
     } finally {
       ReferenceCountUtil.release(message);
     }
+  }
+
+  private static boolean mayBeStompOrStream(byte first) {
+    return first == 'C' || first == 'S' || first == 0;
   }
 
   /** Looks for the other protocols; everything else is up to AMQP 0-9-1. */
