@@ -91,8 +91,22 @@ final class Publisher {
         new Publishing.InFlight(publishing) {
           @Override
           protected void onAnswered(Outcome result) {
-            count(result, receipt != null);
-            pending.finish(result != Outcome.REJECTED);
+            // UNROUTED here means that its queue was deleted meanwhile.
+            count(result == Outcome.ACCEPTED ? result : Outcome.REJECTED, receipt != null);
+            String quota =
+                result == Outcome.REJECTED && receipt == null
+                    ? publishing.quotaRefusal(routed)
+                    : null;
+            if (quota != null) {
+              connection.onFailure(StompException.named("PRECONDITION_FAILED", quota));
+            }
+            pending.finish(result == Outcome.ACCEPTED);
+          }
+
+          @Override
+          protected void onUnroutable() {
+            count(Outcome.UNROUTED, receipt != null);
+            pending.finish(true);
           }
         });
   }

@@ -57,6 +57,9 @@ public final class StompConnection implements ClientEndpoint.Protocol {
   private @Nullable Parts parts;
   private boolean hasLoggedError;
 
+  /** The frame that is being handled. */
+  private @Nullable Frame current;
+
   public StompConnection(
       FrontendContext context, ClientSocket socket, Peer peer, boolean isWebSocket) {
     this.socket = socket;
@@ -136,7 +139,9 @@ public final class StompConnection implements ClientEndpoint.Protocol {
   public void resumeInput() {
     while (endpoint.isReceiving() && !endpoint.isWaiting()) {
       try {
+        current = null;
         Frame frame = reader.next();
+        current = frame;
         if (frame == null) {
           return;
         }
@@ -264,11 +269,15 @@ public final class StompConnection implements ClientEndpoint.Protocol {
 
   private void onError(StompException error) {
     String reason = error.title + ": " + String.valueOf(error.getMessage()).strip();
-    if (error.isFatal) {
+    Frame cause = error.isFatal ? null : current;
+    String receipt = cause == null ? null : cause.header(RECEIPT);
+    Map<String, String> further = receipt == null ? Map.of() : Map.of("receipt-id", receipt);
+    // A COMMIT that is on its way would commit the transaction without this frame.
+    if (error.isFatal || (cause != null && parts != null && parts.transactions().has(cause))) {
       endpoint.close(
           reason,
           () -> {
-            writeError(error, Map.of());
+            writeError(error, further);
             return false;
           });
       return;
@@ -277,7 +286,7 @@ public final class StompConnection implements ClientEndpoint.Protocol {
       hasLoggedError = true;
       log.warn("connection {}: {}", this, reason);
     }
-    writeError(error, Map.of());
+    writeError(error, further);
   }
 
   @Override

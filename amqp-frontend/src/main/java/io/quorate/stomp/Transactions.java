@@ -49,6 +49,11 @@ final class Transactions {
     connection.finish(frame);
   }
 
+  /** Whether a frame is a part of an open transaction. */
+  boolean has(Frame frame) {
+    return !frame.command().equals("BEGIN") && open.containsKey(frame.header(HEADER));
+  }
+
   /** The transaction that a frame names. */
   Transaction of(Frame frame) {
     return find(frame).held();

@@ -110,6 +110,7 @@ class StompTest {
           new RawStompClient(new InetSocketAddress("127.0.0.1", broker.port()))) {
         for (int at = 0; at < all.size(); at += piece) {
           client.socket.getOutputStream().write(all.toByteArray(), at, piece);
+          Thread.sleep(at < Long.BYTES ? 20 : 0); // the octets that tell the protocol come alone
         }
         assertThat(client.receive()).startsWith("CONNECTED");
         assertThat(client.receive()).isEqualTo("RECEIPT|receipt-id:r");
@@ -315,6 +316,21 @@ class StompTest {
       await(() -> channel.messageCount(queue) == left);
     }
     assertThat(channel.messageCount(queue)).isEqualTo(left);
+  }
+
+  @Test
+  void a_transaction_does_not_commit_without_its_wrong_frame() throws Exception {
+    try (RawStompClient client = connect("")) {
+      client.call(send);
+      client.call("BEGIN|transaction:t");
+      client.send(
+          send
+              + "|transaction:t||<NUL>"
+              + send
+              + "|message-id:1|transaction:t|receipt:bad||<NUL>COMMIT|transaction:t||");
+      assertFails(client, "receipt-id:bad");
+    }
+    assertThat(channel.messageCount(queue)).isEqualTo(1);
   }
 
   // ---- limits
