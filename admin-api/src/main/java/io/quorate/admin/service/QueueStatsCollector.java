@@ -18,6 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,7 +137,7 @@ public final class QueueStatsCollector {
             executor);
   }
 
-  /** One request for all of them, or one for each if the leader runs an earlier release. */
+  /** One request for all of them, then one for each that the reply leaves out. */
   private CompletableFuture<List<Optional<Figures>>> query(
       int shard, @Nullable Integer leader, List<QueueDefinition> queues, long endNanos) {
     long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
@@ -149,18 +150,18 @@ public final class QueueStatsCollector {
         .orTimeout(leftMs, TimeUnit.MILLISECONDS)
         .handle(
             (found, error) -> {
-              if (found != null && found.isEmpty()) {
-                return queryEach(leader, queues, endNanos);
-              }
+              List<QueueDefinition> missing = new ArrayList<>();
               List<Optional<Figures>> figures = new ArrayList<>(queues.size());
               for (QueueDefinition queue : queues) {
                 QueueStats stats = found == null ? null : found.get(queue.ref().id());
-                figures.add(
-                    found != null && stats == null
-                        ? Optional.empty()
-                        : figures(queue, leader, stats, error));
+                if (found != null && stats == null) {
+                  missing.add(queue);
+                } else {
+                  figures.add(figures(queue, leader, stats, error));
+                }
               }
-              return CompletableFuture.completedFuture(figures);
+              return queryEach(leader, missing, endNanos)
+                  .thenApply(others -> Stream.concat(figures.stream(), others.stream()).toList());
             })
         .thenCompose(figures -> figures);
   }

@@ -95,7 +95,7 @@ record QuorateSide(Broker broker) implements Side {
     return topology;
   }
 
-  /** By id, without the queues that were deleted meanwhile. */
+  /** By id, without the queues that were deleted meanwhile or are between two shards. */
   Map<Long, QueueStats> stats(List<QueueDefinition> queues, int seconds) throws IOException {
     Map<Integer, List<Long>> byShard =
         queues.stream()
@@ -119,6 +119,9 @@ record QuorateSide(Broker broker) implements Side {
     QueueDefinition queue = broker.catalog().queue(vhost, name);
     QueueStats stats =
         queue == null ? null : stats(List.of(queue), REPLY_SECONDS).get(queue.ref().id());
+    if (queue != null && stats == null && broker.catalog().queue(queue.ref().id()) != null) {
+      throw new IOException("queue '%s' is being moved or deleted".formatted(name));
+    }
     return stats == null ? Counts.NONE : new Counts(stats.messages(), stats.consumers());
   }
 

@@ -78,8 +78,8 @@ class MovedBackupTest {
 
   /** By the reference from before the move. */
   private static void assertHasAll(Broker broker, QueueRef queue) throws Exception {
-    assertThat(broker.stats(queue.shard(), List.of(queue.id())).get(30, TimeUnit.SECONDS))
-        .hasEntrySatisfying(queue.id(), stats -> assertThat(stats.ready()).isEqualTo(MESSAGES));
+    assertThat(broker.stats(queue).get(30, TimeUnit.SECONDS).ready()).isEqualTo(MESSAGES);
+    TestCluster.await(() -> !broker.stats(queue.shard(), List.of(queue.id())).join().isEmpty());
     ClusterMemberTest.Collector collector = new ClusterMemberTest.Collector();
     broker
         .consume(queue, new ConsumerOptions(false, false, 0, MESSAGES), collector)

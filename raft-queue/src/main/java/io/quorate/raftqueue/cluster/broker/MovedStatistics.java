@@ -3,14 +3,17 @@ package io.quorate.raftqueue.cluster.broker;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
-import io.quorate.raftqueue.api.RefusedException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /** A shard leaves queues that have moved out of its statistics. A request for one follows it. */
 final class MovedStatistics {
+
+  /** A queue between two shards may not answer for long, and the others must not wait for it. */
+  private static final long TIMEOUT_MS = 500;
 
   private MovedStatistics() {}
 
@@ -28,14 +31,9 @@ final class MovedStatistics {
                         broker
                             .stats(new QueueRef(id, shard))
                             .thenAccept(stats -> all.put(id, stats))
-                            .exceptionallyCompose(MovedStatistics::unlessDeleted))
+                            .orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                            .exceptionally(deletedOrLate -> null))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> all);
-  }
-
-  private static CompletableFuture<Void> unlessDeleted(Throwable failure) {
-    return RefusedException.is(failure, RefusedException.Reason.NOT_FOUND)
-        ? CompletableFuture.completedFuture(null)
-        : CompletableFuture.failedFuture(failure);
+        .thenApply(done -> Map.copyOf(all));
   }
 }
