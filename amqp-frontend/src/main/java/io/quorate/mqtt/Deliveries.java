@@ -261,7 +261,7 @@ final class Deliveries {
             .broker()
             .catalog()
             .route(queue.vhost(), Addresses.TOPIC_EXCHANGE, key, Map::of);
-    return routed != null && !routed.contains(queue.ref());
+    return routed != null && !queue.ref().isAmong(routed);
   }
 
   /** False if the client does not accept a packet of this size: it does not get the message. */

@@ -27,6 +27,7 @@ import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +148,10 @@ final class QueueRepair {
   private final class Part {
     final Map<Long, Integer> deliveryCounts = new LinkedHashMap<>();
     final List<Commit.Publish> copies = new ArrayList<>();
+
+    /** One definition for each target, also for one that moves meanwhile. */
+    final Map<Long, QueueDefinition> targetsById = new HashMap<>();
+
     final Map<QueueDefinition, Long> counts = new LinkedHashMap<>();
     final Map<Long, Skipped> left = new TreeMap<>();
     long end = next;
@@ -207,7 +212,8 @@ final class QueueRepair {
         copy.setExchange(origin.exchange()).setRoutingKey(origin.routingKey());
       }
       try {
-        QueueDefinition target = target(name);
+        QueueDefinition found = target(name);
+        QueueDefinition target = targetsById.computeIfAbsent(found.ref().id(), id -> found);
         counts.merge(target, 1L, Long::sum);
         copies.add(
             new Commit.Publish(
@@ -286,7 +292,7 @@ final class QueueRepair {
     QueueSettings limits = broker.catalog().settings(target);
     List<Message> added =
         part.copies.stream()
-            .filter(copy -> copy.queues().contains(target.ref()))
+            .filter(copy -> target.ref().isAmong(copy.queues()))
             .map(Commit.Publish::message)
             .toList();
     long bytes = added.stream().mapToLong(MessageSize::payload).sum();

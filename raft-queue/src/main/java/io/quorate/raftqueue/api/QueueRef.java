@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.api;
 
+import java.util.List;
+
 /**
  * Identifies a queue and its shard. A queue can move: the broker then follows an earlier reference,
  * and only the ids of two references tell whether they mean the same queue.
@@ -17,6 +19,11 @@ public record QueueRef(long id, int shard) {
   /** The inverse of {@link #localShard}. */
   public static int nodeOfLocalShard(int shard) {
     return -1 - shard;
+  }
+
+  /** Whether one of the references means this queue, in whatever shard. */
+  public boolean isAmong(List<QueueRef> queues) {
+    return queues.stream().anyMatch(other -> other.id == id);
   }
 
   public boolean replicated() {
