@@ -6,7 +6,10 @@ import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.StatsRequest;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,15 +29,27 @@ final class RequestHandler {
     this.queues = queues;
   }
 
-  /** Runs the requests of a frontend in order, up to the first that has to wait. */
+  /**
+   * Runs the requests of a frontend in order, up to the first that has to wait. Those for a queue
+   * that a move has halted keep their order, and let the others pass.
+   */
   void run(FrontendSession frontend) {
-    Request request;
-    while ((request = frontend.requests.peek()) != null) {
-      if (request.getAfterSequence() > frontend.appliedSequence()
-          || !runOrRefuse(frontend, request)) {
+    if (frontend.requests.isEmpty()) {
+      return;
+    }
+    Set<Long> passed = new HashSet<>();
+    for (Iterator<Request> all = frontend.requests.iterator(); all.hasNext(); ) {
+      Request request = all.next();
+      if (request.getAfterSequence() > frontend.appliedSequence()) {
         return;
       }
-      frontend.requests.remove();
+      if (!passed.contains(request.getQueueId()) && runOrRefuse(frontend, request)) {
+        all.remove();
+      } else if (queues.moving.isHalted(request.getQueueId())) {
+        passed.add(request.getQueueId());
+      } else {
+        return;
+      }
     }
   }
 
