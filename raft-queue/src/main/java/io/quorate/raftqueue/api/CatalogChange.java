@@ -180,6 +180,9 @@ public sealed interface CatalogChange {
   /** Of the source's leader, before it seals the queue. Without effect if the move has ended. */
   record CommitMove(long id, long number) implements Move {}
 
+  /** Of a source that will never seal for this move: it copies again, under another number. */
+  record RestartMove(long id, long number) implements Move {}
+
   /** Of a source that has sealed the queue, for a catalog that has lost the end of its log. */
   record ResumeMove(long id, long number, int shard) implements Move {}
 

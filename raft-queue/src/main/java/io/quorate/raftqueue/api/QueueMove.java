@@ -35,6 +35,12 @@ public record QueueMove(
     if (TransitQueue.source(queue.arguments()) != null) {
       return "it is the transit queue of a bridge, and stays beside its source";
     }
+    return bridgeObstacle(queue, transitQueues);
+  }
+
+  /** The one obstacle that can arise later, so the catalog's apply looks for it too. */
+  public static @Nullable String bridgeObstacle(
+      QueueDefinition queue, List<QueueDefinition> transitQueues) {
     for (QueueDefinition transit : transitQueues) {
       if (transit.vhost().equals(queue.vhost())
           && queue.name().equals(TransitQueue.source(transit.arguments()))) {

@@ -203,7 +203,7 @@ public final class CatalogCodec {
       case PUT_PARAMETER ->
           new CatalogChange.PutParameter(Parameters.decode(operation.getPutParameter()));
       case DELETE_PARAMETER -> Parameters.decodeDeletion(operation.getDeleteParameter());
-      case MOVE_QUEUE, CANCEL_MOVE, COMMIT_MOVE, RESUME_MOVE, FINISH_MOVE ->
+      case MOVE_QUEUE, CANCEL_MOVE, COMMIT_MOVE, RESTART_MOVE, RESUME_MOVE, FINISH_MOVE ->
           MoveTable.decode(operation);
       case PUT_MEMBERSHIP ->
           new PutMembership(DefinitionCodec.decode(operation.getPutMembership()));

@@ -204,7 +204,15 @@ final class CatalogState {
         && !RoutingTable.isReplyQueue(command.name())) {
       return Refusals.tooManyQueues(vhost.name(), command.name(), limit);
     }
+    QueueDefinition source = QueueCommands.transitSource(vhost, command, membership.level());
+    CommandResult tooLate = source == null ? null : moves.pin(source);
+    if (tooLate != null) {
+      return tooLate;
+    }
     QueueDefinition definition = QueueCommands.definition(command, ++lastQueueId);
+    if (source != null) { // it may have moved since the declaration was placed
+      definition = definition.withShard(source.ref().shard());
+    }
     addQueue(vhost, definition);
     changes.note(null, definition);
     changes.add();

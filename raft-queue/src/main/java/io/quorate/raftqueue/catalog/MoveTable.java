@@ -7,12 +7,14 @@ import io.quorate.raftqueue.api.CatalogChange.CancelMove;
 import io.quorate.raftqueue.api.CatalogChange.CommitMove;
 import io.quorate.raftqueue.api.CatalogChange.FinishMove;
 import io.quorate.raftqueue.api.CatalogChange.MoveQueue;
+import io.quorate.raftqueue.api.CatalogChange.RestartMove;
 import io.quorate.raftqueue.api.CatalogChange.ResumeMove;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.QueuePlace;
 import io.quorate.raftqueue.api.QueuePlaces;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,13 +23,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The moves of queues.
  *
  * <pre>
  *   none --MoveQueue--> copying --CommitMove--> committed --FinishMove--> none, in the target
- *                          '--CancelMove--> none
+ *                          '--CancelMove--> none   '--RestartMove--> copying
  * </pre>
  *
  * The deletion of the queue ends a move in any state.
@@ -61,7 +64,10 @@ final class MoveTable {
     QueueDefinition queue = destination.definition();
     QueueMove known = underWay.get(change.id());
     if (change instanceof MoveQueue start) {
-      return start(start, queue, index, state.membership());
+      String obstacle = QueueMove.bridgeObstacle(queue, state.queues().transitQueues());
+      return obstacle == null
+          ? start(start, queue, index, state.membership())
+          : refuse(queue, "cannot move: " + obstacle);
     } else if (change instanceof CancelMove && known != null) {
       if (known.isCommitted()) {
         return refuse(
@@ -76,6 +82,13 @@ final class MoveTable {
           new QueueMove(
               change.id(), known.number(), known.from(), known.to(), true, known.reason()));
       mark(known.from(), known.to(), index);
+    } else if (change instanceof RestartMove restart
+        && known != null
+        && known.number() == restart.number()) {
+      long number = Math.max(index, known.number() + 1);
+      underWay.put(
+          change.id(),
+          new QueueMove(change.id(), number, known.from(), known.to(), false, known.reason()));
     } else if (change instanceof ResumeMove resume
         && resume.number() > placedBy(change.id())
         && (known == null || known.number() != resume.number() || !known.isCommitted())) {
@@ -124,6 +137,27 @@ final class MoveTable {
             start.id(), number, queue.ref().shard(), start.shard(), false, start.reason()));
     changed.add(start.id());
     return CommandResult.DONE;
+  }
+
+  /**
+   * A queue gets a transit queue, and has to stay beside it: its move is cancelled.
+   *
+   * @return the refusal if it is too late for that. A bridge tries again after this one, whereas it
+   *     would do without a transit queue after PRECONDITION_FAILED
+   */
+  @Nullable CommandResult pin(QueueDefinition source) {
+    long id = source.ref().id();
+    QueueMove move = underWay.get(id);
+    if (move != null && move.isCommitted()) {
+      return new CommandResult.Refused(
+          RefusedException.Reason.RESOURCE_LOCKED,
+          "%s is moving to shard %d; try again"
+              .formatted(Refusals.queue(source.vhost(), source.name()), move.to()));
+    }
+    if (underWay.remove(id) != null) {
+      changed.add(id);
+    }
+    return null;
   }
 
   private static CommandResult refuse(QueueDefinition queue, String text) {
@@ -224,6 +258,8 @@ final class MoveTable {
       operation.setMoveQueue(move.setToShard(start.shard()).setReason(start.reason()));
     } else if (change instanceof CommitMove commit) {
       operation.setCommitMove(move.setNumber(commit.number()));
+    } else if (change instanceof RestartMove restart) {
+      operation.setRestartMove(move.setNumber(restart.number()));
     } else if (change instanceof ResumeMove resume) {
       operation.setResumeMove(move.setNumber(resume.number()).setToShard(resume.shard()));
     } else if (change instanceof FinishMove finish) {
@@ -240,6 +276,9 @@ final class MoveTable {
     } else if (operation.hasCommitMove()) {
       StoredMove move = operation.getCommitMove();
       return new CommitMove(move.getQueueId(), move.getNumber());
+    } else if (operation.hasRestartMove()) {
+      StoredMove move = operation.getRestartMove();
+      return new RestartMove(move.getQueueId(), move.getNumber());
     } else if (operation.hasResumeMove()) {
       StoredMove move = operation.getResumeMove();
       return new ResumeMove(move.getQueueId(), move.getNumber(), move.getToShard());

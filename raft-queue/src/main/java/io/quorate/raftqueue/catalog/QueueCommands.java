@@ -5,6 +5,8 @@ import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueType;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.Objects;
@@ -35,6 +37,16 @@ final class QueueCommands {
     return difference == null
         ? new CommandResult.Accepted(new CatalogResult.Queue(current, false))
         : difference;
+  }
+
+  /** The queue beside which a new transit queue has to be; null for others, and at level 1. */
+  static @Nullable QueueDefinition transitSource(Vhost vhost, DeclareQueue command, int level) {
+    String name = TransitQueue.source(command.arguments());
+    QueueDestination source =
+        name == null || level < Release.LEVEL_2 || command.shard() < 0
+            ? null
+            : vhost.routes().queue(name);
+    return source == null || !source.definition().ref().replicated() ? null : source.definition();
   }
 
   /** The command that declares a queue as it is. */

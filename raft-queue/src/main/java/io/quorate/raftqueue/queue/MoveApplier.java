@@ -26,7 +26,9 @@ import java.util.function.LongPredicate;
  * Applies the operations that move a queue, and turns away those of sessions that come too late.
  *
  * <p>Invariant: a queue is open in one shard at most. The target opens it only after the source's
- * seal, which nothing undoes, and only if its copy has the checksum of what was sealed.
+ * seal, which nothing undoes, and only if its copy has the checksum of what was sealed. A source
+ * that loses its seal with a majority breaks this. Then both keep their messages, and the move ends
+ * only when the source has none.
  */
 final class MoveApplier {
 
@@ -96,6 +98,8 @@ final class MoveApplier {
         || queue.closed()
         || queue.stream() != null
         || seal.getMove() <= known.getArrivedBy()
+        || seal.getMove() == known.getGivenUp()
+        || (seal.getOnlyIfEmpty() && queue.messages().count() > 0)
         || state.quarantines().has(id)
         || state.holds().hasAnyOf(id)) {
       listener.onMove(id, Event.NOT_SEALED);
@@ -123,10 +127,20 @@ final class MoveApplier {
   Outcome applyPart(MovePart part) {
     long id = part.getQueueId();
     MoveRecord known = moves.of(id);
-    if (part.getMove() == known.getArrivedBy()) {
-      return Outcome.ACCEPTED; // an earlier leader of the source has come to the end
+    boolean isOpen = state.reach(id) != null;
+    if (part.getStart() == MovePart.Start.ASKS_IF_OPEN) {
+      return isOpen && part.getMove() >= known.getArrivedBy() ? Outcome.ACCEPTED : Outcome.REFUSED;
     }
-    if (state.reach(id) != null
+    if (part.getMove() == known.getArrivedBy()) {
+      // An earlier leader of the source has come to the end. Without a seal it has other messages.
+      return part.getIsSealed() ? Outcome.ACCEPTED : Outcome.REFUSED;
+    }
+    if (isOpen && part.getIsSealedEmpty() && part.getMove() > known.getArrivedBy()) {
+      moves.put(known.toBuilder().setArrivedBy(part.getMove()));
+      listener.onMove(id, Event.ARRIVED);
+      return Outcome.ACCEPTED;
+    }
+    if (isOpen
         || state.quarantines().has(id)
         || part.getMove() <= Math.max(known.getArrivedBy(), known.getLeftBy())
         || part.getMove() < known.getIncoming()
@@ -215,6 +229,10 @@ final class MoveApplier {
       }
     } else if (move <= known.getArrivedBy() || move < known.getLeftBy()) {
       return; // the leader's catalog was behind
+    } else if (settle.getKind() == SettleMove.Kind.GIVEN_UP) {
+      if (queue != null) {
+        moves.put(known.toBuilder().setGivenUp(move));
+      }
     } else if (settle.getKind() == SettleMove.Kind.LEFT && known.getIncoming() <= move) {
       if (queue != null) {
         hide(queue);

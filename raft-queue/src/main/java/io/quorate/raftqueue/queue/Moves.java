@@ -98,6 +98,7 @@ public final class Moves {
     long id = record.getQueueId();
     return Digest.move(id, record.getIsSealed() ? 1 : 0, record.getArrivedBy(), record.getLeftBy())
         + Digest.move(
-            id, 2 + record.getRecordPartsCount(), record.getIncoming(), record.getAttempt());
+            id, 2 + record.getRecordPartsCount(), record.getIncoming(), record.getAttempt())
+        + (record.getGivenUp() == 0 ? 0 : Digest.move(id, -1, record.getGivenUp(), 0));
   }
 }

@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.CatalogChange.ResumeMove;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.TransitQueue;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -70,6 +71,68 @@ class MoveTableTest {
 
     assertThat(apply(new CancelMove(1)).toString()).contains("too late to cancel");
     assertThat(catalog.moves()).containsExactly(new QueueMove(1, number, 0, 1, true, "why"));
+  }
+
+  @Test
+  void aRestartedMoveIgnoresWhatComesLateAndCanBeCancelled() {
+    found(2);
+    long first = start();
+    apply(new CommitMove(1, first));
+    apply(new CatalogChange.RestartMove(1, first));
+    QueueMove restarted = catalog.moves().get(0);
+    apply(new CommitMove(1, first));
+    apply(new CatalogChange.RestartMove(1, first));
+
+    assertThat(catalog.moves()).containsExactly(restarted);
+    assertThat(apply(new CancelMove(1))).isEqualTo(CommandResult.DONE);
+  }
+
+  private CommandResult declareTransit(int shard) {
+    return apply(
+        new CatalogChange.DeclareQueue(
+            "/", "t", true, false, false, null, shard, TransitQueue.arguments("q")));
+  }
+
+  @Test
+  void aTransitQueueCancelsTheMoveOfItsSourceAndKeepsOutOneThatWasProposedBefore() {
+    found(2);
+    start();
+    var late = catalog.propose(new MoveQueue(1, 1, ""));
+    assertThat(declareTransit(0)).isInstanceOf(CommandResult.Accepted.class);
+    assertThat(catalog.moves()).isEmpty();
+
+    assertThat(catalog.applyProposals(++index, List.of(late)).toString()).contains("a bridge");
+    assertThat(catalog.moves()).isEmpty();
+  }
+
+  @Test
+  void aTransitQueueWaitsForACommittedMoveAndFollowsItsSource() {
+    found(2);
+    long number = start();
+    apply(new CommitMove(1, number));
+    assertThat(declareTransit(0).toString()).contains("RESOURCE_LOCKED", "try again");
+
+    apply(new FinishMove(1, number, 1));
+    declareTransit(0);
+    assertThat(catalog.queue("/", "t").ref()).isEqualTo(new QueueRef(2, 1));
+  }
+
+  @Test
+  void aLogOfLevel1KeepsTheShardOfWhatLooksLikeATransitQueue() {
+    found(1);
+    declareTransit(1);
+    assertThat(catalog.queue("/", "t").ref()).isEqualTo(new QueueRef(2, 1));
+  }
+
+  @Test
+  void aReferenceFromBeforeAMoveIsAmongTheRoutes() {
+    found(2);
+    QueueRef before = catalog.queue("/", "q").ref();
+    apply(new FinishMove(1, start(), 1));
+
+    List<QueueRef> routed = catalog.route("/", "", "q", Map::of);
+    assertThat(before.isAmong(routed)).isTrue();
+    assertThat(new QueueRef(2, 1).isAmong(routed)).isFalse();
   }
 
   @Test

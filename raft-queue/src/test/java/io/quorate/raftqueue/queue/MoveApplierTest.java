@@ -9,6 +9,7 @@ import io.quorate.log.v1.MovePart;
 import io.quorate.log.v1.MovedRange;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Run;
+import io.quorate.log.v1.SealQueue;
 import io.quorate.log.v1.SettleMove;
 import io.quorate.message.v1.Message;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,34 @@ class MoveApplierTest {
     assertThat(state.queue(1).deliveryWatermark()).isEqualTo(7);
 
     settle(SettleMove.Kind.LEFT, 4); // of a leader with an old catalog
+    assertThat(state.queue(1)).isNotNull();
+  }
+
+  private void seal(long move, boolean onlyIfEmpty) {
+    apply(
+        Operation.newBuilder()
+            .setSealQueue(
+                SealQueue.newBuilder().setQueueId(1).setMove(move).setOnlyIfEmpty(onlyIfEmpty)));
+  }
+
+  @Test
+  void aMoveIsEitherGivenUpOrSealed() {
+    create();
+    settle(SettleMove.Kind.GIVEN_UP, 5);
+    seal(5, false);
+    assertThat(state.queue(1)).isNotNull();
+
+    seal(6, false);
+    settle(SettleMove.Kind.GIVEN_UP, 6);
+    assertThat(state.moves().of(1).getIsSealed()).isTrue();
+    assertThat(state.moves().of(1).getGivenUp()).isEqualTo(5);
+  }
+
+  @Test
+  void aLateMessageKeepsOutTheSealOfAQueueThatIsNotCopied() {
+    create();
+    apply(Operation.newBuilder().setEnqueue(Enqueue.newBuilder().addQueueIds(1)));
+    seal(5, true);
     assertThat(state.queue(1)).isNotNull();
   }
 

@@ -79,7 +79,8 @@ final class MoveModel {
   void apply(int shard, byte[] entry) {
     ShardState state = shards.get(shard);
     try {
-      state.apply(Batch.parseFrom(entry), new Listener(shard, state));
+      state.apply(
+          Batch.parseFrom(entry), sim.isScripted ? ApplyListener.NONE : new Listener(shard, state));
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }

@@ -287,6 +287,13 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
   }
 
   @Override
+  public long sealTimeoutMs() {
+    return sim.isImpatient && !sim.isDraining && time.oneIn(2)
+        ? time.between(0, 20)
+        : MoveContext.super.sealTimeoutMs();
+  }
+
+  @Override
   public int partBytes() {
     return sim.partBytes;
   }

@@ -55,7 +55,13 @@ final class MoveSimulation {
   final Party party;
   final SettingValues settings;
   final int partBytes;
-  final long bytesPerSecond;
+  long bytesPerSecond;
+
+  /** Its sources give up moves so early that this races with their seals. */
+  boolean isImpatient;
+
+  /** A test leads it into a state that the model forbids, and makes its own checks. */
+  boolean isScripted;
 
   /** Clients wait for up to this time between two messages. */
   final int pauseUs;
@@ -70,7 +76,7 @@ final class MoveSimulation {
   int backups;
 
   private final List<SimNode> nodes = new ArrayList<>();
-  private final Map<Integer, MoveProcess> processes = new HashMap<>();
+  final Map<Integer, MoveProcess> processes = new HashMap<>();
   private final Map<Long, QueueMove> lastMoves = new HashMap<>();
   private final List<String> trace = new ArrayList<>();
   private final Path directory;
@@ -111,6 +117,9 @@ final class MoveSimulation {
     time.pass(1_500_000);
     processes.values().forEach(clients::start);
     time.pass(300_000);
+    if (hasFaults && time.oneIn(3)) {
+      bypassNode();
+    }
     operate();
     takeSnapshots();
     backUp(new HandoverWatch(catalog), new HashMap<>(), List.of(0, 1, 2));
@@ -138,7 +147,7 @@ final class MoveSimulation {
     processes.values().forEach(one -> check(one.inFlightBytes == 0, "bytes stay in flight"));
   }
 
-  private void found() {
+  void found() {
     Membership membership = Membership.NONE.withLevel(2);
     for (int shard = 0; shard < SHARDS; shard++) {
       groups.add(new MoveGroup(this, shard));
@@ -321,6 +330,34 @@ final class MoveSimulation {
       default -> process.breakLink(shard);
     }
     time.after(time.between(1_000, 1_500_000), this::disturb);
+  }
+
+  /** Chance alone seldom lets a queue leave and return behind the back of a node. */
+  private void bypassNode() {
+    int home = catalog.queue(1).ref().shard();
+    for (MoveProcess process : processes.values()) {
+      if (process != groups.get(home).leader()
+          && process != groups.get((home + 1) % SHARDS).leader()) {
+        process.deafUs = time.now() + 2_000_000;
+        process.catalogStalledUs = process.deafUs;
+        leaveAndReturn(home, process.deafUs);
+        return;
+      }
+    }
+  }
+
+  private void leaveAndReturn(int home, long untilUs) {
+    if (isDraining || time.now() >= untilUs) {
+      return;
+    }
+    if (catalog.queue(1).ref().shard() != home) {
+      change(new CatalogChange.MoveQueue(1, home, ""));
+      return;
+    }
+    if (moveOf(1) == null) {
+      change(new CatalogChange.MoveQueue(1, (home + 1) % SHARDS, ""));
+    }
+    time.after(20_000, () -> leaveAndReturn(home, untilUs));
   }
 
   private void crash(MoveProcess process) {

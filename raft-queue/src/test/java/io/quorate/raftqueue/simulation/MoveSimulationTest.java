@@ -3,6 +3,7 @@ package io.quorate.raftqueue.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,6 +64,21 @@ class MoveSimulationTest {
     assertThat(totals[3]).isGreaterThan(SEEDS);
     assertThat(totals[4]).isGreaterThanOrEqualTo(SEEDS / 45);
     assertThat(faults.size()).isGreaterThanOrEqualTo(Math.min(30, SEEDS / 3));
+  }
+
+  @Test
+  void queuesSurviveMovesThatAreGivenUpJustAsTheyAreSealed() throws IOException {
+    long restarts = 0;
+    for (long seed = FIRST; seed < FIRST + SEEDS; seed += 3) {
+      MoveSimulation simulation = simulation(seed % 3 == 0 ? seed + 1 : seed, MoveMutation.NONE);
+      simulation.isImpatient = true;
+      simulation.run();
+      restarts +=
+          simulation.catalogLog.stream()
+              .filter(entry -> entry.get(0) instanceof CatalogChange.RestartMove)
+              .count();
+    }
+    assertThat(restarts).isGreaterThan(SEEDS / 3);
   }
 
   @ParameterizedTest

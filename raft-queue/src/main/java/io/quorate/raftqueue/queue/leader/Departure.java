@@ -7,6 +7,7 @@ import io.quorate.log.v1.MoveRecord;
 import io.quorate.log.v1.OpenQueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.SealQueue;
+import io.quorate.log.v1.SettleMove;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.MessageRanges;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * Clients wait from the seal to the finish. A new leader begins with an empty copy, unless the
  * queue is sealed: then it sends only the bodies that the seal does not record as copied.
+ *
+ * <p>If the seal does not follow the commit in time, the log of the source rules it out. Only then
+ * is it safe that the catalog begins the move again, as one that can be cancelled.
  */
 final class Departure {
 
@@ -94,10 +98,35 @@ final class Departure {
   void proceed(boolean committed) {
     boolean isNews = committed && !isCommitted;
     isCommitted |= committed;
+    if (isNews && !isSealed()) {
+      context.schedule(this::giveUp, isGivenUp() ? 0 : moves.sealTimeoutMs());
+    }
     if (isNews && attempt.isBetweenRounds) {
       attempt.pause(0);
     }
     attempt.run();
+  }
+
+  private boolean isGivenUp() {
+    return record().getGivenUp() == number;
+  }
+
+  private void giveUp() {
+    if (isStopped || isSealed()) {
+      return;
+    }
+    if (isGivenUp()) {
+      moves.request(new CatalogChange.RestartMove(id, number));
+    } else {
+      context.append(
+          Operation.newBuilder()
+              .setSettleMove(
+                  SettleMove.newBuilder()
+                      .setQueueId(id)
+                      .setMove(number)
+                      .setKind(SettleMove.Kind.GIVEN_UP)));
+    }
+    context.schedule(this::giveUp, PAUSE_MS);
   }
 
   /** The entry with the seal is applied, with or without an effect. */
@@ -125,20 +154,39 @@ final class Departure {
             < CLOSED_TO_HOLDS_MS;
   }
 
-  /** The target has just confirmed a short round. */
-  private void seal(long copiedBelow) {
+  /** The target has just confirmed all that it needs before the seal. */
+  private void commitOrSeal(long copiedBelow, boolean onlyIfEmpty) {
+    if (isCommitted) {
+      seal(copiedBelow, onlyIfEmpty);
+      return;
+    }
+    if (context.state().quarantines().has(id)) {
+      moves.request(new CatalogChange.CancelMove(id));
+    } else if (record().getGivenUp() == 0 || sealable() != null) { // else it would hang again
+      moves.request(new CatalogChange.CommitMove(id, number));
+    }
+    attempt.pause(PAUSE_MS);
+  }
+
+  /** Null while something keeps the seal out. */
+  private @Nullable FifoLeader sealable() {
     if (readyNanos == null) {
       readyNanos = context.nanoTime();
     }
-    if (context.state().holds().hasAnyOf(id)) {
-      attempt.pause(HOLD_PAUSE_MS);
-      return;
-    }
-    if (!(queues.get(id) instanceof FifoLeader queue)
-        || queue.isSetAside()
-        || queue.deletion().isClosed()
-        || queues.moving.awaitsConsumers(id)) {
-      attempt.pause(PAUSE_MS);
+    return !context.state().holds().hasAnyOf(id)
+            && !isGivenUp()
+            && queues.get(id) instanceof FifoLeader queue
+            && !queue.isSetAside()
+            && !queue.deletion().isClosed()
+            && !queues.moving.awaitsConsumers(id)
+        ? queue
+        : null;
+  }
+
+  private void seal(long copiedBelow, boolean onlyIfEmpty) {
+    FifoLeader queue = sealable();
+    if (queue == null) {
+      attempt.pause(context.state().holds().hasAnyOf(id) ? HOLD_PAUSE_MS : PAUSE_MS);
       return;
     }
     SealQueue.Builder seal =
@@ -147,7 +195,8 @@ final class Departure {
             .setMove(number)
             .setToShard(target)
             .setDeliveredUpTo(queue.watermark.deliveredUpTo())
-            .setCopiedBelow(copiedBelow);
+            .setCopiedBelow(copiedBelow)
+            .setOnlyIfEmpty(onlyIfEmpty);
     Consumer active =
         queue.settings().singleActiveConsumer() ? queue.consumers().activeOrLeaving() : null;
     if (active != null) {
@@ -175,6 +224,9 @@ final class Departure {
 
     /** Whether the target has confirmed a whole round of this attempt. */
     private boolean hasConfirmedRound;
+
+    /** After a refusal, until the target has denied it. */
+    private boolean mayBeOpenInTarget;
 
     private final boolean isResumed;
     private long confirmedBelow;
@@ -229,6 +281,9 @@ final class Departure {
     }
 
     void run() {
+      if (mayRun() && mayBeOpenInTarget && !isSealed()) {
+        askIfOpen();
+      }
       while (mayRun() && !isRoundSent && inFlight < PARTS_IN_FLIGHT) {
         QueueState queue =
             isSealed() ? context.state().moves().copy(id) : context.state().queue(id);
@@ -243,6 +298,37 @@ final class Departure {
       if (mayRun() && isRoundSent && inFlight == 0) {
         endRound();
       }
+    }
+
+    /**
+     * After the loss of a majority both shards can have the queue, each with messages that the
+     * other lacks. This one serves until it is empty, and then the target does.
+     */
+    private void askIfOpen() {
+      Runnable resume = beginWait();
+      long wait = awaited;
+      MovePart.Builder question =
+          MovePart.newBuilder()
+              .setQueueId(id)
+              .setMove(number)
+              .setStart(MovePart.Start.ASKS_IF_OPEN);
+      context.send(
+          target,
+          Operation.newBuilder().setMovePart(question).build(),
+          isOpen -> {
+            if (awaited != wait || isStopped) {
+              return;
+            }
+            mayBeOpenInTarget = isOpen;
+            QueueState queue = context.state().queue(id);
+            if (!isOpen) {
+              resume.run();
+            } else if (queue != null && queue.messages().count() == 0) {
+              commitOrSeal(0, true);
+            } else {
+              pause(PAUSE_MS);
+            }
+          });
     }
 
     /** A queue that has had no message has no state yet. */
@@ -270,7 +356,7 @@ final class Departure {
       if (stop == QueueCopier.Stop.ROUND_ENDED) {
         isRoundSent = !isLastRound || addRecord(part, queue);
       }
-      send(part);
+      send(part.setIsSealed(isSealed()).setIsSealedEmpty(isSealed() && queue.length() == 0));
     }
 
     /** True with its last bytes. */
@@ -325,6 +411,7 @@ final class Departure {
       }
       // A late part of an earlier leader ends an attempt, and leaves the bodies. They may be gone.
       attempt = new Attempt(isResumed && !hasConfirmedRound ? 0 : confirmedBelow, token);
+      attempt.mayBeOpenInTarget = true;
       attempt.pause(PAUSE_MS);
     }
 
@@ -340,16 +427,10 @@ final class Departure {
       boolean isShort =
           roundBytes <= (long) SHORT_ROUND_PARTS * moves.partBytes()
               || context.nanoTime() - roundNanos <= SHORT_ROUND_NANOS;
-      if (!isShort) {
-        pause(0);
-      } else if (isCommitted) {
-        seal(confirmedBelow);
+      if (isShort) {
+        commitOrSeal(confirmedBelow, false);
       } else {
-        moves.request(
-            context.state().quarantines().has(id)
-                ? new CatalogChange.CancelMove(id)
-                : new CatalogChange.CommitMove(id, number));
-        pause(PAUSE_MS);
+        pause(0);
       }
     }
   }

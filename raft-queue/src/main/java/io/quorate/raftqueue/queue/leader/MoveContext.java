@@ -15,6 +15,11 @@ public interface MoveContext {
   /** How fast a leader may copy to a shard; 0 while that has no room. */
   long bytesPerSecond(int target);
 
+  /** From the commit to the seal. Nobody can cancel the move meanwhile, and backups wait. */
+  default long sealTimeoutMs() {
+    return 5_000;
+  }
+
   /** Of a part: operations of clients wait behind two of them at most. */
   default int partBytes() {
     return 256 << 10;
