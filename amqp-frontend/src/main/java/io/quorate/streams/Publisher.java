@@ -1,5 +1,7 @@
 package io.quorate.streams;
 
+import org.jspecify.annotations.Nullable;
+import java.util.OptionalLong;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.frontend.core.AmqpSettings;
@@ -34,7 +36,10 @@ final class Publisher {
   private final int id;
   private final QueueDefinition stream;
   private final String reference;
-  private final boolean isDeduplicated;
+
+  /** Null without a reference. */
+  private final @Nullable OpenIds open;
+
   private final int maxEntryBytes;
   private long published;
   private long confirmed;
@@ -59,7 +64,7 @@ final class Publisher {
     this.id = id;
     this.stream = stream;
     this.reference = reference;
-    this.isDeduplicated = !reference.isEmpty();
+    this.open = reference.isEmpty() ? null : new OpenIds();
     this.maxEntryBytes =
         Math.min(
             AppendedEntries.MAX_BYTES,
@@ -124,7 +129,7 @@ final class Publisher {
   private boolean canTake(long entryId, int size, int inEntry) {
     return bytes + size <= MAX_BYTES
         && records + inEntry <= AppendedEntries.MAX_ENTRIES
-        && (!isDeduplicated || Long.compareUnsigned(entryId, ids[entries - 1]) > 0);
+        && (open == null || open.canFollow(ids[entries - 1], entryId));
   }
 
   /**
@@ -171,7 +176,11 @@ final class Publisher {
             records,
             List.copyOf(filterHashes),
             reference,
-            sent);
+            sent,
+            open == null ? OptionalLong.empty() : open.before(sent[0]));
+    if (open != null) {
+      open.onSent(sent);
+    }
     data = NO_BYTES;
     ids = NO_IDS;
     bytes = 0;
@@ -185,6 +194,9 @@ final class Publisher {
   private void onAnswered(long[] sent, Outcome outcome) {
     if (isEnded) {
       return; // its id may be another publisher's now
+    }
+    if (open != null) {
+      open.onAnswered(sent, outcome == Outcome.ACCEPTED);
     }
     if (outcome == Outcome.ACCEPTED) {
       confirmed += sent.length;

@@ -265,6 +265,28 @@ class QueueFeaturesTest {
   }
 
   @Test
+  void aNumberThatTheQuotaHasRefusedIsStoredAfterALaterOne() throws Exception {
+    declare("q", Map.of());
+    limitBytes(5_000);
+    String large = "x".repeat(10_000);
+    Map<String, Object> fifth = Map.of("x-producer", "p", "x-sequence", 5);
+    assertThat(publish(channel, "q", large, fifth)).isFalse();
+    assertThat(publish(channel, "q", "sixth", Map.of("x-producer", "p", "x-sequence", 6))).isTrue();
+    limitBytes(50_000);
+    assertThat(publish(channel, "q", large, fifth)).isTrue();
+    assertThat(drain("q")).containsExactly("sixth", large);
+  }
+
+  /** Returns when all nodes know the quota. */
+  private void limitBytes(int quota) throws Exception {
+    guest.http("PUT", "vhost-limits/" + vhost + "/max-bytes", Map.of("value", quota));
+    for (int node = 1; node <= 3; node++) {
+      Login at = new Login(nodes.node(node), "guest");
+      await(() -> at.http("GET", "vhost-limits/" + vhost, Map.of()).contains(":" + quota + "}"));
+    }
+  }
+
+  @Test
   void streamsAndKeysCountForTheQuota() throws Exception {
     guest.http("PUT", "vhost-limits/" + vhost + "/max-bytes", Map.of("value", 20_000));
     declare("q", Map.of(DEDUPLICATION, true, "x-cache-size", 100));

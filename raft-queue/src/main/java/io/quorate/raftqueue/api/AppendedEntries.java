@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api;
 
+import java.util.OptionalLong;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
@@ -16,6 +17,8 @@ import java.util.List;
  * @param reference of the publisher: an entry whose id is not above {@link Streams#lastId} is
  *     dropped. Empty without deduplication
  * @param ids with a reference one for each entry, rising as unsigned numbers; else ignored
+ * @param afterId the entries are refused unless the stream has taken this id of the reference, or a
+ *     higher one
  */
 @SuppressWarnings("ArrayRecordComponent") // one for each message: a list would box them
 public record AppendedEntries(
@@ -24,7 +27,8 @@ public record AppendedEntries(
     int records,
     List<Integer> filterHashes,
     String reference,
-    long[] ids) {
+    long[] ids,
+    OptionalLong afterId) {
   public static final int MAX_ENTRIES = Block.MAX_ENTRIES;
 
   /** Leaves room for ids and hashes in {@link MessageSize#MAX_OPERATION_BYTES}. */

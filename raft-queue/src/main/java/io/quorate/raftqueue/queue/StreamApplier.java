@@ -42,7 +42,7 @@ final class StreamApplier {
       return Outcome.UNROUTED;
     }
     StreamState stream = queue.stream();
-    if (stream == null || !hasValidCounts(append)) {
+    if (stream == null || !hasValidCounts(append) || passesMissingId(append, stream)) {
       return refuse(queue, append);
     }
     int repeated = repeatedEntries(append, stream);
@@ -86,6 +86,14 @@ final class StreamApplier {
         && append.getFilterHashesCount() <= entries
         && append.getIdsCount() == (append.getReference().isEmpty() ? 0 : entries)
         && append.getReferenceBytes().size() <= StreamState.MAX_NAME_BYTES;
+  }
+
+  private static boolean passesMissingId(Append append, StreamState stream) {
+    if (!append.hasAfterId()) {
+      return false;
+    }
+    Long lastId = stream.lastIds().get(append.getReference());
+    return lastId == null || Long.compareUnsigned(lastId, append.getAfterId()) < 0;
   }
 
   /** The ids rise, so the entries that the stream has taken before come first. */

@@ -406,6 +406,9 @@ final class BatchMaker {
   /** Every third entry is a sub-batch. The ids of a reference often overlap earlier ones. */
   private Append.Builder append(long firstId, int more) {
     Append.Builder append = Append.newBuilder().setEntryCount(1 + more);
+    if (more % 3 == 2 && firstId % 2 == 1) {
+      append.setAfterId(firstId / 2);
+    }
     for (int i = 0; i <= more; i++) {
       byte body = (byte) ++bodies;
       boolean isBatch = bodies % 3 == 0;

@@ -562,7 +562,7 @@ final class ShardModel {
       count(id, "no_queue", append.getRecordCount());
       return Outcome.UNROUTED;
     }
-    if (queue.stream == null) {
+    if (queue.stream == null || !queue.stream.hasIdBefore(append)) {
       count(id, "refused", append.getRecordCount());
       return Outcome.REFUSED;
     }

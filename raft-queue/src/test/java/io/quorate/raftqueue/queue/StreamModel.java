@@ -39,6 +39,11 @@ final class StreamModel {
     next++;
   }
 
+  boolean hasIdBefore(Append append) {
+    return !append.hasAfterId()
+        || append.getAfterId() <= lastIds.getOrDefault(append.getReference(), -1L);
+  }
+
   /** Returns how many records were new. */
   int append(Append append, long now) {
     ByteString kept = ByteString.EMPTY;

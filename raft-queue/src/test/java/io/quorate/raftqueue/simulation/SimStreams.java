@@ -178,6 +178,9 @@ final class SimStreams {
     String reference = "reference:" + stream;
     Append.Builder append = Append.newBuilder().setQueueId(stream).setReference(reference);
     long id = numbers.getOrDefault(reference, 0L);
+    if (id > 0) {
+      append.setAfterId(id);
+    }
     for (int left = sim.time().between(1, 8); left > 0; left--) {
       ByteString name = ByteString.copyFromUtf8(reference + "." + ++id);
       ByteString length = ByteString.copyFrom(new byte[] {0, 0, 0, (byte) name.size()});

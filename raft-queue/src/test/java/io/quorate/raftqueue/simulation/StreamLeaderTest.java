@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.simulation;
 
+import io.quorate.raftqueue.api.VhostDefinition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -81,6 +82,28 @@ class StreamLeaderTest {
     assertThat(outcomes).containsExactly(Outcome.ACCEPTED, Outcome.ACCEPTED);
     assertThat(stats().nextOffset()).isEqualTo(5);
     assertThat(get(streams.tracking(STREAM)).lastIds()).isEqualTo(Map.of("p", 5L));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void noIdPassesOneThatTheQuotaHasRefused(boolean isLeaderLost) {
+    shard
+        .vhostBytes()
+        .setQuotas(List.of(new VhostDefinition("/", Map.of(VhostDefinition.MAX_BYTES, 1_000L))));
+    streams.append(STREAM, entries(1, 10, "p", 4), outcomes::add);
+    streams.append(STREAM, entries(1, 2_000, "p", 5, OptionalLong.of(4)), outcomes::add);
+    shard.commit();
+    streams.append(STREAM, entries(1, 10, "p", 6, OptionalLong.of(5)), outcomes::add);
+    if (isLeaderLost) {
+      failOver();
+    }
+    assertThat(get(streams.lastId(STREAM, "p"))).isEqualTo(4);
+    assertThat(outcomes).containsExactly(Outcome.ACCEPTED, Outcome.REJECTED, Outcome.REJECTED);
+
+    shard.vhostBytes().setQuotas(List.of());
+    streams.append(STREAM, entries(1, 2_000, "p", 5), outcomes::add);
+    streams.append(STREAM, entries(1, 10, "p", 6, OptionalLong.of(5)), outcomes::add);
+    assertThat(stats().nextOffset()).isEqualTo(3);
   }
 
   @Test
@@ -272,13 +295,18 @@ class StreamLeaderTest {
   }
 
   private static AppendedEntries entries(int count, int bytes, String reference, long firstId) {
+    return entries(count, bytes, reference, firstId, OptionalLong.empty());
+  }
+
+  private static AppendedEntries entries(
+      int count, int bytes, String reference, long firstId, OptionalLong afterId) {
     ByteBuffer data = ByteBuffer.allocate(count * (4 + bytes));
     for (int i = 0; i < count; i++) {
       data.putInt(bytes).put(new byte[bytes]);
     }
     long[] ids = LongStream.range(firstId, firstId + count).toArray();
     return new AppendedEntries(
-        ByteString.copyFrom(data.flip()), count, count, List.of(), reference, ids);
+        ByteString.copyFrom(data.flip()), count, count, List.of(), reference, ids, afterId);
   }
 
   private StreamStats stats() {

@@ -57,6 +57,7 @@ public final class ClusterStreams implements Streams {
             .addAllFilterHashes(entries.filterHashes());
     if (!entries.reference().isEmpty()) {
       append.setReference(entries.reference());
+      entries.afterId().ifPresent(append::setAfterId);
       for (long id : entries.ids()) {
         append.addIds(id);
       }
