@@ -154,7 +154,7 @@ class QueueFeaturesTest {
   }
 
   @Test
-  void transactionsAndDeadLettersBringNoDuplicatesAndARetryIsNone() throws Exception {
+  void transactionsBringNoDuplicatesAndADeadLetterIsNone() throws Exception {
     Map<String, Object> window = Map.of(DEDUPLICATION, true, "x-cache-size", 9);
     List<String> queues = List.of("a", "b", "c");
     for (int node = 1; node <= 3; node++) {
@@ -171,8 +171,8 @@ class QueueFeaturesTest {
     publish(channel, "dying", "known", Map.of(KEY, 1));
     publish(channel, "dying", "new", Map.of(KEY, 2));
     for (String queue : queues) {
-      await(() -> channel.messageCount(queue) >= 3);
-      assertThat(drain(queue)).containsExactly("\0", "\0", "new");
+      await(() -> channel.messageCount(queue) >= 4);
+      assertThat(drain(queue)).containsExactly("\0", "\0", "known", "new");
     }
 
     declare("work", window);
@@ -180,6 +180,36 @@ class QueueFeaturesTest {
     publish(channel, "work", "again", Map.of(KEY, 1));
     channel.basicReject(channel.basicGet("work", false).getEnvelope().getDeliveryTag(), false);
     await(() -> drain("work").equals(List.of("again")));
+  }
+
+  @Test
+  void aRetriedMessagePassesEachWindow() throws Exception {
+    declare("work", deadLettersTo("dead"));
+    declare("retry", deadLettersTo("work"));
+    declare("dead", deadLettersTo("work"));
+    putPolicy(Map.of("message-deduplication", true, "cache-size", 9));
+    publish(channel, "work", "job", Map.of(KEY, 1));
+    for (int round = 0; round < 2; round++) {
+      GetResponse failed = next("work");
+      publish(channel, "retry", "job", failed.getProps().getHeaders());
+      channel.basicAck(failed.getEnvelope().getDeliveryTag(), false);
+      channel.basicReject(next("retry").getEnvelope().getDeliveryTag(), false);
+    }
+    for (String queue : List.of("work", "dead", "work", "dead")) {
+      channel.basicReject(next(queue).getEnvelope().getDeliveryTag(), false);
+    }
+    await(() -> channel.messageCount("work") == 1);
+    publish(channel, "work", "duplicate", Map.of(KEY, 1));
+    assertThat(drain("work")).containsExactly("job");
+  }
+
+  private static Map<String, Object> deadLettersTo(String queue) {
+    return Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue);
+  }
+
+  private GetResponse next(String queue) throws Exception {
+    await(() -> channel.messageCount(queue) > 0);
+    return channel.basicGet(queue, false);
   }
 
   // ---- cancellation

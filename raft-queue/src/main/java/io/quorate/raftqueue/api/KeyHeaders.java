@@ -94,7 +94,7 @@ public final class KeyHeaders {
     if (!names.isEmpty()) {
       found.setTtlMs(number(headers.get(CACHE_TTL), MAX_TTL_MS));
       addWindows(found, catalog, vhost, exchange, keys, message);
-      addEarlierQueues(found, catalog, vhost, headers);
+      found.setIsDeadLetter(headers.get("x-death") instanceof List<?> deaths && !deaths.isEmpty());
     }
     return found.build();
   }
@@ -148,22 +148,6 @@ public final class KeyHeaders {
         .setHeader(arguments.get(DEDUPLICATION) instanceof String name ? name : DEDUPLICATION)
         .setSize(number(arguments.get(CACHE_SIZE), MAX_KEYS))
         .setTtlMs(number(arguments.get(CACHE_TTL), MAX_TTL_MS));
-  }
-
-  /** A dead letter that returns for a retry must not be taken for a duplicate of itself. */
-  private static void addEarlierQueues(
-      MessageKeys.Builder found, Catalog catalog, String vhost, Map<String, Object> headers) {
-    if (headers.get("x-death") instanceof List<?> deaths) {
-      for (Object death : deaths) {
-        QueueDefinition queue =
-            death instanceof Map<?, ?> table && table.get("queue") instanceof String name
-                ? catalog.queue(vhost, name)
-                : null;
-        if (queue != null) {
-          found.addEarlierQueueIds(queue.ref().id());
-        }
-      }
-    }
   }
 
   /** Why the arguments of a deduplicating exchange are invalid, or null. */

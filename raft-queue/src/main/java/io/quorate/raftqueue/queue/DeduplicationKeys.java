@@ -110,14 +110,11 @@ public final class DeduplicationKeys {
     return end < WITHOUT_END ? end : Long.MAX_VALUE;
   }
 
-  /**
-   * @param isQueued whether the message at a position is in the queue, and no letter
-   */
-  boolean isDuplicate(KeyRule rule, LongPredicate isQueued) {
+  boolean isDuplicate(KeyRule rule) {
     Key known = keys.get(new Key(rule.getHigh(), rule.getLow(), 0, 0));
     return known != null
         && known.untilMs > rule.getNowMs()
-        && (!rule.getIsReturning() || isQueued.test(known.position));
+        && !rule.getIsDeadLetter();
   }
 
   /** The queue has stored a message that is no duplicate. */

@@ -179,7 +179,7 @@ public final class QueueState {
   }
 
   boolean isDuplicate(KeyRule rule) {
-    return keys != null && keys.isDuplicate(rule, this::isQueued);
+    return keys != null && keys.isDuplicate(rule);
   }
 
   private boolean isQueued(long position) {

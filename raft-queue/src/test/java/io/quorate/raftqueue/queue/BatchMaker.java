@@ -397,7 +397,7 @@ final class BatchMaker {
             .setNowMs(number)
             .setUntilMs(ends[step.positions().size() % 3])
             .setWindowSize(1 + number % 4)
-            .setIsReturning(number % 7 == 3);
+            .setIsDeadLetter(number % 7 == 3);
       }
     }
     return enqueue;

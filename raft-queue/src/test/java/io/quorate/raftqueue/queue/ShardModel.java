@@ -138,9 +138,9 @@ final class ShardModel {
     }
 
     boolean isDuplicate(KeyRule rule) {
-      return keys().stream()
-          .filter(key -> key.isSame(rule) && key.rule.getUntilMs() > rule.getNowMs())
-          .anyMatch(key -> !rule.getIsReturning() || isQueued(key.position));
+      return !rule.getIsDeadLetter()
+          && keys().stream()
+              .anyMatch(key -> key.isSame(rule) && key.rule.getUntilMs() > rule.getNowMs());
     }
 
     void addKey(Key added) {

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.replica;
 
+import io.quorate.message.v1.MessageKeys;
 import io.quorate.log.v1.Drop;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
@@ -136,6 +137,9 @@ public final class DeadLetterForwarder {
       done.accept(Fate.UNSETTLED);
       return;
     }
+    MessageKeys keys =
+        KeyHeaders.read(
+            catalog, source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
     PublishOptions options =
         new PublishOptions(
             QueueSettings.UNLIMITED,
@@ -143,12 +147,8 @@ public final class DeadLetterForwarder {
             formatted.priority(),
             number(letter),
             PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)),
-            KeyHeaders.read(
-                catalog,
-                source.vhost(),
-                exchange,
-                formatted.routingKeys(),
-                formatted.properties()));
+            // not each protocol has its deaths among the headers
+            keys == null ? null : keys.toBuilder().setIsDeadLetter(true).build());
     broker
         .get()
         .publish(

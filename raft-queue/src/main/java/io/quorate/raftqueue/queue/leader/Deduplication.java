@@ -53,7 +53,7 @@ final class Deduplication {
         .setNowMs(now)
         .setUntilMs(untilMs)
         .setWindowSize(firstSet(size, KeyHeaders.MAX_KEYS))
-        .setIsReturning(keys.getEarlierQueueIdsList().contains(queue.id()))
+        .setIsDeadLetter(keys.getIsDeadLetter())
         .build();
   }
 
