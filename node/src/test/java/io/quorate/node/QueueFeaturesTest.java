@@ -1,5 +1,7 @@
 package io.quorate.node;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -43,6 +45,7 @@ class QueueFeaturesTest {
   @TempDir static Path directory;
   private static TestNodes nodes;
   private static Login guest;
+  private static int tests;
 
   private final List<Connection> connections = new ArrayList<>();
 
@@ -64,7 +67,7 @@ class QueueFeaturesTest {
 
   @BeforeEach
   void createVhost(TestInfo test) throws Exception {
-    vhost = test.getTestMethod().orElseThrow().getName();
+    vhost = test.getTestMethod().orElseThrow().getName() + ++tests;
     guest.http("PUT", "vhosts/" + vhost, Map.of());
     channel = confirming(1);
   }
@@ -305,6 +308,29 @@ class QueueFeaturesTest {
     limitBytes(50_000);
     assertThat(publish(channel, "q", large, fifth)).isTrue();
     assertThat(drain("q")).containsExactly("sixth", large);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whatGoesOnToAnotherQueueMakesNoRoomForATransaction(boolean isRejected) throws Exception {
+    declare("q", deadLettersTo("kept"));
+    declare("kept", Map.of("x-queue-type", "stream"));
+    if (!isRejected) {
+      putPolicy(Map.of("history-stream", "kept"));
+    }
+    String body = "x".repeat(10_000);
+    publish(channel, "q", body, Map.of());
+    limitBytes(15_000);
+    Channel transacted = open(1);
+    transacted.txSelect();
+    long tag = transacted.basicGet("q", false).getEnvelope().getDeliveryTag();
+    if (isRejected) {
+      transacted.basicReject(tag, false);
+    } else {
+      transacted.basicAck(tag, false);
+    }
+    transacted.basicPublish("", "q", null, body.getBytes(UTF_8));
+    assertThatThrownBy(transacted::txCommit).hasStackTraceContaining("had no effect");
   }
 
   /** Returns when all nodes know the quota. */

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
@@ -52,6 +53,12 @@ final class FifoReleases implements QueueLeader.Releases {
             ? List.of()
             : queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
     return Decisions.withPositions(operation, valid, retries);
+  }
+
+  /** Whether {@link #decide} lets these messages go, or keeps them for another queue. */
+  static boolean frees(DeliveredMessages ack, QueueSettings settings) {
+    return Withdrawals.isWithdrawal(ack)
+        || (ack.getRejected() ? settings.deadLetterExchange() : settings.historyStream()) == null;
   }
 
   /** The leader itself acks a message for a consumer that sends no acks. */

@@ -119,12 +119,12 @@ final class VhostQuota {
     return true;
   }
 
-  /** A transaction that acks as much as it publishes belongs to a consumer, which has to go on. */
+  /** A transaction that frees as much as it publishes belongs to a consumer, which has to go on. */
   private boolean canRefuse(Operation operation, long added) {
     Enqueue enqueue = operation.getEnqueue();
     return !enqueue.hasForwarder()
         && !DeadLetter.isProducer(enqueue.getProducer().getName())
-        && added > ackedBytes(operation);
+        && added > freedBytes(operation);
   }
 
   /** The parts of an operation, with those for other shards. */
@@ -166,11 +166,15 @@ final class VhostQuota {
     return (MessageStore.size(enqueue.getMessage()) + key) * enqueue.getQueueIdsCount();
   }
 
-  private long ackedBytes(Operation operation) {
+  private long freedBytes(Operation operation) {
     long bytes = 0;
     for (Operation part : Transactions.parts(operation)) {
       QueueState queue = part.hasAck() ? context.state().queue(part.getAck().getQueueId()) : null;
-      for (int i = 0; queue != null && i < part.getAck().getPositionsCount(); i++) {
+      if (queue == null
+          || !FifoReleases.frees(part.getAck(), context.definitions().settings(queue.id()))) {
+        continue;
+      }
+      for (int i = 0; i < part.getAck().getPositionsCount(); i++) {
         bytes += queue.messages().size(part.getAck().getPositions(i));
       }
     }
