@@ -238,16 +238,37 @@ class QueueFeaturesTest {
     transacted.txSelect();
     transacted.basicPublish("", "q", headers(Map.of("x-cancel-delayed", "transaction")), null);
     transacted.txCommit();
-    assertThat(cancelByHttp("transaction")).isFalse();
-    assertThat(cancelByHttp("http")).isTrue();
+    assertThat(cancelByHttp("q", "transaction")).isFalse();
+    assertThat(cancelByHttp("q", "http")).isTrue();
     assertThat(run("message", "cancel", "q", "command", "--vhost", vhost)).startsWith("cancelled");
     assertThat(run("message", "cancel", "q", "command", "--vhost", vhost)).contains("nothing is");
     assertThat(drain("q")).containsExactly("due");
-    assertThat(cancelByHttp("stays")).isTrue();
+    assertThat(cancelByHttp("q", "stays")).isTrue();
   }
 
-  private boolean cancelByHttp(String key) throws Exception {
-    String path = "quorate/v1/queues/" + vhost + "/q/cancel-delayed";
+  @Test
+  void aCancellationNeedsTheRightToReadEachOfItsQueues() throws Exception {
+    for (String queue : List.of("own", "foreign")) {
+      declare(queue, Map.of());
+      channel.queueBind(queue, "amq.fanout", "");
+      publish(channel, queue, "m", Map.of("x-delay", HOUR, "x-delay-key", queue));
+    }
+    guest.http("PUT", "users/writer", Map.of("password", "writer", "tags", ""));
+    Map<String, String> rights = Map.of("configure", "", "write", ".*", "read", "^own$");
+    guest.http("PUT", "permissions/" + vhost + "/writer", rights);
+    Channel writer = open(1, "writer");
+    writer.confirmSelect();
+    assertThat(publish(writer, "own", "", Map.of("x-cancel-delayed", "own"))).isTrue();
+    CompletableFuture<ShutdownSignalException> closed = new CompletableFuture<>();
+    writer.addShutdownListener(closed::complete);
+    writer.basicPublish("amq.fanout", "", headers(Map.of("x-cancel-delayed", "foreign")), null);
+    assertThat(closed.get()).hasMessageContainingAll("403", "read access to queue 'foreign'");
+    channel.queueDelete("own", false, true); // only if it is empty
+    assertThat(cancelByHttp("foreign", "foreign")).isTrue();
+  }
+
+  private boolean cancelByHttp(String queue, String key) throws Exception {
+    String path = "quorate/v1/queues/" + vhost + "/" + queue + "/cancel-delayed";
     return guest.http("POST", path, Map.of("key", key)).contains("true");
   }
 
@@ -370,7 +391,13 @@ class QueueFeaturesTest {
   // ---- steps
 
   private Channel open(int node) throws Exception {
+    return open(node, "guest");
+  }
+
+  private Channel open(int node, String user) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
+    factory.setUsername(user);
+    factory.setPassword(user);
     factory.setPort(nodes.node(node).amqpPort());
     factory.setVirtualHost(vhost);
     factory.setAutomaticRecoveryEnabled(false);

@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import com.rabbitmq.client.AMQP;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -434,6 +435,20 @@ class ShovelTest {
     String address = uri.replace("HOST", "127.0.0.1:" + there.node(1).amqpPort());
     put("'src-uri':'amqp://','dest-uri':'amqp://%s',%s".formatted(address, queues()));
     awaitState(state, reason);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LOCAL", "PUSH"})
+  void aStoredMessageIsNoCancellation(Route route) throws Exception {
+    declare(route, null, null);
+    // Only the number of a transit queue gets this header into a queue, as release 0.1.0 did.
+    Map<String, Object> headers =
+        Map.of("x-cancel-delayed", "k", "x-transit", List.of("p", 1L, 1L));
+    source.basicPublish(
+        "", from, new AMQP.BasicProperties.Builder().headers(headers).build(), "0".getBytes(UTF_8));
+    source.waitForConfirmsOrDie(60_000);
+    put(route, queues());
+    assertThat(receive(target, to, 1)).containsExactly(0);
   }
 
   private void putAmqp10(Route route, String more) throws Exception {

@@ -245,6 +245,9 @@ public final class Publishing {
     Access access = user.access();
     for (Transaction.HeldMessage held : messages) {
       access.publish(held.message().getExchange(), () -> List.of(held.message().getRoutingKey()));
+      if (held.options().isCancellation()) {
+        router.requireRightToCancel(access, held.queues());
+      }
     }
     StreamCommit ofStreams;
     try {

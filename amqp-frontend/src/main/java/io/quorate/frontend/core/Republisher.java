@@ -33,7 +33,7 @@ public final class Republisher {
   public Republisher(FrontendContext context, String vhost) {
     this.broker = context.broker();
     this.vhost = vhost;
-    this.router = new Router(broker, context.settings(), vhost, context.nanoClock());
+    this.router = new Router(broker, context.settings(), vhost, context.nanoClock(), false);
     this.arrivals = MonitoringSettings.arrivalTimes(context.settings());
     this.maxBodyBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
   }

@@ -1,5 +1,6 @@
 package io.quorate.frontend.core;
 
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.frontend.message.Publication;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.raftqueue.api.Broker;
@@ -30,6 +31,7 @@ final class Router {
   private final LongSupplier nanoClock;
   private final boolean delaysEverywhere;
   private final boolean readsNumbers;
+  private final boolean readsCancellations;
   private boolean wasRefreshed;
   private long refreshedNanos;
 
@@ -37,6 +39,14 @@ final class Router {
   private boolean wasExchangeMissing;
 
   Router(Broker broker, SettingValues settings, String vhost, LongSupplier nanoClock) {
+    this(broker, settings, vhost, nanoClock, true);
+  }
+
+  /**
+   * @param readsCancellations false for messages that a queue has stored: they are no requests
+   */
+  Router(Broker broker, SettingValues settings, String vhost, LongSupplier nanoClock, boolean readsCancellations) {
+    this.readsCancellations = readsCancellations;
     this.delaysEverywhere = settings.get(AmqpSettings.DELAY_EVERYWHERE).equals("true");
     this.readsNumbers = settings.get(AmqpSettings.NUMBERED_MESSAGES).equals("true");
     this.broker = broker;
@@ -73,7 +83,26 @@ final class Router {
     if (queues == null) {
       throw RefusedException.noExchange(message.routingExchange(), vhost);
     }
+    if (cancelledKey(message) != null) {
+      requireRightToCancel(access, queues);
+    }
     return queues;
+  }
+
+  /** Null unless the message is a cancellation. One from a transit queue was stored there. */
+  private @Nullable Object cancelledKey(Publication message) {
+    Object key = readsCancellations ? message.headers().get(KeyHeaders.CANCEL) : null;
+    return key == null || PublishHeaders.isOfTransit(message.options()) ? null : key;
+  }
+
+  /** A cancellation deletes messages, which may be those of other users. */
+  void requireRightToCancel(Access access, List<QueueRef> queues) {
+    for (QueueRef queue : queues) {
+      QueueDefinition definition = broker.catalog().queue(queue.id());
+      if (definition != null) {
+        access.readQueue(definition.name());
+      }
+    }
   }
 
   /** Whether an exchange that a client wants to publish to exists. Refuses an internal one. */
@@ -117,10 +146,13 @@ final class Router {
     if (options.delayMs() == 0 || !delaysEverywhere) {
       options = options.withDelay(delayAtExchange(message));
     }
-    if (!message.headers().isEmpty()) {
+    Object cancelled = cancelledKey(message);
+    if (cancelled != null) {
+      options = options.withKeys(KeyHeaders.cancellation(broker.catalog(), cancelled));
+    } else if (!message.headers().isEmpty()) {
       options =
           options.withKeys(
-              KeyHeaders.readPublished(
+              KeyHeaders.read(
                   broker.catalog(),
                   vhost,
                   message.routingExchange(),

@@ -46,19 +46,6 @@ public final class KeyHeaders {
   private KeyHeaders() {}
 
   /**
-   * As {@link #read}, for a message of a publisher, which may be a cancellation.
-   *
-   * @throws RefusedException for a cancellation below level 2
-   */
-  public static @Nullable MessageKeys readPublished(
-      Catalog catalog, String vhost, String exchange, List<String> keys, RoutedMessage message) {
-    Object cancelled = message.headers().get(CANCEL);
-    return cancelled == null
-        ? read(catalog, vhost, exchange, keys, message)
-        : cancellation(catalog, cancelled);
-  }
-
-  /**
    * The keys of a message that cancels others.
    *
    * @throws RefusedException below level 2

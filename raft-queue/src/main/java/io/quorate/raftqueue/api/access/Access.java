@@ -186,7 +186,7 @@ public final class Access {
 
   // ---- messages
 
-  /** Consumes, gets or purges. */
+  /** Consumes, gets, purges, or cancels delayed messages. */
   public void readQueue(String queue) {
     requireQueue(Right.READ, queue);
     requireQueue(Right.READ, sourceOf(queue));
