@@ -1,10 +1,12 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.UnfinishedCancellation;
+import java.util.Objects;
+import java.util.TreeMap;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -23,7 +25,7 @@ final class DelayKeys {
   private final QueueMessages messages;
 
   /** By the first position of the chunk. */
-  private final Map<Long, BitSet> filters = new LinkedHashMap<>();
+  private final TreeMap<Long, BitSet> filters = new TreeMap<>();
 
   /** At this size the filters of chunks that are gone are removed. */
   private int maxSize = MIN_SIZE;
@@ -61,24 +63,32 @@ final class DelayKeys {
   }
 
   /**
-   * The positions of the messages with a key that are due after a time. One that was requeued may
-   * wait for a retry, but it has been due before.
+   * The first positions of the messages that a cancellation removes, in order. One that was requeued
+   * may wait for a retry, but it has been due before.
    */
-  List<Long> find(long key, long afterMs) {
+  List<Long> find(UnfinishedCancellation wanted, int max) {
     List<Long> found = new ArrayList<>();
-    filters.forEach(
-        (chunk, filter) -> {
-          if (mayHave(filter, key)) {
-            messages.forEachValue(
-                chunk,
-                Column.DELAY_KEY,
-                (position, own) -> {
-                  if (own == key && isWaiting(position, afterMs)) {
-                    found.add(position);
-                  }
-                });
-          }
-        });
+    long from = wanted.getFromPosition();
+    long firstChunk = Objects.requireNonNullElse(filters.floorKey(from), from);
+    for (Map.Entry<Long, BitSet> filter : filters.tailMap(firstChunk).entrySet()) {
+      if (found.size() == max || filter.getKey() >= wanted.getBelowPosition()) {
+        break;
+      }
+      if (mayHave(filter.getValue(), wanted.getKey())) {
+        messages.forEachValue(
+            filter.getKey(),
+            Column.DELAY_KEY,
+            (position, key) -> {
+              if (key == wanted.getKey()
+                  && found.size() < max
+                  && position >= from
+                  && position < wanted.getBelowPosition()
+                  && isWaiting(position, wanted.getAfterMs())) {
+                found.add(position);
+              }
+            });
+      }
+    }
     return found;
   }
 

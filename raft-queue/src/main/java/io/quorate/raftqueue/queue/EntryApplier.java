@@ -140,6 +140,7 @@ final class EntryApplier {
       }
       case RETAIN -> streams.applyRetain(operation.getRetain());
       case FORGET_KEYS -> messages.applyForgetKeys(operation.getForgetKeys());
+      case CONTINUE_CANCELLATIONS -> messages.applyContinue(operation.getContinueCancellations());
       case MOVE_PART -> {
         return moves.applyPart(operation.getMovePart());
       }

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.ContinueCancellations;
+import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
@@ -28,6 +30,9 @@ final class MessageApplier {
   private final ApplyListener listener;
   private final StreamApplier streams;
   private final long timeMs;
+
+  /** The messages that this entry has cancelled. */
+  private int cancelledInEntry;
 
   MessageApplier(ShardState state, ApplyListener listener, StreamApplier streams, long timeMs) {
     this.timeMs = timeMs;
@@ -133,22 +138,53 @@ final class MessageApplier {
       QueueState queue, Enqueue enqueue, Placement placement, boolean isSetAside) {
     long cancelled = enqueue.getKeys().getCancelledKey();
     if (cancelled != 0 && !placement.getRefused()) {
-      List<Long> found =
-          placement.hasCancellation() && !isSetAside
-              ? queue.findDelayed(cancelled, placement.getCancellation().getAfterMs())
-              : List.of();
-      for (long position : found) {
-        listener.of(queue).onCancelling(queue, position);
-        remove(queue, position, Item.CANCELLED);
+      int before = cancelledInEntry;
+      if (placement.hasCancellation() && !isSetAside) {
+        UnfinishedCancellation all =
+            UnfinishedCancellation.newBuilder()
+                .setKey(cancelled)
+                .setAfterMs(placement.getCancellation().getAfterMs())
+                .setBelowPosition(queue.nextPosition())
+                .build();
+        UnfinishedCancellation rest = cancel(queue, all, placement.getCancellation().getLimit());
+        if (rest != null) {
+          queue.addUnfinished(rest);
+        }
       }
-      queue.messages().endRemoval();
-      return found.isEmpty() ? Outcome.UNROUTED : Outcome.ACCEPTED;
+      return cancelledInEntry == before ? Outcome.UNROUTED : Outcome.ACCEPTED;
     }
     if (placement.hasKey() && !isSetAside && queue.isDuplicate(placement.getKey())) {
       state.ledger().add(queue.id(), Item.DUPLICATE, 1);
       return Outcome.ACCEPTED;
     }
     return null;
+  }
+
+  /** Removes what the limit of the entry allows, and one in any case. Null if none is left. */
+  private @Nullable UnfinishedCancellation cancel(
+      QueueState queue, UnfinishedCancellation wanted, int limit) {
+    int allowed = Math.max(1, limit - cancelledInEntry);
+    List<Long> found = queue.findDelayed(wanted, allowed + 1);
+    for (long position : found.subList(0, Math.min(allowed, found.size()))) {
+      listener.of(queue).onCancelling(queue, position);
+      remove(queue, position, Item.CANCELLED);
+      cancelledInEntry++;
+    }
+    queue.messages().endRemoval();
+    return found.size() > allowed
+        ? wanted.toBuilder().setFromPosition(found.get(allowed)).build()
+        : null;
+  }
+
+  void applyContinue(ContinueCancellations next) {
+    QueueState queue = reachMessages(next.getQueueId());
+    Cancellations unfinished = queue == null ? null : queue.unfinishedCancellations();
+    if (queue != null && unfinished != null) {
+      do {
+        unfinished.replaceFirst(cancel(queue, unfinished.first(), next.getLimit()));
+      } while (!unfinished.isEmpty() && cancelledInEntry < next.getLimit());
+      listener.of(queue).onWatermarkRaised(queue);
+    }
   }
 
   private static void addKeys(

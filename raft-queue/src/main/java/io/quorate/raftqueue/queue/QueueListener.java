@@ -44,7 +44,7 @@ public interface QueueListener {
   /** A purge has removed so many messages. */
   default void onPurged(QueueState queue, long messages) {}
 
-  /** What the queue may deliver has changed: also when it was paused or resumed. */
+  /** What the queue may deliver has changed: also by a pause, or a continued cancellation. */
   default void onWatermarkRaised(QueueState queue) {}
 
   /** A stream has taken records. Its segments have them when the entry ends. */

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.QueueRecord;
@@ -38,6 +39,7 @@ public final class QueueState {
   // Null until they are needed: most queues have no keys.
   private @Nullable DeduplicationKeys keys;
   private @Nullable DelayKeys delayKeys;
+  private @Nullable Cancellations cancellations;
 
   private long lastLetter;
 
@@ -81,6 +83,7 @@ public final class QueueState {
       keys = new DeduplicationKeys(id, keyTotal, digest);
       keys.restore(record);
     }
+    record.getCancellationsList().forEach(this::addUnfinished);
     digest.add(hash());
   }
 
@@ -106,6 +109,9 @@ public final class QueueState {
     }
     if (keys != null) {
       keys.addTo(record);
+    }
+    if (cancellations != null) {
+      cancellations.addTo(record);
     }
     if (!arrivals.isEmpty()) {
       record.setArrivals(arrivals.toRecord());
@@ -214,11 +220,23 @@ public final class QueueState {
   }
 
   /** See {@link DelayKeys#find}. */
-  List<Long> findDelayed(long key, long afterMs) {
+  List<Long> findDelayed(UnfinishedCancellation wanted, int max) {
     if (delayKeys == null) {
       delayKeys = new DelayKeys(messages);
     }
-    return delayKeys.find(key, afterMs);
+    return delayKeys.find(wanted, max);
+  }
+
+  /** Null unless a cancellation has messages left. */
+  public @Nullable Cancellations unfinishedCancellations() {
+    return cancellations == null || cancellations.isEmpty() ? null : cancellations;
+  }
+
+  void addUnfinished(UnfinishedCancellation rest) {
+    if (cancellations == null) {
+      cancellations = new Cancellations(id, digest);
+    }
+    cancellations.add(rest);
   }
 
   void addFeedback(long position, Feedback feedback) {
@@ -349,6 +367,9 @@ public final class QueueState {
     producers.clear();
     if (keys != null) {
       keys.delete();
+    }
+    if (cancellations != null) {
+      cancellations.delete();
     }
     annotations.removeIf(position -> true);
     digest.add(-hash());

@@ -48,6 +48,7 @@ final class BatchMaker {
     ENQUEUE_WITH_RULES,
     ENQUEUE_WITH_KEYS,
     CANCEL_DELAYED,
+    CONTINUE_CANCELLATIONS,
     FORGET_KEYS,
     DROP,
     ACK,
@@ -139,7 +140,7 @@ final class BatchMaker {
     boolean leaders =
         switch (step.kind()) {
           case OPEN, WATERMARK, CONSUMED, END, PURGE, CREATE, DELETE, FORGET -> true;
-          case DROP, PARK, RECOVER, FORGET_KEYS -> true;
+          case DROP, PARK, RECOVER, FORGET_KEYS, CONTINUE_CANCELLATIONS -> true;
           case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> step.session() == 0;
           case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE, PAUSE -> step.session() == 0;
           case TRANSACTION, HOLD, END_HOLD, CANCEL, APPEND, STORE_OFFSET, RETAIN ->
@@ -247,6 +248,8 @@ final class BatchMaker {
         operation.setEnqueue(enqueue);
       }
       case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> operation.setEnqueue(keyed(step, position));
+      case CONTINUE_CANCELLATIONS ->
+          operation.getContinueCancellationsBuilder().setQueueId(queue).setLimit(positions.size());
       case FORGET_KEYS ->
           operation.setForgetKeys(
               ForgetKeys.newBuilder()
@@ -387,7 +390,7 @@ final class BatchMaker {
       Placement.Builder placement =
           enqueue.addQueueIds(id).addPlacementsBuilder().setRefused(number == 11);
       if (id != STREAM && cancels) {
-        placement.getCancellationBuilder().setAfterMs(number * 10);
+        placement.getCancellationBuilder().setAfterMs(number * 10).setLimit((int) number % 3);
       } else if (id != STREAM) {
         placement
             .setReadyAtMs(number % 5 * 100)

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.UnfinishedCancellation;
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Batch;
@@ -102,6 +103,7 @@ final class ShardModel {
 
   private static final class Queue {
     final List<QueuedMessage> messages = new ArrayList<>();
+    final List<UnfinishedCancellation> unfinished = new ArrayList<>();
     long next = 1;
     long watermark;
     boolean hadConsumer;
@@ -188,6 +190,7 @@ final class ShardModel {
   private long departedNodes;
   private int level;
   private long now;
+  private int cancelledInEntry;
 
   private Feedback kept(Feedback feedback) {
     return level >= 2 ? feedback : Feedback.getDefaultInstance();
@@ -207,6 +210,7 @@ final class ShardModel {
   void apply(Batch batch) {
     level = Math.max(level, batch.getLevel());
     now = batch.getTimeMs();
+    cancelledInEntry = 0;
     departedNodes = Math.max(departedNodes, batch.getDepartedNodes());
     for (Run run : batch.getRunsList()) {
       for (Operation operation : run.getOperationsList()) {
@@ -481,6 +485,15 @@ final class ShardModel {
           }
         }
       }
+      case CONTINUE_CANCELLATIONS -> {
+        long id = operation.getContinueCancellations().getQueueId();
+        int limit = operation.getContinueCancellations().getLimit();
+        List<UnfinishedCancellation> unfinished = queues.getOrDefault(id, new Queue()).unfinished;
+        for (boolean hasRoom = true; hasRoom && !unfinished.isEmpty(); ) {
+          unfinished.addAll(0, cancel(id, unfinished.remove(0).toBuilder(), limit));
+          hasRoom = cancelledInEntry < limit;
+        }
+      }
       case FORGET_KEYS -> {
         ForgetKeys forget = operation.getForgetKeys();
         Queue queue = queues.getOrDefault(forget.getQueueId(), new Queue());
@@ -520,13 +533,12 @@ final class ShardModel {
       } else if (!isFenced && cancelledKey != 0 && !placement.getRefused()) {
         producers(enqueue).forEach(queue::take);
         int before = queue.messages.size();
-        queue.messages.removeIf(
-            m ->
-                m.delayKey == cancelledKey
-                    && m.placement.getReadyAtMs() > placement.getCancellation().getAfterMs()
-                    && m.returns == 0
-                    && m.letter == 0);
-        count(id, "cancelled", before - queue.messages.size());
+        UnfinishedCancellation.Builder all =
+            UnfinishedCancellation.newBuilder()
+                .setKey(cancelledKey)
+                .setAfterMs(placement.getCancellation().getAfterMs())
+                .setBelowPosition(queue.next);
+        queue.unfinished.addAll(cancel(id, all, placement.getCancellation().getLimit()));
         accepted |= before > queue.messages.size();
       } else if (!isFenced && placement.hasKey() && queue.isDuplicate(placement.getKey())) {
         producers(enqueue).forEach(queue::take);
@@ -553,6 +565,28 @@ final class ShardModel {
       }
     }
     return refused ? Outcome.REFUSED : accepted ? Outcome.ACCEPTED : Outcome.UNROUTED;
+  }
+
+  /** Returns its rest, if it has one. */
+  private List<UnfinishedCancellation> cancel(
+      long id, UnfinishedCancellation.Builder wanted, int limit) {
+    List<QueuedMessage> messages = queues.get(id).messages;
+    int before = cancelledInEntry;
+    for (QueuedMessage m : List.copyOf(messages)) {
+      if (m.delayKey == wanted.getKey()
+          && m.position < wanted.getBelowPosition()
+          && m.placement.getReadyAtMs() > wanted.getAfterMs()
+          && m.returns == 0
+          && m.letter == 0) {
+        if (cancelledInEntry > before && cancelledInEntry >= limit) {
+          return List.of(wanted.setFromPosition(m.position).build());
+        }
+        messages.remove(m);
+        cancelledInEntry++;
+        count(id, "cancelled", 1);
+      }
+    }
+    return List.of();
   }
 
   private Outcome append(Append append) {
@@ -761,6 +795,11 @@ final class ShardModel {
       for (Key key : queue.keys()) {
         long hash = key.rule.getHigh() + key.rule.getLow() + key.rule.getUntilMs();
         digest += Digest.value(entry.getKey(), key.position, DeduplicationKeys.DIGEST_COLUMN, hash);
+      }
+      for (UnfinishedCancellation one : queue.unfinished) {
+        long hash = one.getKey() + one.getAfterMs() + (one.getBelowPosition() << 20);
+        digest +=
+            Digest.value(entry.getKey(), one.getFromPosition(), Cancellations.DIGEST_COLUMN, hash);
       }
       all += bytes;
       StreamRecord stream = StreamRecord.getDefaultInstance();

@@ -51,6 +51,7 @@ class ShardStatePropertyTest {
             Tuple.of(6, Kind.ENQUEUE_WITH_RULES),
             Tuple.of(10, Kind.ENQUEUE_WITH_KEYS),
             Tuple.of(3, Kind.CANCEL_DELAYED),
+            Tuple.of(1, Kind.CONTINUE_CANCELLATIONS),
             Tuple.of(1, Kind.FORGET_KEYS),
             Tuple.of(3, Kind.DROP),
             Tuple.of(2, Kind.PARK),

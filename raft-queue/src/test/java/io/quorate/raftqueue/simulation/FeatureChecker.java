@@ -1,5 +1,8 @@
 package io.quorate.raftqueue.simulation;
 
+import io.quorate.raftqueue.queue.Cancellations;
+import io.quorate.log.v1.Placement;
+import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.KeyHeaders;
@@ -43,6 +46,11 @@ final class FeatureChecker {
 
   private final Set<String> duplicates = new HashSet<>();
   private final Map<Long, Long> usedUpToUs = new HashMap<>();
+
+  // What unfinished cancellations have left: all with their key, and those that are surely not due.
+  private final Set<TrackedMessage> mayFollow = new HashSet<>();
+  private final Set<TrackedMessage> mustFollow = new HashSet<>();
+
   private long cancelledKey;
   private int cancelled;
 
@@ -137,10 +145,30 @@ final class FeatureChecker {
     cancelledKey = enqueue.getKeys().getCancelledKey();
   }
 
+  /** An operation that does in an entry of its own what it does after so many were cancelled. */
+  static Operation lowerLimit(Operation operation, int cancelledInEntry) {
+    if (cancelledInEntry == 0) {
+      return operation;
+    }
+    Operation.Builder lowered = operation.toBuilder();
+    if (operation.hasContinueCancellations()) {
+      int limit = operation.getContinueCancellations().getLimit();
+      lowered.getContinueCancellationsBuilder().setLimit(limit - cancelledInEntry);
+    } else if (operation.getEnqueue().getKeys().getCancelledKey() != 0) {
+      for (Placement.Builder placement : lowered.getEnqueueBuilder().getPlacementsBuilderList()) {
+        if (placement.hasCancellation()) {
+          int limit = placement.getCancellation().getLimit();
+          placement.getCancellationBuilder().setLimit(limit - cancelledInEntry);
+        }
+      }
+    }
+    return lowered.build();
+  }
+
   void onCancelling(TrackedMessage message) {
     sim.log(message.tag(), "cancelled");
     sim.check(
-        published.get(message.payload).key() == cancelledKey && message.readyAtMs != 0,
+        (published.get(message.payload).key() == cancelledKey || mayFollow.contains(message)) && message.readyAtMs != 0,
         message.tag(),
         "cancelled without a request");
     sim.check(message.timesSent == 0, message.tag(), "cancelled and delivered");
@@ -149,14 +177,20 @@ final class FeatureChecker {
     cancelled++;
   }
 
-  void onCancellationApplied(long queue) {
-    for (TrackedMessage message : stored.getOrDefault(queue, List.of())) {
-      sim.check(
-          message.removed
-              || published.get(message.payload).key() != cancelledKey
-              || message.readyAtMs <= sim.timeMs() + MARGIN_MS,
-          message.tag(),
-          "still delayed after its cancellation");
+  void onCancellationApplied(QueueState queue) {
+    Cancellations unfinished = queue.unfinishedCancellations();
+    for (TrackedMessage message : stored.getOrDefault(queue.id(), List.of())) {
+      if (message.removed || published.get(message.payload).key() != cancelledKey) {
+        continue;
+      }
+      boolean isUnfinished = unfinished != null && unfinished.hasKey(cancelledKey);
+      if (isUnfinished) {
+        mayFollow.add(message);
+      }
+      if (message.readyAtMs > sim.timeMs() + MARGIN_MS) {
+        sim.check(isUnfinished, message.tag(), "still delayed after its cancellation");
+        mustFollow.add(message);
+      }
     }
   }
 
@@ -165,7 +199,7 @@ final class FeatureChecker {
   /** The rate holds over all leaders together. */
   void onSent(TrackedMessage message, boolean autoAck) {
     sim.check(
-        message.exit != BalanceChecker.Exit.CANCELLED, message.tag(), "cancelled and delivered");
+        message.exit != BalanceChecker.Exit.CANCELLED && !mustFollow.contains(message), message.tag(), "cancelled and delivered");
     long intervalUs = sim.queueSettings(message.queue).deliveryIntervalNanos() / 1_000;
     if (intervalUs > 0 && !autoAck) { // those wait for their ack after they have got a token
       long now = sim.time().now();

@@ -112,6 +112,7 @@ final class Oracle implements ApplyListener, QueueListener {
     }
     Batch empty = batch.toBuilder().clearRuns().build();
     state.apply(empty, this);
+    int cancelledBefore = features.cancelled();
     for (Run run : batch.getRunsList()) {
       fromClient = run.hasSession();
       Run.Builder one = run.toBuilder().clearOperations();
@@ -120,7 +121,8 @@ final class Oracle implements ApplyListener, QueueListener {
         features.setOperation(operation.getEnqueue());
         applied = operation;
         closesIfEmpty = operation.getCloseQueue().getIfNextPosition() > 0;
-        state.apply(empty.toBuilder().addRuns(one.clone().addOperations(operation)).build(), this);
+        Operation alone = FeatureChecker.lowerLimit(operation, features.cancelled() - cancelledBefore);
+        state.apply(empty.toBuilder().addRuns(one.clone().addOperations(alone)).build(), this);
       }
     }
   }
@@ -165,7 +167,7 @@ final class Oracle implements ApplyListener, QueueListener {
   @Override
   public void onNotEnqueued(QueueState queue, Message message, Placement placement) {
     if (placement.hasCancellation()) {
-      features.onCancellationApplied(queue.id());
+      features.onCancellationApplied(queue);
     } else if (placement.hasKey()) {
       features.onDuplicate(queue.id(), SimMessages.name(message));
     }

@@ -1,5 +1,9 @@
 package io.quorate.raftqueue.queue.leader;
 
+import org.jspecify.annotations.Nullable;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.ContinueCancellations;
+import io.quorate.raftqueue.queue.Cancellations;
 import io.quorate.log.v1.Cancellation;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -46,13 +50,26 @@ final class Delays {
   /** A message that is due up to this time may have been delivered, also by an earlier leader. */
   private long cancellableAfterMs;
 
+  /** The {@link Cancellations#rounds} for which the next one is in the log. */
+  private long continuedAfter = -1;
+
   Delays(FifoLeader queue) {
     this.queue = queue;
     this.releasedUpToMs = queue.context.clusterTimeMs();
-    this.allReleasedUpToMs = releasedUpToMs;
     QueueState state = queue.state();
     boolean hasDelays = state != null && state.messages().anyChunkHas(Column.READY_AT);
     this.cancellableAfterMs = hasDelays ? releasedUpToMs + CLOCK_MARGIN_MS : 0;
+    Cancellations unfinished = state == null ? null : state.unfinishedCancellations();
+    if (unfinished != null) { // no earlier leader has released more
+      releasedUpToMs = Math.min(releasedUpToMs, unfinished.earliestMs());
+      cancellableAfterMs = Math.max(cancellableAfterMs, unfinished.latestMs());
+    }
+    this.allReleasedUpToMs = releasedUpToMs;
+  }
+
+  private @Nullable Cancellations unfinished() {
+    QueueState state = queue.state();
+    return state == null ? null : state.unfinishedCancellations();
   }
 
   /** As {@link DueMessages#next}. */
@@ -142,7 +159,7 @@ final class Delays {
   Cancellation beginCancellation(long key) {
     cancellableAfterMs =
         Math.max(cancellableAfterMs, Math.max(releasedUpToMs, queue.context.clusterTimeMs()));
-    cancellations.add(Cancellation.newBuilder().setKey(key).setAfterMs(cancellableAfterMs).build());
+    cancellations.add(Cancellation.newBuilder().setKey(key).setAfterMs(cancellableAfterMs).setLimit(queue.context.bounds().burstSteps()).build());
     return cancellations.getLast();
   }
 
@@ -152,14 +169,30 @@ final class Delays {
     queue.touch();
   }
 
-  /** Whether a cancellation in the log has the key of a message. */
+  /** Removes the next part of what cancellations have left; one part at a time. */
+  private void continueCancellations(QueueState state) {
+    Cancellations unfinished = state.unfinishedCancellations();
+    if (unfinished != null && unfinished.rounds() != continuedAfter) {
+      continuedAfter = unfinished.rounds();
+      queue.context.append(
+          Operation.newBuilder()
+              .setContinueCancellations(
+                  ContinueCancellations.newBuilder()
+                      .setQueueId(queue.id())
+                      .setLimit(queue.context.bounds().burstSteps())));
+    }
+  }
+
+  /** Whether a cancellation that is in the log or unfinished has the key of a message. */
   boolean mayBeCancelled(QueueMessages messages, long position) {
     long key = isCancelling() ? messages.value(Column.DELAY_KEY, position) : 0;
-    return key != 0 && cancellations.stream().anyMatch(one -> one.getKey() == key);
+    Cancellations unfinished = key == 0 ? null : unfinished();
+    return (key != 0 && cancellations.stream().anyMatch(one -> one.getKey() == key))
+        || (unfinished != null && unfinished.hasKey(key));
   }
 
   boolean isCancelling() {
-    return !cancellations.isEmpty();
+    return !cancellations.isEmpty() || unfinished() != null;
   }
 
   void onCancelling(QueueMessages messages, long position) {
@@ -196,13 +229,17 @@ final class Delays {
    *
    * @param max after which it stops, at the end of a chunk
    */
-  int release(QueueMessages messages, int max) {
+  int release(QueueState state, int max) {
+    QueueMessages messages = state.messages();
+    continueCancellations(state);
     if (!isReleasing()) {
       if (delayed.next() == Long.MAX_VALUE) {
         return 0;
       }
       long now = queue.context.clusterTimeMs();
       now = cancellations.isEmpty() ? now : Math.min(now, cancellations.getFirst().getAfterMs());
+      Cancellations unfinished = state.unfinishedCancellations();
+      now = unfinished == null ? now : Math.min(now, unfinished.earliestMs());
       if (delayed.next() > now) {
         return 0;
       }

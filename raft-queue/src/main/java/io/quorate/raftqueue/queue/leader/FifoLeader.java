@@ -326,7 +326,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     if (deletion.isPending() || purging || withdrawals.stopsDeliveries()) {
       return 0; // the operation in the log names the ready messages
     }
-    int released = rules.delays.release(state.messages(), maxSteps);
+    int released = rules.delays.release(state, maxSteps);
     if (rules.delays.isReleasing()) { // messages that are due together are delivered in their order
       touch();
       return released;
