@@ -1,5 +1,9 @@
 package io.quorate.raftqueue.simulation;
 
+import java.util.stream.LongStream;
+import java.util.Objects;
+import io.quorate.raftqueue.api.NameRange;
+import java.util.Comparator;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.PendingRelease;
@@ -531,6 +535,17 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   @Override
   public boolean canPoliciesActOnIdleQueues() {
     return false;
+  }
+
+  @Override
+  public List<QueueDefinition> queuesNamed(
+      int shard, NameRange range, @Nullable String afterName, int max) {
+    return LongStream.rangeClosed(1, lastQueueId).mapToObj(this::find).filter(Objects::nonNull)
+        .filter(range::contains)
+        .filter(queue -> afterName == null || queue.name().compareTo(afterName) > 0)
+        .sorted(Comparator.comparing(QueueDefinition::name))
+        .limit(max)
+        .toList();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.simulation;
 
+import io.quorate.raftqueue.api.NameRange;
+import java.util.Comparator;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.ToShard;
@@ -536,6 +538,17 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   @Override
   public boolean canPoliciesActOnIdleQueues() {
     return true;
+  }
+
+  @Override
+  public List<QueueDefinition> queuesNamed(
+      int shard, NameRange range, @Nullable String afterName, int max) {
+    return queues.stream().map(this::definition)
+        .filter(range::contains)
+        .filter(queue -> afterName == null || queue.name().compareTo(afterName) > 0)
+        .sorted(Comparator.comparing(QueueDefinition::name))
+        .limit(max)
+        .toList();
   }
 
   @Override

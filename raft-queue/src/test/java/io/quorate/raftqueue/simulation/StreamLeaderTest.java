@@ -107,6 +107,29 @@ class StreamLeaderTest {
   }
 
   @Test
+  void aNewLeaderCountsOnlyTheVirtualHostsThatHaveAQuota() {
+    shard.defineQueues(2, 200);
+    for (long id = 1; id <= 200; id++) {
+      streams.append(new QueueRef(id, SimRaft.SHARD), entries(1, 10, "", 0), outcomes::add);
+    }
+    shard.settle();
+    int[] questions = {0};
+    shard.onQuestion = () -> questions[0]++;
+    failOver();
+    int usual = questions[0];
+
+    questions[0] = 0;
+    Map<String, Long> limits = Map.of(VhostDefinition.MAX_BYTES, 1_000L);
+    shard.vhostBytes().setQuotas(List.of(new VhostDefinition("other", limits)));
+    failOver();
+    assertThat(questions[0]).isLessThan(usual + 100);
+
+    shard.vhostBytes().setQuotas(List.of(new VhostDefinition("/", limits)));
+    failOver();
+    assertThat(shard.vhostBytes().used("/")).isEqualTo(200 * stats().bytes());
+  }
+
+  @Test
   void resolvesWhereAReaderBegins() {
     assertThat(resolve(StreamStart.LAST)).isEqualTo(StreamCursor.atOffset(0));
     assertThat(resolve(StreamStart.atTime(0))).isEqualTo(StreamCursor.atOffset(0));

@@ -40,14 +40,11 @@ public interface QueueDefinitions {
   }
 
   /**
-   * The first queues of a shard in a range of {@link #reachOfChange}, in order of name.
+   * The first queues of a shard in a range, in order of name.
    *
    * @param afterName null from the beginning
    */
-  default List<QueueDefinition> queuesNamed(
-      int shard, NameRange range, @Nullable String afterName, int max) {
-    throw new UnsupportedOperationException("these definitions report no ranges");
-  }
+  List<QueueDefinition> queuesNamed(int shard, NameRange range, @Nullable String afterName, int max);
 
   /** The highest id seen. A higher one is not known here yet; a lower unknown one was deleted. */
   long lastQueueId();

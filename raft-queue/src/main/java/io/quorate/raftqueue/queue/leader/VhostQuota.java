@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
@@ -281,11 +282,27 @@ final class VhostQuota {
     }
     reported = new ConcurrentHashMap<>();
     if (!quotas.isEmpty()) {
-      context.state().queues().forEach(queue -> onChanged(queue.id()));
+      quotas.keySet().forEach(this::markQueuesOf);
+      // The catalog may still have a queue in the shard that it has come from.
+      context.state().moves().all().forEach(move -> markIfStored(move.getQueueId()));
       changed.forEach(this::count);
       changed.clear();
     }
     cluster.lead(context.shard(), reported);
+  }
+
+  /** By their names, so that a failover does not look at the queues of other virtual hosts. */
+  private void markQueuesOf(String vhost) {
+    context
+        .definitions()
+        .queuesNamed(context.shard(), new NameRange(vhost, ""), null, Integer.MAX_VALUE)
+        .forEach(queue -> markIfStored(queue.ref().id()));
+  }
+
+  private void markIfStored(long queueId) {
+    if (context.state().queue(queueId) != null) {
+      onChanged(queueId);
+    }
   }
 
   void stop() {
