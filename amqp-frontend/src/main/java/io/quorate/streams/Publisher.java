@@ -1,7 +1,5 @@
 package io.quorate.streams;
 
-import org.jspecify.annotations.Nullable;
-import java.util.OptionalLong;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.frontend.core.AmqpSettings;
@@ -15,7 +13,9 @@ import io.quorate.streams.protocol.FieldReader;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's publisher to one stream. It copies the entries of consecutive Publish frames into one

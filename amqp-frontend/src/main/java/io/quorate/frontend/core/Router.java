@@ -1,6 +1,5 @@
 package io.quorate.frontend.core;
 
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.frontend.message.Publication;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.raftqueue.api.Broker;
@@ -9,6 +8,7 @@ import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.Access;
@@ -45,7 +45,12 @@ final class Router {
   /**
    * @param readsCancellations false for messages that a queue has stored: they are no requests
    */
-  Router(Broker broker, SettingValues settings, String vhost, LongSupplier nanoClock, boolean readsCancellations) {
+  Router(
+      Broker broker,
+      SettingValues settings,
+      String vhost,
+      LongSupplier nanoClock,
+      boolean readsCancellations) {
     this.readsCancellations = readsCancellations;
     this.delaysEverywhere = settings.get(AmqpSettings.DELAY_EVERYWHERE).equals("true");
     this.readsNumbers = settings.get(AmqpSettings.NUMBERED_MESSAGES).equals("true");

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.api;
 
-import java.util.OptionalLong;
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Entries of the stream protocol from one publisher. The frontend has checked that the counts and

@@ -112,9 +112,7 @@ public final class DeduplicationKeys {
 
   boolean isDuplicate(KeyRule rule) {
     Key known = keys.get(new Key(rule.getHigh(), rule.getLow(), 0, 0));
-    return known != null
-        && known.untilMs > rule.getNowMs()
-        && !rule.getIsDeadLetter();
+    return known != null && known.untilMs > rule.getNowMs() && !rule.getIsDeadLetter();
   }
 
   /** The queue has stored a message that is no duplicate. */

@@ -1,14 +1,14 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.UnfinishedCancellation;
-import java.util.Objects;
-import java.util.TreeMap;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 
 /**
  * Finds the delayed messages of a queue that a cancellation removes. A Bloom filter of the {@link
@@ -63,8 +63,8 @@ final class DelayKeys {
   }
 
   /**
-   * The first positions of the messages that a cancellation removes, in order. One that was requeued
-   * may wait for a retry, but it has been due before.
+   * The first positions of the messages that a cancellation removes, in order. One that was
+   * requeued may wait for a retry, but it has been due before.
    */
   List<Long> find(UnfinishedCancellation wanted, int max) {
     List<Long> found = new ArrayList<>();

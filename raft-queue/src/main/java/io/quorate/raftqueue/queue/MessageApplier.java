@@ -1,8 +1,7 @@
 package io.quorate.raftqueue.queue;
 
-import io.quorate.log.v1.ContinueCancellations;
-import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.log.v1.CloseQueue;
+import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Enqueue;
@@ -12,6 +11,7 @@ import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.RequestId;
+import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.ShardState.Outcome;

@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.queue;
 
-import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.QueueRecord;
+import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;

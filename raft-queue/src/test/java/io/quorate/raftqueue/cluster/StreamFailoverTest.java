@@ -250,7 +250,8 @@ class StreamFailoverTest {
   private static AppendedEntries entry(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     ByteBuffer data = ByteBuffer.allocate(4 + bytes.length).putInt(bytes.length).put(bytes);
-    return new AppendedEntries(ByteString.copyFrom(data.flip()), 1, 1, List.of(), "", new long[0], OptionalLong.empty());
+    return new AppendedEntries(
+        ByteString.copyFrom(data.flip()), 1, 1, List.of(), "", new long[0], OptionalLong.empty());
   }
 
   private static Commit.Publish to(QueueRef queue, String text) {

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue;
 
-import io.quorate.log.v1.UnfinishedCancellation;
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Batch;
@@ -23,6 +22,7 @@ import io.quorate.log.v1.StoreOffset;
 import io.quorate.log.v1.StreamRecord;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
+import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;

@@ -1,14 +1,14 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.queue.Cancellations;
-import io.quorate.log.v1.Placement;
-import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.queue.Cancellations;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.ArrayList;
@@ -168,7 +168,8 @@ final class FeatureChecker {
   void onCancelling(TrackedMessage message) {
     sim.log(message.tag(), "cancelled");
     sim.check(
-        (published.get(message.payload).key() == cancelledKey || mayFollow.contains(message)) && message.readyAtMs != 0,
+        (published.get(message.payload).key() == cancelledKey || mayFollow.contains(message))
+            && message.readyAtMs != 0,
         message.tag(),
         "cancelled without a request");
     sim.check(message.timesSent == 0, message.tag(), "cancelled and delivered");
@@ -199,7 +200,9 @@ final class FeatureChecker {
   /** The rate holds over all leaders together. */
   void onSent(TrackedMessage message, boolean autoAck) {
     sim.check(
-        message.exit != BalanceChecker.Exit.CANCELLED && !mustFollow.contains(message), message.tag(), "cancelled and delivered");
+        message.exit != BalanceChecker.Exit.CANCELLED && !mustFollow.contains(message),
+        message.tag(),
+        "cancelled and delivered");
     long intervalUs = sim.queueSettings(message.queue).deliveryIntervalNanos() / 1_000;
     if (intervalUs > 0 && !autoAck) { // those wait for their ack after they have got a token
       long now = sim.time().now();

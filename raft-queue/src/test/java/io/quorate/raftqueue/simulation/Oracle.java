@@ -121,7 +121,8 @@ final class Oracle implements ApplyListener, QueueListener {
         features.setOperation(operation.getEnqueue());
         applied = operation;
         closesIfEmpty = operation.getCloseQueue().getIfNextPosition() > 0;
-        Operation alone = FeatureChecker.lowerLimit(operation, features.cancelled() - cancelledBefore);
+        Operation alone =
+            FeatureChecker.lowerLimit(operation, features.cancelled() - cancelledBefore);
         state.apply(empty.toBuilder().addRuns(one.clone().addOperations(alone)).build(), this);
       }
     }

@@ -1,9 +1,5 @@
 package io.quorate.raftqueue.simulation;
 
-import java.util.stream.LongStream;
-import java.util.Objects;
-import io.quorate.raftqueue.api.NameRange;
-import java.util.Comparator;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.PendingRelease;
@@ -14,6 +10,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Session;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
@@ -35,8 +32,10 @@ import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -46,6 +45,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a node: its replica of the shard, its client, its links. */
@@ -540,7 +540,9 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   @Override
   public List<QueueDefinition> queuesNamed(
       int shard, NameRange range, @Nullable String afterName, int max) {
-    return LongStream.rangeClosed(1, lastQueueId).mapToObj(this::find).filter(Objects::nonNull)
+    return LongStream.rangeClosed(1, lastQueueId)
+        .mapToObj(this::find)
+        .filter(Objects::nonNull)
         .filter(range::contains)
         .filter(queue -> afterName == null || queue.name().compareTo(afterName) > 0)
         .sorted(Comparator.comparing(QueueDefinition::name))

@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.api.NameRange;
-import java.util.Comparator;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.ToShard;
@@ -10,6 +8,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -35,6 +34,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -543,7 +543,8 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   @Override
   public List<QueueDefinition> queuesNamed(
       int shard, NameRange range, @Nullable String afterName, int max) {
-    return queues.stream().map(this::definition)
+    return queues.stream()
+        .map(this::definition)
         .filter(range::contains)
         .filter(queue -> afterName == null || queue.name().compareTo(afterName) > 0)
         .sorted(Comparator.comparing(QueueDefinition::name))

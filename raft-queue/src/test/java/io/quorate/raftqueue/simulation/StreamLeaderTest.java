@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.api.VhostDefinition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -19,6 +18,7 @@ import io.quorate.raftqueue.api.StreamCursor;
 import io.quorate.raftqueue.api.StreamStart;
 import io.quorate.raftqueue.api.StreamStats;
 import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.broker.ClusterStreams;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster.replica;
 
-import io.quorate.message.v1.MessageKeys;
 import io.quorate.log.v1.Drop;
+import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.DeadLetterFormat;

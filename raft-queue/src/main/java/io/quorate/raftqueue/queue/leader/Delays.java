@@ -1,12 +1,11 @@
 package io.quorate.raftqueue.queue.leader;
 
-import org.jspecify.annotations.Nullable;
-import io.quorate.log.v1.Operation;
-import io.quorate.log.v1.ContinueCancellations;
-import io.quorate.raftqueue.queue.Cancellations;
 import io.quorate.log.v1.Cancellation;
+import io.quorate.log.v1.ContinueCancellations;
+import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.Cancellations;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
@@ -14,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Messages that are not ready before their time: those published with {@code x-delay}, and requeued
@@ -159,7 +159,12 @@ final class Delays {
   Cancellation beginCancellation(long key) {
     cancellableAfterMs =
         Math.max(cancellableAfterMs, Math.max(releasedUpToMs, queue.context.clusterTimeMs()));
-    cancellations.add(Cancellation.newBuilder().setKey(key).setAfterMs(cancellableAfterMs).setLimit(queue.context.bounds().burstSteps()).build());
+    cancellations.add(
+        Cancellation.newBuilder()
+            .setKey(key)
+            .setAfterMs(cancellableAfterMs)
+            .setLimit(queue.context.bounds().burstSteps())
+            .build());
     return cancellations.getLast();
   }
 

@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;

@@ -44,7 +44,8 @@ public interface QueueDefinitions {
    *
    * @param afterName null from the beginning
    */
-  List<QueueDefinition> queuesNamed(int shard, NameRange range, @Nullable String afterName, int max);
+  List<QueueDefinition> queuesNamed(
+      int shard, NameRange range, @Nullable String afterName, int max);
 
   /** The highest id seen. A higher one is not known here yet; a lower unknown one was deleted. */
   long lastQueueId();

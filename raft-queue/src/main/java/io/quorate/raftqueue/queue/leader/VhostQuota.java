@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.raftqueue.api.NameRange;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.queue.DeadLetter;
