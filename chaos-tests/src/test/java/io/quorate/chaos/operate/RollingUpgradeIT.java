@@ -76,7 +76,10 @@ class RollingUpgradeIT {
       change(next, 2, 3);
       new Operator(cluster, Map.of(), 9).follow("Raise the feature level");
       assertThat(setLookAheadPolicy().exitCode()).isZero();
-      declareAfterRefusals("at level 2", 2);
+      try (Connection connection = connect(2)) {
+        declareStream(connection.createChannel());
+        declareWithMessage(connection, "at level 2");
+      }
 
       cluster.runSuccessfully("down", "3");
       Command.Result refused = cluster.run("start", "3", "--dist", old.toString());
@@ -99,18 +102,24 @@ class RollingUpgradeIT {
   private void declareAfterRefusals(String queue, int node) throws Exception {
     try (Connection connection = connect(node)) {
       Channel refused = connection.createChannel();
-      assertThatThrownBy(
-              () ->
-                  refused.queueDeclare(
-                      "refused", true, false, false, Map.of("x-queue-type", "stream")))
+      assertThatThrownBy(() -> declareStream(refused))
           .hasStackTraceContaining("PRECONDITION_FAILED");
-      Channel channel = connection.createChannel();
-      channel.queueDeclare(queue, true, false, false, Map.of());
-      channel.confirmSelect();
-      channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, queue.getBytes(UTF_8));
-      channel.waitForConfirmsOrDie(60_000);
-      declared.add(queue);
+      declareWithMessage(connection, queue);
     }
+  }
+
+  /** Refused before feature level 2. */
+  private static void declareStream(Channel channel) throws Exception {
+    channel.queueDeclare("stream", true, false, false, Map.of("x-queue-type", "stream"));
+  }
+
+  private void declareWithMessage(Connection connection, String queue) throws Exception {
+    Channel channel = connection.createChannel();
+    channel.queueDeclare(queue, true, false, false, Map.of());
+    channel.confirmSelect();
+    channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, queue.getBytes(UTF_8));
+    channel.waitForConfirmsOrDie(60_000);
+    declared.add(queue);
   }
 
   /** A node that was just started accepts clients only when it has caught up. */
