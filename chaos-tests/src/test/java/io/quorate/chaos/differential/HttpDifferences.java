@@ -99,6 +99,11 @@ final class HttpDifferences {
                   m.is("message_bytes(_ready|_persistent)?", "\\d+", "\\d+")
                       && Long.parseLong(m.quorate()) * 3 == Long.parseLong(m.rabbitMq()) * 4),
           new Difference(
+              "`head_message_timestamp` needs a `timestamp` in the message.",
+              "Without one it is the time of arrival.",
+              "Few publishers set one.",
+              m -> m.is("head_message_timestamp", ABSENT, "\\d{10}")),
+          new Difference(
               "Replies have Erlang's figures, traffic in bytes, authors and an implied `x-queue-type`.",
               "They have other fields, such as `dropped`.",
               "The internals differ.",
