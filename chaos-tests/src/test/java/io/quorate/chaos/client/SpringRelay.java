@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.converter.StringMessageConverter;
 import org.springframework.messaging.simp.SimpMessageHeaderAccessor;
 import org.springframework.messaging.simp.SimpMessagingTemplate;
+import org.springframework.messaging.simp.broker.BrokerAvailabilityEvent;
 import org.springframework.messaging.simp.stomp.StompBrokerRelayMessageHandler;
 import org.springframework.messaging.simp.stomp.StompCommand;
 import org.springframework.messaging.simp.stomp.StompHeaderAccessor;
@@ -60,6 +61,9 @@ final class SpringRelay implements SimpUserRegistry, AutoCloseable {
               frame.getSessionId()
                   + " "
                   + (isMessage ? destination + " " + body : frame.getCommand()));
+          if (frame.getCommand() == StompCommand.ERROR) {
+            heard.add(frame.getMessage() + ": " + body); // for the report of a failure
+          }
         });
     UserDestinationMessageHandler resolver =
         new UserDestinationMessageHandler(
@@ -73,6 +77,12 @@ final class SpringRelay implements SimpUserRegistry, AutoCloseable {
     relay.setTcpClient(
         new ReactorNettyTcpClient<>(
             client -> client.remoteAddress(broker), new StompReactorNettyCodec()));
+    relay.setApplicationEventPublisher(
+        event -> {
+          if (event instanceof BrokerAvailabilityEvent change && !change.isBrokerAvailable()) {
+            heard.add("outage");
+          }
+        });
     relay.start();
     template = new SimpMessagingTemplate(toBroker);
     template.setMessageConverter(new StringMessageConverter());

@@ -96,6 +96,8 @@ class StompClientsIT {
       cluster.kill(3);
 
       Await.until("an error for the browser", LIMIT, () -> home.heard.contains("before ERROR"));
+      // If the relay noticed the loss of its own connection later, it would end the new session.
+      Await.until("an outage of the relay", LIMIT, () -> home.heard.contains("outage"));
       converse(home, sender, "after");
     }
   }
