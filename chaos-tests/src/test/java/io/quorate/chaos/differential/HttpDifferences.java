@@ -24,7 +24,8 @@ final class HttpDifferences {
           + "|messages_(ready|unacknowledged)_ram|(recv|send)_oct.*|user_who_performed_action";
 
   private static final String ONLY_IN_QUORATE =
-      "dropped\\..*|problem|leader|members|online|protocol";
+      "dropped\\..*|problem|leader|members|online|protocol"
+          + "|oldest_message_seconds|time_in_queue.*";
 
   /** RabbitMQ has these fields only at some moments, or after the first such event. */
   private static final String LATE = "idle_since|message_stats\\..*";
