@@ -63,7 +63,7 @@ class FailedReplicaTest {
                     Problem.Kind.REPLICA_FAILED,
                     first,
                     0,
-                    "the replica of shard 0 on node %d has stopped: entry %d fails with IndexOutOfBoundsException in queue 'bad?name' in vhost '/'"
+                    "the replica of shard 0 on node %d has stopped: entry %d fails with IndexOutOfBoundsException in queue 'bad\\u000aname' in vhost '/'"
                         .formatted(first, INDEX)));
         publish(cluster, node, bad);
         publish(cluster, node, other);

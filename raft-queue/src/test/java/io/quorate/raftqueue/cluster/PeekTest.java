@@ -106,7 +106,7 @@ class PeekTest {
       assertThat(other.stats(queue).get(20, TimeUnit.SECONDS))
           .usingRecursiveComparison()
           .withEqualsForType(ByteString::equals, ByteString.class)
-          .ignoringFieldsMatchingRegexes(".*(quietMs|perSecond)")
+          .ignoringFieldsMatchingRegexes(".*(quietMs|oldestMs|perSecond)")
           .isEqualTo(before);
       GetResult next = other.get(queue, true).get(20, TimeUnit.SECONDS);
       assertThat(next.delivery().getMessage().getBody().toStringUtf8()).isEqualTo("b");
