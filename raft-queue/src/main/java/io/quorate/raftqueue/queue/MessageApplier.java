@@ -70,7 +70,7 @@ final class MessageApplier {
         continue;
       }
       if (enqueue.hasKeys() && answer == Producers.Answer.NEW) {
-        Outcome instead = applyKeys(queue, enqueue, placement, isSetAside);
+        Outcome instead = applyKeys(queue, enqueue, content, placement, isSetAside);
         if (instead != null) {
           takeNumbers(queue, enqueue);
           if (!placement.getRefused()) {
@@ -135,7 +135,11 @@ final class MessageApplier {
 
   /** The outcome of a cancellation or a duplicate, which no queue stores; else null. */
   private @Nullable Outcome applyKeys(
-      QueueState queue, Enqueue enqueue, Placement placement, boolean isSetAside) {
+      QueueState queue,
+      Enqueue enqueue,
+      MessageStore.Content content,
+      Placement placement,
+      boolean isSetAside) {
     long cancelled = enqueue.getKeys().getCancelledKey();
     if (cancelled != 0 && !placement.getRefused()) {
       int before = cancelledInEntry;
@@ -153,8 +157,15 @@ final class MessageApplier {
       }
       return cancelledInEntry == before ? Outcome.UNROUTED : Outcome.ACCEPTED;
     }
-    if (placement.hasKey() && !isSetAside && queue.isDuplicate(placement.getKey())) {
+    // A refusal stands: a queue that is set aside could not give another answer.
+    if (placement.hasKey()
+        && !placement.getRefused()
+        && !isSetAside
+        && queue.isDuplicate(placement.getKey())) {
       state.ledger().add(queue.id(), Item.DUPLICATE, 1);
+      // It uses up a position, as where the queue is set aside: closing a queue depends on them.
+      queue.messages().remove(append(queue, content));
+      queue.messages().endRemoval();
       return Outcome.ACCEPTED;
     }
     return null;

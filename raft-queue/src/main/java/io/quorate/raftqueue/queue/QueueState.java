@@ -184,7 +184,7 @@ public final class QueueState {
     return keys;
   }
 
-  boolean isDuplicate(KeyRule rule) {
+  public boolean isDuplicate(KeyRule rule) {
     return keys != null && keys.isDuplicate(rule);
   }
 

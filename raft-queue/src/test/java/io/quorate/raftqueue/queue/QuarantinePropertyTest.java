@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.queue.BatchMaker.Kind;
 import io.quorate.raftqueue.queue.BatchMaker.Step;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
 import io.quorate.raftqueue.queue.ShardDump.MessageDump;
@@ -123,7 +124,16 @@ class QuarantinePropertyTest {
   /** A leader on which nothing failed may have confirmed any of these entries. */
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void noConfirmBecomesFalse(@ForAll("steps") List<Step> steps, @ForAll long seed) {
-    Log log = Log.of(steps, new Random(seed), true);
+    // A cancellation stores nothing, and rightly finds nothing in a queue that is set aside.
+    List<Step> storing =
+        steps.stream()
+            .map(
+                one ->
+                    one.kind() == Kind.CANCEL_DELAYED && one.queues().contains((int) QUEUE)
+                        ? one.of(Kind.ENQUEUE)
+                        : one)
+            .toList();
+    Log log = Log.of(storing, new Random(seed), true);
     ShardDump full = ShardDump.of(log.apply(0, log.decision(), new ShardState(), orders(null)));
     ShardDump aside =
         ShardDump.of(log.apply(0, log.decision(), new ShardState(), orders(log.quarantine())));

@@ -540,7 +540,11 @@ final class ShardModel {
                 .setBelowPosition(queue.next);
         queue.unfinished.addAll(cancel(id, all, placement.getCancellation().getLimit()));
         accepted |= before > queue.messages.size();
-      } else if (!isFenced && placement.hasKey() && queue.isDuplicate(placement.getKey())) {
+      } else if (!isFenced
+          && placement.hasKey()
+          && !placement.getRefused()
+          && queue.isDuplicate(placement.getKey())) {
+        queue.next++;
         producers(enqueue).forEach(queue::take);
         count(id, "duplicate", 1);
         accepted = true;

@@ -6,6 +6,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
@@ -70,18 +71,21 @@ final class QueueRules {
       return Placement.newBuilder().setCancellation(delays.beginCancellation(cancelledKey)).build();
     }
     KeyRule rule = enqueue.hasKeys() ? deduplication.rule(enqueue.getKeys(), settings) : null;
-    Placement placement = place(enqueue, settings, bytes);
+    // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
+    QueueState state = rule == null ? null : queue.state();
+    boolean isKnown = rule != null && state != null && state.isDuplicate(rule);
+    Placement placement = place(enqueue, settings, bytes, isKnown);
     if (rule == null) {
       return placement;
     }
-    // Also for a refusal: a full queue confirms a message that it has already.
     return (placement == null ? Placement.newBuilder() : placement.toBuilder())
         .setKey(rule)
         .build();
   }
 
-  private @Nullable Placement place(Enqueue enqueue, QueueSettings settings, long bytes) {
-    if (!enqueue.hasForwarder() && !length.hasRoom(settings, 1, bytes)) {
+  private @Nullable Placement place(
+      Enqueue enqueue, QueueSettings settings, long bytes, boolean isKnown) {
+    if (!isKnown && !enqueue.hasForwarder() && !length.hasRoom(settings, 1, bytes)) {
       return LengthLimit.refusal(settings);
     }
     length.onProposed(bytes);
