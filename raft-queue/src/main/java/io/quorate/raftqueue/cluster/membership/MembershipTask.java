@@ -16,6 +16,7 @@ import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.replica.LocalGroups;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -123,6 +124,8 @@ public final class MembershipTask {
     Membership current = members.current();
     try {
       members.store();
+    } catch (ClosedByInterruptException stopping) {
+      return; // as after a crash, the next start gets the membership from the catalog
     } catch (IOException e) {
       LOG.warn("the membership is not stored for the next start, trying again: {}", e.toString());
     }
