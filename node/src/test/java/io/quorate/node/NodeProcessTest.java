@@ -204,7 +204,7 @@ class NodeProcessTest {
         .isInstanceOf(AuthenticationFailureException.class);
     readUntil(reader, "\"event\":\"login\"", output); // without audit.file it is in the log
     assertThat(output.toString())
-        .contains("login of user 'eve?FORGED?FORGED?[2K' refused")
+        .contains("login of user 'eve\\u000aFORGED\\u000dFORGED\\u001b[2K' refused")
         .doesNotContain("\nFORGED", "\u001b");
   }
 
