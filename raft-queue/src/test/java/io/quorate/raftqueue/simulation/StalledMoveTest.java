@@ -119,6 +119,25 @@ class StalledMoveTest {
     assertThat(sim.model.openIn(0)).doesNotContain(queue.id());
   }
 
+  /** The catalog has lost the move too. Shard 0 stands for a move that is cancelled. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void aLostMoveGoesOnWhateverTheOperatorTries(int otherShard) {
+    openInTarget(sim.catalogLog.size() + 1);
+    sim.change(
+        otherShard == 0
+            ? new CatalogChange.CancelMove(queue.id())
+            : new CatalogChange.MoveQueue(queue.id(), otherShard, ""));
+    sim.time.pass(7_000_000);
+    assertThat(sim.catalog.moves()).singleElement().matches(move -> move.to() == TARGET);
+    assertThat(ready()).isEqualTo(1);
+
+    node.clients.get(0).requests().purge(queue);
+    sim.time.pass(2_000_000);
+    assertThat(shard()).isEqualTo(TARGET);
+    assertThat(ready()).isEqualTo(2);
+  }
+
   @Test
   void aCommittedMoveThatCannotSealLetsBackupsThroughAndEndsLater() {
     sim.bytesPerSecond = 0;

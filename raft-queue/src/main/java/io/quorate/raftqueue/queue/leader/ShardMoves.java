@@ -155,7 +155,22 @@ final class ShardMoves {
       depart(node, id, move.number(), move.to(), move.isCommitted());
     } else {
       stopDeparture(id);
+      if (isOpenUnnoticed(record, place)) {
+        node.request(new CatalogChange.ResumeMove(id, record.getArrivedBy(), context.shard()));
+      }
     }
+  }
+
+  /**
+   * Whether the queue has arrived by a move that the catalog and the source have lost with a
+   * majority. No client reaches its messages here, and a move to a third shard would drop them. A
+   * catalog that is only behind on this node ignores the request.
+   */
+  private boolean isOpenUnnoticed(MoveRecord record, QueuePlace place) {
+    QueueMove move = place.move();
+    return record.getArrivedBy() > Math.max(place.placedBy(), record.getLeftBy())
+        && place.shard() != context.shard()
+        && (move == null || (!move.isCommitted() && move.to() != context.shard()));
   }
 
   /** Brings the state in line with moves that have ended. */
