@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.access.ClientNetwork;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.net.InetSocketAddress;
@@ -79,11 +80,13 @@ public final class AdminLogin {
 
   private final SettingValues settings;
   private final Broker broker;
+  private final ClusterStatus status;
   private final OperatorKey key;
 
-  AdminLogin(SettingValues settings, Broker broker, OperatorKey key) {
+  AdminLogin(SettingValues settings, Broker broker, ClusterStatus status, OperatorKey key) {
     this.settings = settings;
     this.broker = broker;
+    this.status = status;
     this.key = key;
   }
 
@@ -156,12 +159,16 @@ public final class AdminLogin {
     String name = settings.get(AdminSettings.ANONYMOUS_USER);
     UserDefinition user =
         name.isEmpty() || isElsewhere(name, client) ? null : broker.catalog().user(name);
-    return user == null
-        ? refuse(
+    if (user != null) {
+      return CompletableFuture.completedFuture(user);
+    }
+    return !name.isEmpty() && !status.hasCaughtUp()
+        ? refuseForNow()
+        : refuse(
             client,
             call,
-            NO_CREDENTIALS + "; a client that cannot log in needs the setting admin.anonymous-user")
-        : CompletableFuture.completedFuture(user);
+            NO_CREDENTIALS
+                + "; a client that cannot log in needs the setting admin.anonymous-user");
   }
 
   /**
@@ -170,11 +177,15 @@ public final class AdminLogin {
   private CompletableFuture<UserDefinition> find(
       Client client, String call, String @Nullable [] login) {
     boolean isElsewhere = isElsewhere(client.name(), client);
+    boolean hasAllUsers = status.hasCaughtUp(); // now, since a refusal takes a second
     if (login == null) {
       UserDefinition user = isElsewhere ? null : broker.catalog().user(client.name());
-      return user == null
+      if (user != null) {
+        return CompletableFuture.completedFuture(user);
+      }
+      return hasAllUsers
           ? refuse(client, call, "no user for the certificate of '%s'".formatted(client.name()))
-          : CompletableFuture.completedFuture(user);
+          : refuseForNow();
     }
     return broker
         .authenticate(login[0], isElsewhere ? "" : login[1], client.network())
@@ -182,15 +193,22 @@ public final class AdminLogin {
             answer -> {
               UserDefinition user = answer.user();
               // a directory may spell the name otherwise
-              return user == null || (!answer.isToken() && isElsewhere(user.name(), client))
-                  ? refuse(
-                      client,
-                      call,
-                      login[0].isEmpty() && Login.isToken(login[1])
-                          ? "invalid token: the log of the node has the cause"
-                          : "invalid user or password: " + login[0])
-                  : CompletableFuture.completedFuture(user);
+              if (user != null && (answer.isToken() || !isElsewhere(user.name(), client))) {
+                return CompletableFuture.completedFuture(user);
+              }
+              String reason =
+                  login[0].isEmpty() && Login.isToken(login[1])
+                      ? "invalid token: the log of the node has the cause"
+                      : "invalid user or password: " + login[0];
+              return hasAllUsers ? refuse(client, call, reason) : refuseForNow();
             });
+  }
+
+  /** Programs give up after a wrong password, and this one may be right. */
+  private static <T> CompletableFuture<T> refuseForNow() {
+    return RefusedException.future(
+        RefusedException.Reason.UNAVAILABLE,
+        "cannot check the login: the node is starting, and may lack the latest users; try again");
   }
 
   /** Whether a user may log in from this machine only, and the client is on another. */

@@ -63,7 +63,7 @@ public record Services(
         broker,
         status,
         messages,
-        new AdminLogin(settings, broker, key),
+        new AdminLogin(settings, broker, status, key),
         groups,
         new ClusterSummary(broker, status),
         new Maintenance(groups, broker, status),
