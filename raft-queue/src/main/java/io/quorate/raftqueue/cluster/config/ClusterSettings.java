@@ -80,7 +80,7 @@ public final class ClusterSettings {
       GROUP.declare(
           "cluster.balance-interval",
           ValueTypes.duration(Duration.ZERO, Duration.ofDays(1)),
-          "0s",
+          "30s",
           "How often the cluster measures the load of its nodes. If it is uneven three times in a"
               + " row, queues move to other shards. With 0s, no queue moves by itself. Use the same"
               + " value on every node.");
