@@ -64,7 +64,7 @@ final class ConsumerTable {
     }
   }
 
-  /** Without the credit that is still to be sent: the leader may have a consumer already. */
+  /** Without the credit that is still to be sent, which follows in the same message. */
   void addStates(long queueId, QueueHandover.Builder handover) {
     List<ClientConsumer> ofQueue = allOf(queueId);
     Map<Long, Long> latest = new HashMap<>();

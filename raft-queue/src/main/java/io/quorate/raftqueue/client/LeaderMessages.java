@@ -63,6 +63,9 @@ final class LeaderMessages {
     if (message.getNotLeader()) {
       connection.leaderLost();
       consumers.pauseMembers(callbacks);
+    } else if (message.getAttachAgain()) {
+      consumers.pauseMembers(callbacks);
+      connection.attachAgain();
     }
   }
 

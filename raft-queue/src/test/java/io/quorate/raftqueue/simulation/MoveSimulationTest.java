@@ -81,6 +81,12 @@ class MoveSimulationTest {
     assertThat(restarts).isGreaterThan(SEEDS / 3);
   }
 
+  /** A node follows a queue out of a shard and back, after the shard has it again. */
+  @Test
+  void deliveriesReturnThatALateNodeHasDropped() throws IOException {
+    simulation(230, MoveMutation.NONE).run();
+  }
+
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void detectsMutation(MoveMutation mutation) throws IOException {

@@ -69,11 +69,7 @@ final class ArrivedQueues {
 
   void onHandover(FrontendSession frontend, QueueHandover handover) {
     long id = handover.getQueueId();
-    frontends.handOver(
-        frontend,
-        handover.getConsumersList().stream()
-            .filter(consumer -> frontend.consumers().get(consumer.getId()) == null)
-            .toList());
+    frontends.handOver(frontend, handover.getConsumersList());
     Arrival arrival = arrivals.get(id);
     if (arrival == null || handover.getMove() != arrival.record.getArrivedBy()) {
       return;

@@ -276,6 +276,12 @@ final class FrontendSession {
     flush();
   }
 
+  /** Its last message: nothing is sent to it, and nothing taken, until it has attached again. */
+  void askToAttachAgain() {
+    out().setAttachAgain(true);
+    flush();
+  }
+
   void flush() {
     if (out == null && deliveries.isEmpty()) {
       return;

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.Attach;
 import io.quorate.link.v1.ConsumerState;
+import io.quorate.link.v1.Work;
 import io.quorate.log.v1.OpenSession;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
@@ -178,12 +179,32 @@ final class FrontendSessions {
     opening.values().removeIf(pending -> pending.route() == route);
     for (FrontendSession session : List.copyOf(sessions.values())) {
       if (session.route() == route) {
-        session.connected = false;
-        session.requests.clear(); // sent again after it has attached
-        removeGets(session);
-        context.schedule(() -> endIfDisconnected(session), context.options().reconnectGraceMs());
+        disconnect(session);
       }
     }
+  }
+
+  /**
+   * Whether a node can go on with its attachment. It cannot if it hands over a consumer that this
+   * leader has already: the queue has left and returned, and the node has followed late. It has
+   * dropped what was delivered meanwhile, and only an attachment sets that right.
+   */
+  boolean admits(FrontendSession session, Work work) {
+    for (int i = 0; i < work.getHandoversCount() && session.connected; i++) {
+      if (work.getHandovers(i).getConsumersList().stream()
+          .anyMatch(consumer -> session.consumers().get(consumer.getId()) != null)) {
+        session.askToAttachAgain();
+        disconnect(session);
+      }
+    }
+    return session.connected;
+  }
+
+  private void disconnect(FrontendSession session) {
+    session.connected = false;
+    session.requests.clear(); // sent again after it has attached
+    removeGets(session);
+    context.schedule(() -> endIfDisconnected(session), context.options().reconnectGraceMs());
   }
 
   private void endIfDisconnected(FrontendSession session) {

@@ -70,7 +70,7 @@ public final class ShardLeader implements ApplyListener {
       case DETACH -> frontends.detach(message.getAttachment(), route);
       case WORK -> {
         FrontendSession frontend = frontends.find(message.getAttachment(), route);
-        if (frontend != null) {
+        if (frontend != null && frontends.admits(frontend, message.getWork())) {
           receive(frontend, message.getWork());
         }
       }
