@@ -30,6 +30,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
   private static final long END = 0;
 
   private static final int CHECKSUM_BYTES = 4;
+  private static final int BLOCK_BYTES = 4 << 10;
   private static final int MIN_BUFFER_BYTES = 16 << 10;
   private static final int MAX_BUFFER_BYTES = 1 << 20;
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(1 << 20).asReadOnlyBuffer();
@@ -138,6 +139,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     long end = position + buffer.position();
     try {
       buffer.putLong(END);
+      fillBlock();
       extendTo(position + buffer.position());
       buffer.flip();
       forced = false;
@@ -147,6 +149,18 @@ public class SegmentedRaftLogOutputStream implements Closeable {
       buffer.clear();
     }
     position = end;
+  }
+
+  /**
+   * A write that enters a block covers all of it. Else the system would first read the block's old
+   * content, unless it has that in its cache.
+   */
+  private void fillBlock() {
+    long end = position + buffer.position();
+    int rest = (int) (-end & (BLOCK_BYTES - 1));
+    if (end + rest - BLOCK_BYTES >= position && rest <= buffer.remaining()) {
+      buffer.put(ZEROS.slice(0, rest));
+    }
   }
 
   /** Extends the file ahead of the entries, so that forcing them changes nothing but their data. */
