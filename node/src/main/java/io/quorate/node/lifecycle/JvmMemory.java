@@ -1,6 +1,7 @@
 package io.quorate.node.lifecycle;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import io.quorate.raftqueue.thread.Activity;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import javax.management.JMException;
@@ -27,6 +28,11 @@ final class JvmMemory implements MemoryRelease.Memory {
     return ManagementFactory.getGarbageCollectorMXBeans().stream()
         .mapToLong(GarbageCollectorMXBean::getCollectionCount)
         .sum();
+  }
+
+  @Override
+  public boolean isIdle() {
+    return Activity.PROCESS.isIdle();
   }
 
   @Override

@@ -16,6 +16,9 @@ public final class MemoryRelease {
     /** How many garbage collections there have been. */
     long collections();
 
+    /** Whether the process has had no work in the last seconds. */
+    boolean isIdle();
+
     /** Returns what the process does not use. */
     void release();
   }
@@ -28,10 +31,18 @@ public final class MemoryRelease {
   /** Five minutes. A purge frees memory without any load. */
   private static final int MAX_GAP_TICKS = 75;
 
+  /**
+   * A minute. Clients notice the pauses of a release, and the next burst needs the memory again.
+   */
+  private static final int IN_USE_TICKS = 15;
+
   private final Memory memory;
   private long collections;
   private long ticksSinceLoad;
   private long dueTick = 1;
+
+  /** Whether it still has the memory that its start needed. */
+  private boolean isStarting = true;
 
   MemoryRelease(Memory memory) {
     this.memory = memory;
@@ -52,7 +63,10 @@ public final class MemoryRelease {
     if (recent > 1) {
       ticksSinceLoad = 0;
       dueTick = 1;
-    } else if (++ticksSinceLoad >= dueTick && recent == 0) {
+    } else if (++ticksSinceLoad >= dueTick
+        && recent == 0
+        && (isStarting || ticksSinceLoad >= IN_USE_TICKS || memory.isIdle())) {
+      isStarting = false;
       dueTick = Math.min(ticksSinceLoad * BACKOFF_FACTOR, ticksSinceLoad + MAX_GAP_TICKS);
       memory.release();
       collections = memory.collections(); // its own are no load

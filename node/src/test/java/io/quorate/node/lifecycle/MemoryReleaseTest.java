@@ -16,6 +16,7 @@ class MemoryReleaseTest {
   private final List<Integer> releases = new ArrayList<>();
   private long collections;
   private int tick;
+  private boolean isIdle = true;
 
   private final MemoryRelease release =
       new MemoryRelease(
@@ -23,6 +24,11 @@ class MemoryReleaseTest {
             @Override
             public long collections() {
               return collections;
+            }
+
+            @Override
+            public boolean isIdle() {
+              return isIdle;
             }
 
             @Override
@@ -56,6 +62,15 @@ class MemoryReleaseTest {
     assertThat(releases).isEmpty();
     run(10, 0);
     assertThat(releases).containsExactly(401, 403, 409);
+  }
+
+  @Test
+  void aNodeWithALightLoadWaitsForAMinute() {
+    isIdle = false;
+    run(1, 0);
+    run(9, 5);
+    run(50, 0);
+    assertThat(releases).containsExactly(1, 25, 55);
   }
 
   /** Fills the heap of its own JVM, drops the content, and prints the sizes of the heap. */
