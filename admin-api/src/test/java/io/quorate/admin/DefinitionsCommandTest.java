@@ -39,7 +39,8 @@ class DefinitionsCommandTest {
             new InMemoryCluster().status(1),
             TestCluster.NO_MESSAGES,
             AcceptingBridges.INSTANCE,
-            OperatorKey.read(key));
+            OperatorKey.read(key),
+            () -> true);
     server = AdminServer.start("127.0.0.1", null, services);
   }
 

@@ -67,7 +67,8 @@ final class TestCluster implements AutoCloseable {
             state.status(node),
             NO_MESSAGES,
             AcceptingBridges.INSTANCE,
-            OperatorKey.read(key));
+            OperatorKey.read(key),
+            () -> true);
     services.add(created);
     return created;
   }

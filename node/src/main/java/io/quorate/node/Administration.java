@@ -35,6 +35,7 @@ final class Administration implements AutoCloseable {
   private @Nullable AdminServer admin;
   private @Nullable HttpApi api;
   private boolean isClosed;
+  private volatile boolean hasUsers;
 
   /**
    * @param operatorKey file with the key, created if it does not exist
@@ -69,7 +70,13 @@ final class Administration implements AutoCloseable {
     AdminMessages messages = new AdminMessages(member.broker(), settings.settings());
     Services shared =
         Services.create(
-            settings.settings(), member.broker(), member.status(), messages, bridges, key);
+            settings.settings(),
+            member.broker(),
+            member.status(),
+            messages,
+            bridges,
+            key,
+            () -> hasUsers);
     services = shared;
     new LocalReports(shared, node).start();
     admin = AdminServer.start(host, tls, shared);
@@ -78,6 +85,11 @@ final class Administration implements AutoCloseable {
     HttpApi started = HttpApi.start(host, tls, maxConnections, shared, node, signOn);
     node.addListener(tls == null ? "http" : "https", host, started.port());
     api = started;
+  }
+
+  /** The node has the users of its cluster, so it can tell that a login is wrong. */
+  void onUsersKnown() {
+    hasUsers = true;
   }
 
   /** Of the gRPC API. */

@@ -208,6 +208,7 @@ final class NodeAssembly implements AutoCloseable {
     }
 
     if (new ClusterReadiness(member, bridges, health, settings).await(stop)) {
+      administration.onUsersKnown();
       FrontendServer amqp =
           FrontendServer.start(
               settings.amqpHost(),

@@ -8,7 +8,6 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.access.ClientNetwork;
-import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.net.InetSocketAddress;
@@ -17,6 +16,7 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -80,14 +80,14 @@ public final class AdminLogin {
 
   private final SettingValues settings;
   private final Broker broker;
-  private final ClusterStatus status;
   private final OperatorKey key;
+  private final BooleanSupplier hasUsers;
 
-  AdminLogin(SettingValues settings, Broker broker, ClusterStatus status, OperatorKey key) {
+  AdminLogin(SettingValues settings, Broker broker, OperatorKey key, BooleanSupplier hasUsers) {
     this.settings = settings;
     this.broker = broker;
-    this.status = status;
     this.key = key;
+    this.hasUsers = hasUsers;
   }
 
   /** The user that the certificate of a connection names; null if none logs in by it. */
@@ -162,8 +162,8 @@ public final class AdminLogin {
     if (user != null) {
       return CompletableFuture.completedFuture(user);
     }
-    return !name.isEmpty() && !status.hasCaughtUp()
-        ? refuseForNow()
+    return !name.isEmpty() && !hasUsers.getAsBoolean()
+        ? refuseForNow(client, call)
         : refuse(
             client,
             call,
@@ -177,7 +177,7 @@ public final class AdminLogin {
   private CompletableFuture<UserDefinition> find(
       Client client, String call, String @Nullable [] login) {
     boolean isElsewhere = isElsewhere(client.name(), client);
-    boolean hasAllUsers = status.hasCaughtUp(); // now, since a refusal takes a second
+    boolean hasAllUsers = hasUsers.getAsBoolean(); // now, since a refusal takes a second
     if (login == null) {
       UserDefinition user = isElsewhere ? null : broker.catalog().user(client.name());
       if (user != null) {
@@ -185,7 +185,7 @@ public final class AdminLogin {
       }
       return hasAllUsers
           ? refuse(client, call, "no user for the certificate of '%s'".formatted(client.name()))
-          : refuseForNow();
+          : refuseForNow(client, call);
     }
     return broker
         .authenticate(login[0], isElsewhere ? "" : login[1], client.network())
@@ -200,15 +200,16 @@ public final class AdminLogin {
                   login[0].isEmpty() && Login.isToken(login[1])
                       ? "invalid token: the log of the node has the cause"
                       : "invalid user or password: " + login[0];
-              return hasAllUsers ? refuse(client, call, reason) : refuseForNow();
+              return hasAllUsers ? refuse(client, call, reason) : refuseForNow(client, call);
             });
   }
 
   /** Programs give up after a wrong password, and this one may be right. */
-  private static <T> CompletableFuture<T> refuseForNow() {
-    return RefusedException.future(
-        RefusedException.Reason.UNAVAILABLE,
-        "cannot check the login: the node is starting, and may lack the latest users; try again");
+  private static <T> CompletableFuture<T> refuseForNow(Client client, String call) {
+    String reason =
+        "cannot check the login: the node is starting, and may lack the latest users; try again";
+    audit(client, call, reason);
+    return RefusedException.future(RefusedException.Reason.UNAVAILABLE, reason);
   }
 
   /** Whether a user may log in from this machine only, and the client is on another. */
@@ -217,10 +218,14 @@ public final class AdminLogin {
   }
 
   private static <T> CompletableFuture<T> refuse(Client client, String call, String reason) {
+    audit(client, call, reason);
+    return CompletableFuture.failedFuture(new LoginRefusedException(reason));
+  }
+
+  private static void audit(Client client, String call, String reason) {
     if (client.isNamed()) {
       AuditLog.write(call, reason, client.name(), client.host(), "");
     }
-    return CompletableFuture.failedFuture(new LoginRefusedException(reason));
   }
 
   /** Case does not matter (RFC 9110, section 11.1). */

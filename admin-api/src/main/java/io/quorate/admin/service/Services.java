@@ -18,6 +18,7 @@ import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 
 /**
  * The administration of a cluster through one node, which the gRPC API and the HTTP API share.
@@ -46,13 +47,17 @@ public record Services(
 
   private static final int THREADS = 4;
 
+  /**
+   * @param hasUsers false while the node starts, and may lack users of its cluster
+   */
   public static Services create(
       SettingValues settings,
       Broker broker,
       ClusterStatus status,
       Messages messages,
       Bridges bridges,
-      OperatorKey key) {
+      OperatorKey key,
+      BooleanSupplier hasUsers) {
     ExecutorService executor =
         Executors.newFixedThreadPool(THREADS, new DefaultThreadFactory("admin", true));
     GroupViews groups = new GroupViews(status, executor);
@@ -63,7 +68,7 @@ public record Services(
         broker,
         status,
         messages,
-        new AdminLogin(settings, broker, status, key),
+        new AdminLogin(settings, broker, key, hasUsers),
         groups,
         new ClusterSummary(broker, status),
         new Maintenance(groups, broker, status),

@@ -49,11 +49,6 @@ final class ClusterView implements ClusterStatus {
   }
 
   @Override
-  public boolean hasCaughtUp() {
-    return member.start.isAnnounced();
-  }
-
-  @Override
   public Backup backup() {
     return new ClusterBackup(
         member.config,

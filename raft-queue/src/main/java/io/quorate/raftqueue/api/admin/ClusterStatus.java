@@ -18,11 +18,6 @@ public interface ClusterStatus {
   /** This node's number. */
   int nodeId();
 
-  /** Whether this node's catalog has all changes from before the node's start. */
-  default boolean hasCaughtUp() {
-    return true;
-  }
-
   /** All nodes that take part, by number. */
   List<Node> nodes();
 
