@@ -54,8 +54,13 @@ public record To(
   @Override
   public Destination create(Context context, BridgeSpec spec, Hooks hooks) {
     return isLocal()
-        ? new LocalDestination(context, this)
+        ? new LocalDestination(context, this, keepsRoute || isMove(spec))
         : new RemoteDestination(context, this, spec.source().isLocal() ? hooks : Hooks.NONE);
+  }
+
+  /** What "move messages" sets up. */
+  private static boolean isMove(BridgeSpec spec) {
+    return spec.source().isLocal() && spec.options().limit() != BridgeSpec.Options.UNLIMITED;
   }
 
   @Override

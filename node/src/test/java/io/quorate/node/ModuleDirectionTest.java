@@ -190,6 +190,17 @@ class ModuleDirectionTest {
           .accessTargetWhere(ofBroker("changeCatalog"))
           .because("gRPC and HTTP only translate");
 
+  @ArchTest
+  static final ArchRule onlyTheLocalEndsOfBridgesPublishAndConsume =
+      noClasses()
+          .that()
+          .resideInAPackage(BRIDGES)
+          .and()
+          .resideOutsideOfPackage("io.quorate.bridge.local..")
+          .should()
+          .accessTargetWhere(ofBroker("publish", "commit", "consume", "get"))
+          .because("they get the rules of clients from Republisher and VhostOperations");
+
   private static DescribedPredicate<JavaAccess<?>> ofBroker(String... methods) {
     return DescribedPredicate.describe(
         "is one of these methods of the broker: " + String.join(", ", methods),

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shovels within one cluster and between two. All of them are defined in the cluster "here". */
 class ShovelTest {
@@ -335,6 +336,67 @@ class ShovelTest {
     assertThat(receive(target, to, 3_010)).isEqualTo(numbers(3_010));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3})
+  void aShovelThatStopsBeforeItsFirstAckSkipsNoRecord(int earlier) throws Exception {
+    declare(Route.LOCAL, Map.of("x-queue-type", "stream"), null);
+    publish(-earlier, earlier);
+    put(Route.LOCAL, queues());
+    await("its consumer", () -> source.consumerCount(from) == 1);
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitState("paused", "");
+    publish(0, 10);
+    api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
+    assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PUSH", "PULL"})
+  void aDeletedSourceIsDeclaredAgain(Route route) throws Exception {
+    declare(route, null, null);
+    put(route, queues());
+    awaitState("running", "\"exactly_once\":true");
+    source.queueDelete(from);
+    ApiCalls at = route.isSourceRemote ? otherApi : api;
+    await("the source", () -> at.status("GET", "queues/%2F/" + from) == 200);
+    publish(0, 10);
+    assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
+  }
+
+  private static final Map<String, Object> WINDOW_OF_KEYS =
+      Map.of("x-message-deduplication", true, "x-cache-size", 100);
+
+  private void publishWithKeys(int messages) throws Exception {
+    for (int i = 0; i < messages; i++) {
+      var keyed = new BasicProperties.Builder().headers(Map.of("x-deduplication-header", i));
+      source.basicPublish("", from, keyed.build(), Integer.toString(i).getBytes(UTF_8));
+    }
+    source.waitForConfirmsOrDie(60_000);
+  }
+
+  @Test
+  void whatReturnsFromTransitIsNoDuplicate() throws Exception {
+    declare(Route.PUSH, WINDOW_OF_KEYS, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+    publishWithKeys(10);
+    put(Route.PUSH, queues());
+    awaitState("blocked", "");
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    awaitNoQueue(Route.PUSH, from + ".transit");
+    assertThat(receive(source, from, 10)).containsExactlyInAnyOrderElementsOf(numbers(10));
+  }
+
+  @Test
+  void whatIsMovedAwayAndBackIsNoDuplicate() throws Exception {
+    declare(Route.LOCAL, WINDOW_OF_KEYS, null);
+    publishWithKeys(10);
+    for (String ends :
+        List.of(queues(), "'src-queue':'%s','dest-queue':'%s'".formatted(to, from))) {
+      put(Route.LOCAL, ends + ",'src-delete-after':'queue-length'");
+      await("its end", () -> api.status("GET", "parameters/shovel/%2F/" + name) == 404);
+    }
+    assertThat(receive(source, from, 10)).isEqualTo(numbers(10));
+  }
+
   @Test
   void anotherAddressOfTheSameSourceKeepsTheBacklog() throws Exception {
     declare(Route.PULL, null, null);
@@ -438,8 +500,8 @@ class ShovelTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"LOCAL", "PUSH"})
-  void aStoredMessageIsNoCancellation(Route route) throws Exception {
+  @CsvSource({"LOCAL, on-confirm", "PUSH, on-confirm", "PUSH, on-publish"})
+  void aStoredMessageIsNoCancellation(Route route, String ackMode) throws Exception {
     declare(route, null, null);
     // Only the number of a transit queue gets this header into a queue, as release 0.1.0 did.
     Map<String, Object> headers =
@@ -447,7 +509,7 @@ class ShovelTest {
     source.basicPublish(
         "", from, new AMQP.BasicProperties.Builder().headers(headers).build(), "0".getBytes(UTF_8));
     source.waitForConfirmsOrDie(60_000);
-    put(route, queues());
+    put(route, queues() + ",'ack-mode':'" + ackMode + "'");
     assertThat(receive(target, to, 1)).containsExactly(0);
   }
 

@@ -1,20 +1,28 @@
 package io.quorate.frontend.core;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.StreamStart;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** A named consumer of a stream that has no connection, for a bridge. For one thread. */
 public final class StreamFeed {
 
+  private final Broker broker;
+  private final StreamOptions wanted;
   private final EventQueue events;
   private final StreamConsumer consumer;
 
@@ -32,6 +40,8 @@ public final class StreamFeed {
       DeliveryListener listener) {
     Map<String, Object> named = new HashMap<>(arguments);
     named.putIfAbsent(StreamOptions.CONSUMER, name);
+    this.broker = broker;
+    this.wanted = StreamOptions.of(named, stream);
     this.events = new EventQueue(thread, this::handleEvents);
     this.consumer =
         new StreamConsumer(
@@ -39,7 +49,7 @@ public final class StreamFeed {
             events,
             stream,
             options,
-            StreamOptions.of(named, stream),
+            wanted,
             listener::onDeliveries,
             listener::onQueueDeleted);
   }
@@ -52,7 +62,27 @@ public final class StreamFeed {
   }
 
   public CompletableFuture<ConsumerHandle> start() {
-    return consumer.start();
+    return broker
+        .streams()
+        .storedOffset(consumer.queue(), Objects.requireNonNull(wanted.name()))
+        .thenCompose(stored -> stored.isPresent() ? completedFuture(null) : storeStart())
+        .thenCompose(stored -> consumer.start());
+  }
+
+  /** Else a bridge that fails before its first ack would begin at a later end of the stream. */
+  private CompletableFuture<Void> storeStart() {
+    StreamStart.Kind kind = wanted.start().kind();
+    if (kind != StreamStart.Kind.NEXT && kind != StreamStart.Kind.LAST) {
+      return completedFuture(null);
+    }
+    String name = Objects.requireNonNull(wanted.name());
+    return broker
+        .streams()
+        .resolve(consumer.queue(), wanted.start())
+        .thenApply(
+            start ->
+                new Commit.Offset(consumer.queue(), name, start.offset() - 1, OptionalLong.empty()))
+        .thenCompose(before -> broker.commit(new Commit(List.of(), List.of(), List.of(before))));
   }
 
   /** Delivers a record again. */

@@ -29,6 +29,7 @@ public final class LocalDestination implements Destination {
   private final Context context;
   private final Broker broker;
   private final To to;
+  private final boolean mayBringBack;
   private final LocalEnd end;
   private final Republisher publisher;
 
@@ -43,7 +44,12 @@ public final class LocalDestination implements Destination {
   private @Nullable Parcel refreshedFor;
   private boolean isBlocked;
 
-  public LocalDestination(Context context, To to) {
+  /**
+   * @param mayBringBack whether a message can come to a queue that still has its key for
+   *     deduplication, and would drop it
+   */
+  public LocalDestination(Context context, To to, boolean mayBringBack) {
+    this.mayBringBack = mayBringBack;
     this.context = context;
     this.broker = context.broker();
     this.to = to;
@@ -110,6 +116,10 @@ public final class LocalDestination implements Destination {
     if (routed == null) {
       refreshFor(parcel);
       return false;
+    }
+    if (mayBringBack) {
+      routed =
+          new Commit.Publish(routed.message(), routed.options().asNoDuplicate(), routed.queues());
     }
     boolean wasBlocked = isBlocked;
     isBlocked = !broker.isWritable(routed.queues());

@@ -57,7 +57,11 @@ public final class LocalSource implements Source {
   private final Set<Parcel> unreleased = new HashSet<>();
 
   private @Nullable Listener listener;
+  private @Nullable QueueDefinition source;
+
+  /** What it consumes: the source, or its transit queue. */
   private @Nullable QueueDefinition queue;
+
   private @Nullable Reader reader;
   private @Nullable StreamFeed feed;
   private boolean isExactlyOnce;
@@ -77,8 +81,9 @@ public final class LocalSource implements Source {
   public void open(Listener events, Protection protection) {
     listener = events;
     boolean isNumbered = protection == Protection.NUMBERS && spec.options().isNumbered();
+    CompletableFuture<QueueDefinition> declared = declare();
     CompletableFuture<QueueDefinition> found =
-        declare().thenCompose(source -> chooseQueue(source, isNumbered));
+        declared.thenCompose(own -> chooseQueue(own, isNumbered));
     CompletableFuture<QueueStats> counted =
         found.thenCompose(
             chosen ->
@@ -90,6 +95,7 @@ public final class LocalSource implements Source {
         stats -> {
           QueueDefinition chosen = found.join();
           queue = chosen;
+          source = declared.join();
           isExactlyOnce =
               (protection == Protection.COMMITS && !chosen.isStream())
                   || !chosen.name().equals(from.queue());
@@ -184,6 +190,11 @@ public final class LocalSource implements Source {
 
   @Override
   public void demand(boolean isWanted, long room) {
+    if (source != null && broker.catalog().queue(source.ref().id()) == null) {
+      listener()
+          .onLost("queue '" + from.queue() + "' is deleted"); // a transit queue would not tell
+      return;
+    }
     long version = broker.catalog().accessVersion();
     if (version != checkedVersion) {
       checkedVersion = version;

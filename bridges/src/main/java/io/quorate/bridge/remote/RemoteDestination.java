@@ -12,13 +12,17 @@ import io.quorate.bridge.Parcel;
 import io.quorate.bridge.To;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.KeyHeaders;
+import io.quorate.raftqueue.api.PublishOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes to another broker, with confirms. The client's listeners run on the loop. */
@@ -44,6 +48,7 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
   }
 
   private final To to;
+  private final String producer = UUID.randomUUID().toString();
 
   /** By their numbers, in order. */
   private final Map<Long, Parcel> unconfirmed = new LinkedHashMap<>();
@@ -120,7 +125,7 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
       return false;
     }
     try {
-      Message message = BasicFormat.convert(parcel.message());
+      Message message = asNoCancellation(BasicFormat.convert(parcel.message()));
       String queue = to.queue();
       channel()
           .basicPublish(
@@ -142,6 +147,20 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
       listener().onInvalid(parcel, Context.reason(e));
     }
     return true;
+  }
+
+  /** A Quorate stores a message with the header of a cancellation only if it has a number. */
+  private Message asNoCancellation(Message message) {
+    Map<String, ?> headers =
+        protection == Protection.NUMBERS ? BasicFormat.properties(message).headers() : null;
+    if (headers == null
+        || headers.get(KeyHeaders.CANCEL) == null
+        || PublishHeaders.readTransit(headers.get(PublishHeaders.TRANSIT)) != null) {
+      return message;
+    }
+    var number = new PublishOptions.Number(producer, 0, published + 1, published + 1);
+    return Parcel.withHeaders(
+        message, all -> all.put(PublishHeaders.TRANSIT, PublishHeaders.transitHeader(number)));
   }
 
   private void onAnswer(long number, boolean isMultiple, boolean isTaken) {

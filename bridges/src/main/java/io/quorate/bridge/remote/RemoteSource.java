@@ -40,6 +40,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   private static final long MAX_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   /** What the sources of one bridge have learnt. */
   public static final class Prefetch {
     private long largestBytes = 1;
@@ -61,6 +63,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private @Nullable ByteString properties;
   private @Nullable String consumerTag;
   private boolean isChanging;
+  private boolean isChecking;
+  private long checkedNanos = System.nanoTime();
   private long bytes;
   private boolean isFull;
   private long fullSinceNanos;
@@ -188,6 +192,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
       onLost("its messages are too large for the prefetch, which is lowered now");
       return;
     }
+    checkSource();
     String tag = consumerTag;
     if (isChanging || isClosed) {
       return;
@@ -208,6 +213,22 @@ public final class RemoteSource extends RemoteEnd implements Source {
           channel -> {
             channel.basicCancel(tag);
             return "";
+          });
+    }
+  }
+
+  /** The consumer of a transit queue does not learn that the source is deleted. */
+  private void checkSource() {
+    if (isExactlyOnce()
+        && !isChecking
+        && !isClosed
+        && System.nanoTime() - checkedNanos > CHECK_NANOS) {
+      isChecking = true;
+      request(
+          channel -> findQueue(channel.getConnection(), from.queue(), from.queueArguments()),
+          ready -> {
+            isChecking = false;
+            checkedNanos = System.nanoTime();
           });
     }
   }

@@ -41,6 +41,11 @@ public record PublishOptions(
         : new PublishOptions(ttlMs, delayMs, priority, number, group, others);
   }
 
+  /** Its key for deduplication counts against later messages only, as that of a dead letter. */
+  public PublishOptions asNoDuplicate() {
+    return keys == null ? this : withKeys(keys.toBuilder().setIsDeadLetter(true).build());
+  }
+
   /** Whether the message cancels delayed ones. Its outcome is UNROUTED if it finds none. */
   public boolean isCancellation() {
     return keys != null && keys.getCancelledKey() != 0;

@@ -41,12 +41,9 @@ public record QueueMove(
   /** The one obstacle that can arise later, so the catalog's apply looks for it too. */
   public static @Nullable String bridgeObstacle(
       QueueDefinition queue, List<QueueDefinition> transitQueues) {
-    for (QueueDefinition transit : transitQueues) {
-      if (transit.vhost().equals(queue.vhost())
-          && queue.name().equals(TransitQueue.source(transit.arguments()))) {
-        return "a bridge reads it through the transit queue '" + transit.name() + "'";
-      }
-    }
-    return null;
+    QueueDefinition transit = TransitQueue.of(queue, transitQueues);
+    return transit == null
+        ? null
+        : "a bridge reads it through the transit queue '" + transit.name() + "'";
   }
 }

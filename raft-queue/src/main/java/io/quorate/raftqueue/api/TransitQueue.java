@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api;
 
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,17 @@ public final class TransitQueue {
             && OVERFLOW.equals(arguments.get("x-overflow"))
         ? source
         : null;
+  }
+
+  /** One of these that gets its messages from a queue; null if none does. */
+  public static @Nullable QueueDefinition of(QueueDefinition source, List<QueueDefinition> all) {
+    for (QueueDefinition transit : all) {
+      if (transit.vhost().equals(source.vhost())
+          && source.name().equals(source(transit.arguments()))) {
+        return transit;
+      }
+    }
+    return null;
   }
 
   /** Whether a queue can have one. The readers of a stream do not take its messages. */

@@ -23,6 +23,8 @@ import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
@@ -210,13 +212,23 @@ final class CatalogState {
       return tooLate;
     }
     QueueDefinition definition = QueueCommands.definition(command, ++lastQueueId);
-    if (source != null) { // it may have moved since the declaration was placed
-      definition = definition.withShard(source.ref().shard());
+    // A source may have moved since the declaration was placed, or return after its deletion.
+    QueueDefinition partner = source == null ? transitQueueOf(definition) : source;
+    if (partner != null) {
+      definition = definition.withShard(partner.ref().shard());
     }
     addQueue(vhost, definition);
     changes.note(null, definition);
     changes.add();
     return new CommandResult.Accepted(new CatalogResult.Queue(definition, true));
+  }
+
+  private @Nullable QueueDefinition transitQueueOf(QueueDefinition source) {
+    QueueDefinition transit =
+        membership.level() >= Release.LEVEL_2 && source.ref().replicated()
+            ? TransitQueue.of(source, queues.transitQueues())
+            : null;
+    return transit != null && transit.ref().replicated() ? transit : null;
   }
 
   /**

@@ -125,6 +125,15 @@ class MoveTableTest {
   }
 
   @Test
+  void aSourceThatIsDeclaredAgainReturnsToItsTransitQueue() {
+    found(2);
+    declareTransit(0);
+    apply(new CatalogChange.DeleteQueue(1));
+    apply(new CatalogChange.DeclareQueue("/", "q", true, false, false, null, 1, Map.of()));
+    assertThat(catalog.queue("/", "q").ref()).isEqualTo(new QueueRef(3, 0));
+  }
+
+  @Test
   void aReferenceFromBeforeAMoveIsAmongTheRoutes() {
     found(2);
     QueueRef before = catalog.queue("/", "q").ref();
