@@ -354,6 +354,27 @@ class QueueFeaturesTest {
     assertThatThrownBy(transacted::txCommit).hasStackTraceContaining("had no effect");
   }
 
+  @Test
+  void deadLettersMultiplyOnlyUpToTwiceTheQuota() throws Exception {
+    declare("q", Map.of("x-dead-letter-exchange", "amq.direct"));
+    for (String queue : List.of("first", "second")) {
+      declare(queue, Map.of());
+      channel.queueBind(queue, "amq.direct", "both");
+    }
+    channel.queueBind("first", "amq.direct", "one");
+    publish(channel, "q", "x".repeat(30_000), Map.of("CC", List.of("both")));
+    publish(channel, "q", "alone", Map.of("CC", List.of("one")));
+    limitBytes(10_000);
+    await(() -> !publish(channel, "q", "refused", Map.of()));
+
+    for (int i = 0; i < 2; i++) {
+      channel.basicReject(channel.basicGet("q", false).getEnvelope().getDeliveryTag(), false);
+    }
+    await(() -> channel.messageCount("first") > 0);
+    assertThat(drain("first")).containsExactly("alone");
+    assertThat(drain("second")).isEmpty();
+  }
+
   /** Returns when all nodes know the quota. */
   private void limitBytes(int quota) throws Exception {
     guest.http("PUT", "vhost-limits/" + vhost + "/max-bytes", Map.of("value", quota));

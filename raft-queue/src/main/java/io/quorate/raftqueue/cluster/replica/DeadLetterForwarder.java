@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RetainedExchange;
+import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -137,6 +138,13 @@ public final class DeadLetterForwarder {
       done.accept(Fate.UNSETTLED);
       return;
     }
+    if (targets.size() > 1 && !source.isInternal() && isFarBeyondQuota(source.vhost())) {
+      done.accept(
+          settings.keepsDeadLetters()
+              ? Fate.UNSETTLED
+              : lost(source, exchange, Fate.REFUSED, "its virtual host has twice its quota"));
+      return;
+    }
     MessageKeys keys =
         KeyHeaders.read(
             catalog, source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
@@ -238,6 +246,16 @@ public final class DeadLetterForwarder {
                 done.accept(Fate.UNSETTLED);
               }
             });
+  }
+
+  /**
+   * Dead letters that fan out could multiply for ever. They do not stop at the quota itself: a
+   * virtual host that is full of waiting dead letters has to get rid of them.
+   */
+  private boolean isFarBeyondQuota(String vhost) {
+    VhostBytes bytes = broker.get().vhostBytes();
+    Long quota = bytes.quotas().get(vhost);
+    return quota != null && bytes.used(vhost) / 2 > quota;
   }
 
   /** Whether the source's publishers, who go on, would otherwise fill a low disk. */
