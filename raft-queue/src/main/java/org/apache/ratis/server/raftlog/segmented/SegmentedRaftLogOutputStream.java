@@ -104,7 +104,8 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     ByteBuffer large = ByteBuffer.allocate(total);
     encode(entry, checkedBytes, large);
     large.flip();
-    extendTo(position + total); // a full disk fails before a part of the entry is written
+    // A full disk fails before a part of the entry is written.
+    extendTo(position + total + BLOCK_BYTES);
     while (large.hasRemaining()) {
       writeBuffer();
       int count = Math.min(large.remaining(), buffer.remaining() - Long.BYTES);
