@@ -275,6 +275,20 @@ class QueueRepairTest {
   }
 
   @Test
+  void aRefusedMoveOutOfATransientQueueIsNoDelivery() throws Exception {
+    channel.queueDeclare("fleeting", false, false, false, Map.of("x-delivery-limit", 1));
+    declare(2, "closed", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    publish("closed", "0");
+    publish("fleeting", "1");
+    publish("fleeting", Map.of("x-delay", 600_000), List.of("late"));
+
+    assertThat(quorate.fail("message move fleeting closed --position 1,2")).contains("is full");
+    await(() -> channel.messageCount("fleeting") > 0);
+    assertThat(drain("fleeting")).containsExactly("1");
+    assertThat(quorate.succeed("message delete fleeting --all")).contains("deleted 1");
+  }
+
+  @Test
   void largeMessagesLeaveATransientQueue() throws Exception {
     channel.queueDeclare("transient", false, false, false, null);
     declare(2, "large", Map.of());

@@ -324,7 +324,7 @@ final class QueueRepair {
           Reason.PRECONDITION_FAILED,
           names.isEmpty()
               ? "queue '%s' is set aside, and keeps its messages".formatted(source.name())
-              : "the messages stay: queue '%s' is full, or a queue is set aside"
+              : "the messages stay: queue '%s' is full, its virtual host is at its quota, or a queue is set aside"
                   .formatted(String.join("' or '", names)));
     }
     return completedFuture(null);

@@ -231,6 +231,8 @@ final class EntryApplier {
     for (Operation operation : hold.getOperationsList()) {
       if (end.getCommitted()) {
         apply(operation);
+      } else if (Holds.isWithdrawal(operation.getAck())) {
+        messages.undoWithdrawal(operation.getAck());
       } else {
         messages.applyRequeue(
             DeliveredMessages.newBuilder()

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
@@ -109,6 +110,12 @@ public final class Holds {
     for (Operation operation : hold.getOperationsList()) {
       action.accept(queueId(operation), positions(operation));
     }
+  }
+
+  /** Whether an operator removes the messages, which no consumer has. */
+  public static boolean isWithdrawal(DeliveredMessages ack) {
+    return ack.getCause() == DeliveredMessages.Cause.DELETED
+        || ack.getCause() == DeliveredMessages.Cause.MOVED;
   }
 
   /** The queue of an ack, a requeue or a drop. */

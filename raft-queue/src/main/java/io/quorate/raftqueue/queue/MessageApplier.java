@@ -335,6 +335,16 @@ final class MessageApplier {
     }
   }
 
+  /** Nobody has had these messages, so their counts and delays stay. */
+  void undoWithdrawal(DeliveredMessages held) {
+    QueueState queue = reachMessages(held.getQueueId());
+    for (long position : held.getPositionsList()) {
+      if (queue != null && queue.messages().has(position) && !queue.isDeadLetter(position)) {
+        listener.of(queue).onWithdrawalUndone(queue, position);
+      }
+    }
+  }
+
   private void addFeedback(QueueState queue, long position, Feedback feedback) {
     if (state.keepsFeedback()) {
       queue.addFeedback(position, feedback);

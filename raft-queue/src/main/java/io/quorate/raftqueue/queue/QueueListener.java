@@ -41,6 +41,9 @@ public interface QueueListener {
 
   default void onRequeued(QueueState queue, long position, long readyAtMs) {}
 
+  /** A message that was held for an operator's move is as it was before. */
+  default void onWithdrawalUndone(QueueState queue, long position) {}
+
   /** A purge has removed so many messages. */
   default void onPurged(QueueState queue, long messages) {}
 

@@ -99,6 +99,11 @@ final class GuardedListener implements ApplyListener, QueueListener {
   }
 
   @Override
+  public void onWithdrawalUndone(QueueState queue, long position) {
+    guard(() -> leader.of(queue).onWithdrawalUndone(queue, position));
+  }
+
+  @Override
   public void onPurged(QueueState queue, long messages) {
     guard(() -> leader.of(queue).onPurged(queue, messages));
   }

@@ -428,6 +428,9 @@ final class ShardModel {
       case END_HOLD -> {
         Hold hold = holds.remove(operation.getEndHold().getId());
         for (Operation held : hold == null ? List.<Operation>of() : hold.getOperationsList()) {
+          if (!operation.getEndHold().getCommitted() && Holds.isWithdrawal(held.getAck())) {
+            continue;
+          }
           DeliveredMessages.Builder requeue =
               DeliveredMessages.newBuilder()
                   .setQueueId(Holds.queueId(held))

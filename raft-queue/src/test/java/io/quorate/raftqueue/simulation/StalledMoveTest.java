@@ -119,15 +119,17 @@ class StalledMoveTest {
     assertThat(sim.model.openIn(0)).doesNotContain(queue.id());
   }
 
-  /** The catalog has lost the move too. Shard 0 stands for a move that is cancelled. */
+  /** The catalog has lost the move too. */
   @ParameterizedTest
-  @ValueSource(ints = {0, 2})
-  void aLostMoveGoesOnWhateverTheOperatorTries(int otherShard) {
+  @ValueSource(booleans = {false, true})
+  void aLostMoveGoesOnAlthoughItIsCancelled(boolean isMovedElsewhere) {
     openInTarget(sim.catalogLog.size() + 1);
-    sim.change(
-        otherShard == 0
-            ? new CatalogChange.CancelMove(queue.id())
-            : new CatalogChange.MoveQueue(queue.id(), otherShard, ""));
+    sim.time.pass(7_000_000);
+    sim.change(new CatalogChange.CancelMove(queue.id()));
+    assertThat(sim.catalog.moves()).isEmpty();
+    if (isMovedElsewhere) {
+      sim.change(new CatalogChange.MoveQueue(queue.id(), 2, ""));
+    }
     sim.time.pass(7_000_000);
     assertThat(sim.catalog.moves()).singleElement().matches(move -> move.to() == TARGET);
     assertThat(ready()).isEqualTo(1);

@@ -305,7 +305,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
 
   @Override
   public boolean deliverPending() {
-    leaders.deliverAllOf(this);
+    leaders.turns.deliverAllOf(this);
     boolean waitsForLease = touched && context.isWaking() && anyCanReceive();
     return !purging
         && !withdrawals.anyProposed()
@@ -410,6 +410,15 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   @Override
   public void onRequeued(QueueState state, long position, long readyAtMs) {
     statistics.onRequeued();
+    makeReadyAt(state, position, readyAtMs);
+  }
+
+  @Override
+  public void onWithdrawalUndone(QueueState state, long position) {
+    makeReadyAt(state, position, state.messages().value(Column.READY_AT, position));
+  }
+
+  private void makeReadyAt(QueueState state, long position, long readyAtMs) {
     if (rules.delays.delay(state.messages(), position, readyAtMs)) {
       unacked.remove(position);
       touch();

@@ -6,6 +6,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
@@ -25,7 +26,7 @@ final class FifoReleases implements QueueLeader.Releases {
   @Override
   public Operation decide(FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
     DeliveredMessages messages = Decisions.released(operation);
-    QueueState state = Withdrawals.isWithdrawal(messages) ? queue.state() : null;
+    QueueState state = Holds.isWithdrawal(messages) ? queue.state() : null;
     if (state != null && queue.withdrawals.hasAll(messages.getPositionsList())) {
       queue.withdrawals.propose(state.messages(), messages.getPositionsList());
       return operation;
@@ -57,7 +58,7 @@ final class FifoReleases implements QueueLeader.Releases {
 
   /** Whether {@link #decide} lets these messages go, or keeps them for another queue. */
   static boolean frees(DeliveredMessages ack, QueueSettings settings) {
-    return Withdrawals.isWithdrawal(ack)
+    return Holds.isWithdrawal(ack)
         || (ack.getRejected() ? settings.deadLetterExchange() : settings.historyStream()) == null;
   }
 
@@ -82,7 +83,7 @@ final class FifoReleases implements QueueLeader.Releases {
   @Override
   public boolean hasAll(
       FrontendSession frontend, DeliveredMessages released, Predicate<Unacked> meant) {
-    return Withdrawals.isWithdrawal(released)
+    return Holds.isWithdrawal(released)
         ? queue.withdrawals.hasAll(released.getPositionsList())
         : queue.state() != null && queue.unacked.hasAll(frontend, released, meant);
   }

@@ -36,7 +36,7 @@ public interface LeaderContext {
 
     /** How many queues a burst looks at, beside those that deliver. */
     int burstQueues() {
-      return Math.max(1, burstSteps / QueueLeaders.QUEUE_STEPS);
+      return Math.max(1, burstSteps / DeliveryTurns.QUEUE_STEPS);
     }
   }
 

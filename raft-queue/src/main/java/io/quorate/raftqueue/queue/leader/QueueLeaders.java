@@ -19,19 +19,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues of a leader, and when they deliver: only after the handover of consumers, while the
- * leadership is not being transferred, and while the lease is valid.
+ * The queues of a leader, and what the leader knows of their settings and consumers so far.
  *
  * <p>A queue is <em>awake</em> while it has a {@link QueueLeader}: from its first use in this
  * leadership, or when {@link QueueUpkeep} attends to it, until it is idle and <em>rests</em>.
  */
 final class QueueLeaders {
-
-  /** Pause after which an invalid lease is checked again. */
-  private static final int LEASE_RETRY_MS = 10;
-
-  /** The steps of a burst that a queue counts: one that is not in the caches takes that long. */
-  static final int QUEUE_STEPS = 4;
 
   /** A longer queue stays awake: a new leader would have to look at its messages again. */
   private static final int MAX_RESTING_MESSAGES = 1_000;
@@ -46,13 +39,8 @@ final class QueueLeaders {
   final Peeks peeks;
   final MovingQueues moving = new MovingQueues();
   final CostMeter costs;
+  final DeliveryTurns turns;
   final DeadLetters.Budget letterBudget = new DeadLetters.Budget();
-
-  /** Queues that may have something to deliver. */
-  private final ArrayDeque<ScheduledQueue> touched = new ArrayDeque<>();
-
-  /** Those of {@link #touched} that do not wait for a later burst; see {@link #onLoaded}. */
-  private final Set<ScheduledQueue> loaded = new LinkedHashSet<>();
 
   /** Queues with consumers of an earlier leadership that the log may not record. */
   private final Set<QueueLeader> unrecorded = new HashSet<>();
@@ -75,18 +63,12 @@ final class QueueLeaders {
 
   private boolean catalogRefreshed;
   private boolean delivering;
-  private boolean suspended;
-  private boolean retryScheduled;
-
-  /** Of this burst: each message is a step, and each queue {@link #QUEUE_STEPS}. */
-  private long stepsLeft;
-
-  private boolean isNextBurstScheduled;
 
   QueueLeaders(LeaderContext context) {
     this.context = context;
     this.peeks = new Peeks(context);
     this.costs = new CostMeter(context);
+    this.turns = new DeliveryTurns(context, this);
     this.beganNanos = context.nanoTime();
     context.state().outboxes().forEach(outbox -> outbox(outbox.id()));
   }
@@ -364,24 +346,7 @@ final class QueueLeaders {
     return context.failedDecisions().runUnlessRefused(Attempt.ofTimer(queueId), task, context);
   }
 
-  // ---- deliveries
-
-  /** A queue may have something to deliver at the end of the burst. */
-  void touch(ScheduledQueue queue) {
-    if (!queue.touched) {
-      queue.touched = true;
-      touched.add(queue);
-    }
-  }
-
-  /**
-   * The next message of a queue was read from its page. The queue delivers in this burst, however
-   * long that is: at its end the message may be paged out again, and the queue would never get on.
-   */
-  void onLoaded(ScheduledQueue queue) {
-    touch(queue);
-    loaded.add(queue);
-  }
+  // ---- the handover of consumers
 
   /** The link for which these queues have waited has room again. */
   void touchWaiting(List<Long> queueIds) {
@@ -422,92 +387,7 @@ final class QueueLeaders {
   }
 
   void touchAll() {
-    outboxes.values().forEach(this::touch);
+    outboxes.values().forEach(turns::touch);
     queues.values().forEach(QueueLeader::touch);
-  }
-
-  /** Pauses deliveries during a transfer of the leadership. */
-  void suspendDelivery(boolean suspend) {
-    suspended = suspend;
-  }
-
-  void beginBurst() {
-    stepsLeft = context.bounds().burstSteps();
-  }
-
-  /** Lets the touched queues deliver, in turns. What exceeds this burst follows in the next. */
-  void deliver() {
-    if (touched.isEmpty() || !mayDeliver()) {
-      return;
-    }
-    ScheduledQueue queue;
-    while (stepsLeft > 0 && (queue = touched.poll()) != null) {
-      queue.touched = false;
-      if (!loaded.isEmpty()) {
-        loaded.remove(queue);
-      }
-      stepsLeft -= (long) QUEUE_STEPS + deliver(queue, context.bounds().burstSteps());
-    }
-    if (!loaded.isEmpty()) {
-      List<ScheduledQueue> late = List.copyOf(loaded);
-      loaded.clear();
-      late.forEach(one -> deliver(one, context.bounds().burstSteps()));
-    }
-    if (!touched.isEmpty()) {
-      scheduleNextBurst();
-    }
-  }
-
-  /**
-   * As {@link #deliver()}, and one queue delivers all that it can, since a request is about to see
-   * it. The request cannot wait for a later burst instead: a busy queue may never be done.
-   */
-  void deliverAllOf(ScheduledQueue queue) {
-    deliver();
-    if (queue.touched && mayDeliver()) {
-      stepsLeft -= deliver(queue, Integer.MAX_VALUE);
-    }
-  }
-
-  private int deliver(ScheduledQueue queue, int maxSteps) {
-    if (queue.isDeleted() || !knows(queue.id()) || moving.isHalted(queue.id())) {
-      return 0;
-    }
-    FailedDecisions failures = context.failedDecisions();
-    if (!failures.isEmpty()
-        && failures.isRefused(Attempt.ofDelivery(queue.id()), context.nanoTime())) {
-      return 0; // it keeps throwing exceptions, and the other queues must go on
-    }
-    try {
-      return queue.deliver(maxSteps);
-    } catch (RuntimeException e) {
-      failures.add(Attempt.ofDelivery(queue.id()), e, context);
-      return 0;
-    }
-  }
-
-  private boolean mayDeliver() {
-    if (!delivering || suspended) {
-      return false;
-    }
-    if (!context.mayDeliver()) {
-      retryLater();
-      return false;
-    }
-    return true;
-  }
-
-  void scheduleNextBurst() {
-    if (!isNextBurstScheduled) {
-      isNextBurstScheduled = true;
-      context.schedule(() -> isNextBurstScheduled = false, 0);
-    }
-  }
-
-  private void retryLater() {
-    if (!retryScheduled) {
-      retryScheduled = true;
-      context.schedule(() -> retryScheduled = false, context.isWaking() ? 1 : LEASE_RETRY_MS);
-    }
   }
 }

@@ -41,7 +41,7 @@ final class QueueUpkeep {
     }
     boolean hasMore = agenda.review(context.burstNanos(), context.bounds(), attend);
     if (restIdleQueues() || hasMore || next < backlog.length) {
-      queues.scheduleNextBurst();
+      queues.turns.scheduleNextBurst();
     }
   }
 

@@ -133,7 +133,7 @@ final class RequestHandler {
           || queueIds.stream().anyMatch(id -> id > definitions.lastQueueId())) {
         return false;
       }
-      queues.deliver();
+      queues.turns.deliver();
     }
     reply(
         frontend,

@@ -41,7 +41,7 @@ abstract class ScheduledQueue implements QueueListener {
   }
 
   public final void touch() {
-    leaders.touch(this);
+    leaders.turns.touch(this);
   }
 
   public final void use() {
@@ -80,7 +80,7 @@ abstract class ScheduledQueue implements QueueListener {
         position,
         () -> {
           loaded.run();
-          leaders.onLoaded(this);
+          leaders.turns.onLoaded(this);
         });
     store.readAhead(messages, position);
   }

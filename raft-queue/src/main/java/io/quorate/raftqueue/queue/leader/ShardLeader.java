@@ -248,7 +248,7 @@ public final class ShardLeader implements ApplyListener {
 
   /** See {@link QueueLeaders#suspendDelivery}. */
   public void suspendDelivery(boolean suspend) {
-    queues.suspendDelivery(suspend);
+    queues.turns.suspendDelivery(suspend);
   }
 
   private void deleteDefinition(long queueId) {
@@ -258,7 +258,7 @@ public final class ShardLeader implements ApplyListener {
 
   /** At the end of each burst: runs the requests that can run, and delivers. */
   public void deliver() {
-    queues.beginBurst();
+    queues.turns.beginBurst();
     upkeep.run();
     moves.endBurst();
     queues.recordAttachedConsumers();
@@ -270,7 +270,7 @@ public final class ShardLeader implements ApplyListener {
     }
     closed.forEach(this::deleteDefinition); // after the replies, which tell what was deleted
     closed.clear();
-    queues.deliver();
+    queues.turns.deliver();
     queues.peeks.run();
   }
 

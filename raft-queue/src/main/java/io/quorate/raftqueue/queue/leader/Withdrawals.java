@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
@@ -30,11 +29,6 @@ final class Withdrawals {
 
   Withdrawals(FifoLeader queue) {
     this.queue = queue;
-  }
-
-  static boolean isWithdrawal(DeliveredMessages ack) {
-    return ack.getCause() == DeliveredMessages.Cause.DELETED
-        || ack.getCause() == DeliveredMessages.Cause.MOVED;
   }
 
   boolean anyProposed() {
