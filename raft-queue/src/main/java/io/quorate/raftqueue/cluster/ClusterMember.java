@@ -308,7 +308,8 @@ public final class ClusterMember implements AutoCloseable {
         new SlowCluster(
             config.nodeId(),
             config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN),
-            raft::patienceMs));
+            raft::patienceMs,
+            raft::promiseMs));
     this.fitness =
         new FitnessMonitor(
             config,

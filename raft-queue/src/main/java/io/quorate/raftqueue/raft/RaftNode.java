@@ -95,6 +95,11 @@ public interface RaftNode extends AutoCloseable {
    */
   int patienceMs();
 
+  /**
+   * Returns the longest election timeout that a leader needs from this node for its round trips.
+   */
+  int promiseMs();
+
   /** Stops all groups. Committed entries stay on disk. */
   @Override
   void close() throws IOException;

@@ -10,12 +10,18 @@ public final class SlowCluster implements Problem.Source {
   /** Longer than a single delay counts, so that one pause is no problem. */
   private static final long LASTING_NANOS = 3_500_000_000L;
 
+  /** Shorter, since a promise grows only when no round trip has been quick for a second. */
+  private static final long SLOW_NETWORK_NANOS = 2_500_000_000L;
+
   private final int node;
   private final int minMs;
   private final IntSupplier patienceMs;
+  private final IntSupplier promiseMs;
   private volatile long calmNanos = System.nanoTime();
+  private volatile long quickNanos = calmNanos;
 
-  public SlowCluster(int node, int minMs, IntSupplier patienceMs) {
+  public SlowCluster(int node, int minMs, IntSupplier patienceMs, IntSupplier promiseMs) {
+    this.promiseMs = promiseMs;
     this.node = node;
     this.minMs = minMs;
     this.patienceMs = patienceMs;
@@ -25,15 +31,30 @@ public final class SlowCluster implements Problem.Source {
   public List<Problem> problems() {
     long now = System.nanoTime();
     int currentMs = patienceMs.getAsInt();
-    if (2L * currentMs < 3L * minMs) {
+    if (!isRaised(currentMs)) {
       calmNanos = now;
     }
-    if (now - calmNanos < LASTING_NANOS) {
-      return List.of();
+    int promisedMs = promiseMs.getAsInt();
+    if (!isRaised(promisedMs)) {
+      quickNanos = now;
     }
+    if (now - calmNanos >= LASTING_NANOS) {
+      return notice("sees late heartbeats or pauses", currentMs);
+    }
+    // On a slow network heartbeats come in time, and only the promise to the leader grows.
+    return now - quickNanos >= SLOW_NETWORK_NANOS
+        ? notice("has long round trips", promisedMs)
+        : List.of();
+  }
+
+  private boolean isRaised(int timeoutMs) {
+    return 2L * timeoutMs >= 3L * minMs;
+  }
+
+  private List<Problem> notice(String cause, int timeoutMs) {
     String text =
-        "node %d sees late heartbeats or pauses, and has raised its election timeout from %d to %d ms"
-            .formatted(node, minMs, currentMs);
+        "node %d %s, and has raised its election timeout from %d to %d ms"
+            .formatted(node, cause, minMs, timeoutMs);
     return List.of(Problem.notice(Problem.Kind.SLOW_CLUSTER, node, null, text));
   }
 }

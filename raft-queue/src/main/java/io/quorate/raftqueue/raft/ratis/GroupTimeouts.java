@@ -114,6 +114,11 @@ final class GroupTimeouts implements DivisionProperties {
     return leaderTerm < 0 ? 0 : heardMs + napMs() + minMs - clockMs.getAsLong();
   }
 
+  /** Returns what this replica has promised its leader; 0 if no leader has asked lately. */
+  int recentPromiseMs() {
+    return clockMs.getAsLong() - heardMs <= (long) GroupSleep.NAP_MS + promiseMs ? promiseMs : 0;
+  }
+
   boolean isNapping() {
     return isNapping;
   }

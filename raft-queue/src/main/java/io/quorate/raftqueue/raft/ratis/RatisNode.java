@@ -347,6 +347,15 @@ public final class RatisNode implements RaftNode {
     return patience.millis();
   }
 
+  @Override
+  public int promiseMs() {
+    int longest = 0;
+    for (RatisGroup group : groups) {
+      longest = Math.max(longest, group.timeouts().recentPromiseMs());
+    }
+    return longest;
+  }
+
   /** Returns the directory with the files of a group. */
   Path directory(RaftGroup group) {
     return directory(group.id());

@@ -1,0 +1,24 @@
+package io.quorate.raftqueue.cluster.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+class SlowClusterTest {
+
+  @Test
+  @Timeout(60)
+  void aSlowNetworkIsNamedAlthoughHeartbeatsComeInTime() throws InterruptedException {
+    AtomicInteger promiseMs = new AtomicInteger(680);
+    SlowCluster slow = new SlowCluster(1, 200, () -> 200, promiseMs::get);
+    while (slow.problems().isEmpty()) {
+      Thread.sleep(50);
+    }
+    assertThat(slow.problems().get(0).text()).contains("long round trips", "from 200 to 680 ms");
+
+    promiseMs.set(200);
+    assertThat(slow.problems()).isEmpty();
+  }
+}
