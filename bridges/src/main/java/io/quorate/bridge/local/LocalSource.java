@@ -57,10 +57,10 @@ public final class LocalSource implements Source {
   private final Set<Parcel> unreleased = new HashSet<>();
 
   private @Nullable Listener listener;
-  private @Nullable QueueDefinition source;
-
-  /** What it consumes: the source, or its transit queue. */
   private @Nullable QueueDefinition queue;
+
+  /** The source, if {@link #queue} is its transit queue: no consumer tells of its deletion. */
+  private @Nullable QueueDefinition behindTransit;
 
   private @Nullable Reader reader;
   private @Nullable StreamFeed feed;
@@ -95,7 +95,7 @@ public final class LocalSource implements Source {
         stats -> {
           QueueDefinition chosen = found.join();
           queue = chosen;
-          source = declared.join();
+          behindTransit = chosen.name().equals(from.queue()) ? null : declared.join();
           isExactlyOnce =
               (protection == Protection.COMMITS && !chosen.isStream())
                   || !chosen.name().equals(from.queue());
@@ -190,9 +190,8 @@ public final class LocalSource implements Source {
 
   @Override
   public void demand(boolean isWanted, long room) {
-    if (source != null && broker.catalog().queue(source.ref().id()) == null) {
-      listener()
-          .onLost("queue '" + from.queue() + "' is deleted"); // a transit queue would not tell
+    if (behindTransit != null && broker.catalog().queue(behindTransit.ref().id()) == null) {
+      listener().onLost("queue '" + from.queue() + "' is deleted");
       return;
     }
     long version = broker.catalog().accessVersion();
