@@ -1,6 +1,5 @@
 package io.quorate.chaos.mutants;
 
-import static net.bytebuddy.matcher.ElementMatchers.any;
 import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
@@ -9,7 +8,6 @@ import java.io.File;
 import java.util.Locale;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
-import net.bytebuddy.asm.MemberSubstitution;
 import net.bytebuddy.implementation.bytecode.assign.Assigner;
 
 /**
@@ -23,12 +21,9 @@ enum Mutant {
       Advice.to(ClearFlag.class).on(isConstructor())),
 
   UNSAFE_FLUSH(
-      "the Raft log is written, but not forced to disk",
+      "the Raft log is written, but only the beginning of a segment is forced to disk",
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream",
-      MemberSubstitution.relaxed()
-          .method(named("force").and(takesArguments(boolean.class)))
-          .stub()
-          .on(any())),
+      Advice.to(SkipForce.class).on(named("writeBuffer"))),
 
   VOTE_FORGOTTEN(
       "terms and votes are stored at the first start and never again",
@@ -64,6 +59,16 @@ enum Mutant {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 2, readOnly = false) boolean redelivered) {
       redelivered = false;
+    }
+  }
+
+  /** The founding of the cluster stays: without it no node returns, and a run has no verdict. */
+  static final class SkipForce {
+    @Advice.OnMethodExit
+    static void exit(
+        @Advice.FieldValue("position") long position,
+        @Advice.FieldValue(value = "forced", readOnly = false) boolean forced) {
+      forced |= position > 64 << 10;
     }
   }
 
