@@ -70,13 +70,23 @@ final class Management implements AutoCloseable {
     return send(HttpMethod.GET, path, null);
   }
 
+  /** A health check, which answers with the status 503 if it has found something. */
+  JsonNode check(String name) throws IOException {
+    return send(HttpMethod.GET, "/health/checks/" + name, null, true);
+  }
+
   JsonNode send(HttpMethod method, String path, @Nullable Object body) throws IOException {
+    return send(method, path, body, false);
+  }
+
+  private JsonNode send(HttpMethod method, String path, @Nullable Object body, boolean isCheck)
+      throws IOException {
     Buffer content = body == null ? Buffer.buffer() : Buffer.buffer(JSON.writeValueAsBytes(body));
     List<String> failures = new ArrayList<>();
     while (failures.size() < rabbit.apis().size()) {
       BridgeUri api = rabbit.apis().get(current);
       try {
-        return read(Blocking.await(request(api, method, path, content), REPLY_SECONDS));
+        return read(Blocking.await(request(api, method, path, content), REPLY_SECONDS), isCheck);
       } catch (IOException e) {
         failures.add(api + ": " + e.getMessage());
         current = (current + 1) % rabbit.apis().size();
@@ -126,7 +136,7 @@ final class Management implements AutoCloseable {
     return response.end().map(ended -> new Reply(response.statusCode(), body));
   }
 
-  private static JsonNode read(Reply reply) throws IOException {
+  private static JsonNode read(Reply reply, boolean isCheck) throws IOException {
     JsonNode json;
     try {
       json = JSON.readTree(reply.body().getBytes());
@@ -134,7 +144,7 @@ final class Management implements AutoCloseable {
       json = null; // what another kind of server says is not shown
     }
     int status = reply.status();
-    if (status / 100 == 2 && json != null) {
+    if ((status / 100 == 2 || (isCheck && status == 503)) && json != null) {
       return json;
     }
     String reason = json == null ? "" : json.path("reason").asText("");

@@ -50,6 +50,7 @@ final class Migrator implements AutoCloseable {
   private final Map<String, Mirror> mirrors = new HashMap<>();
 
   private @Nullable Reading reading;
+  private Set<List<String>> downQueues = Set.of();
   private long readNanos;
 
   /** The revision of the migration in which the broker was found empty, and since when. */
@@ -107,7 +108,13 @@ final class Migrator implements AutoCloseable {
         || System.nanoTime() - readNanos > FIGURES_NANOS) {
       figures = rabbit.figures(List.copyOf(there.keySet()));
       reading = figures;
+      downQueues = rabbit.downQueues(there);
       readNanos = System.nanoTime();
+    }
+    for (List<String> queue : downQueues) {
+      problems.add(
+          "queue '%s' in vhost '%s' is down in RabbitMQ, so its messages cannot cross"
+              .formatted(queue.get(1), queue.get(0)));
     }
     if (phase != Phase.RUNNING) {
       String obstacle =
@@ -145,7 +152,9 @@ final class Migrator implements AutoCloseable {
     for (RemoteQueue one : figures.queues()) {
       Topology.Queue queue =
           there.getOrDefault(one.vhost(), new Topology()).queues().get(one.name());
-      if (one.messages() > 0 && (queue == null || counts(queue))) {
+      boolean mayHaveMessages =
+          one.messages() > 0 || downQueues.contains(List.of(one.vhost(), one.name()));
+      if (mayHaveMessages && (queue == null || counts(queue))) {
         return messagesOf(one.vhost(), one.name());
       }
     }

@@ -14,6 +14,7 @@ import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +27,9 @@ final class RabbitSide implements Side, AutoCloseable {
   private static final String OWN_CONNECTION = "quorate bridge";
 
   private static final int MAX_CLIENTS = 20;
-  private static final Set<String> DOWN = Set.of("down", "stopped", "crashed");
+  private static final Set<String> DOWN = Set.of("down", "stopped", "crashed", "minority");
+
+  private static final String WITHOUT_LEADERS = "quorum-queues-without-elected-leaders/all-vhosts";
 
   private final Management api;
   private final Probes probes;
@@ -151,6 +154,29 @@ final class RabbitSide implements Side, AutoCloseable {
         clients.size(),
         clients.stream().limit(MAX_CLIENTS).toList(),
         queues);
+  }
+
+  /**
+   * The virtual host and the name of each queue that does not work. A quorum queue without a leader
+   * looks empty and unused to every other question, also to a passive declaration.
+   */
+  Set<List<String>> downQueues(Map<String, Topology> all) throws IOException {
+    Set<List<String>> down = new LinkedHashSet<>();
+    all.forEach(
+        (vhost, topology) ->
+            topology.queues().values().stream()
+                .filter(Topology.Queue::isDown)
+                .forEach(queue -> down.add(List.of(vhost, queue.name()))));
+    try {
+      for (JsonNode item : api.check(WITHOUT_LEADERS).path("queues")) {
+        down.add(List.of(item.path("virtual_host").asText(), item.path("name").asText()));
+      }
+    } catch (RefusedException e) {
+      if (e.reason() != RefusedException.Reason.NOT_FOUND) { // the check is new in RabbitMQ 4.1
+        throw e;
+      }
+    }
+    return down;
   }
 
   private Map<List<String>, Integer> consumers() throws IOException {

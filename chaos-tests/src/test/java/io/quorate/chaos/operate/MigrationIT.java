@@ -182,6 +182,33 @@ class MigrationIT {
     assertAFinishTakesTheRest(vhost);
   }
 
+  /** RabbitMQ shows such a queue as running and empty. */
+  @Test
+  void aFinishWaitsForAQuorumQueueThatIsDownInRabbitMq() throws Exception {
+    rabbit.addVhost("down");
+    try (Connection there = rabbit.connect("down")) {
+      Channel old = there.createChannel();
+      old.queueDeclare("mail", true, false, false, Map.of("x-queue-type", "quorum"));
+      old.confirmSelect();
+      old.basicPublish("", "mail", null, "kept".getBytes(UTF_8));
+      old.waitForConfirmsOrDie(60_000);
+    }
+    rabbitMq.evaluate("ra:stop_server(quorum_queues, {down_mail, node()}).");
+    startMigration();
+    await("the queue is named", () -> status().toString().contains("is down in RabbitMQ"));
+    quorate.call("POST", "migration/finish", "{'force':true}");
+    await("the end waits", () -> status().toString().contains("waits for the messages of queue"));
+
+    rabbitMq.evaluate("ra:restart_server(quorum_queues, {down_mail, node()}).");
+    awaitPhase("finished");
+    try (Connection here = quorate.connect("down")) {
+      assertThat(here.createChannel().basicGet("mail", true).getBody())
+          .asString()
+          .isEqualTo("kept");
+    }
+    rabbit.call("DELETE", "vhosts/down", "");
+  }
+
   private static void assertRefusalsAndPlan(String vhost) throws Exception {
     String api = rabbitMq.api().toString();
     // An address of this test's own cluster, which the list does not have.

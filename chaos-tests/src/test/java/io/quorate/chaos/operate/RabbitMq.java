@@ -117,8 +117,20 @@ public final class RabbitMq implements AutoCloseable {
   }
 
   private void runServer() throws IOException {
-    run(Files.exists(DEBIAN) ? DEBIAN.toString() : "rabbitmq-server");
+    run(program("rabbitmq-server"));
     Await.until("RabbitMQ replies", Duration.ofSeconds(240), this::isServing);
+  }
+
+  private static String program(String name) {
+    return Files.exists(DEBIAN) ? DEBIAN.resolveSibling(name).toString() : name;
+  }
+
+  /** Runs an Erlang expression in the broker. */
+  void evaluate(String expression) throws IOException, InterruptedException {
+    run(program("rabbitmqctl"), "eval", expression);
+    if (processes.pop().waitFor() != 0) {
+      throw new AssertionError("rabbitmqctl has failed: see " + home.resolve("processes.log"));
+    }
   }
 
   /** Ends the broker with SIGKILL, and starts it with the same data and ports. */
