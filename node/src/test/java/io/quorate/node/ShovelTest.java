@@ -350,6 +350,19 @@ class ShovelTest {
     assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
   }
 
+  @Test
+  void aShovelKeepsTheStartThatARelativeTimeHadAtFirst() throws Exception {
+    declare(Route.LOCAL, Map.of("x-queue-type", "stream"), null);
+    put(Route.LOCAL, queues() + ",'src-consumer-args':{'x-stream-offset':'1s'}");
+    await("its consumer", () -> source.consumerCount(from) == 1);
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitState("paused", "");
+    publish(0, 10);
+    Thread.sleep(1_500); // the records become older than the start
+    api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
+    assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"PUSH", "PULL"})
   void aDeletedSourceIsDeclaredAgain(Route route) throws Exception {

@@ -69,10 +69,10 @@ public final class StreamFeed {
         .thenCompose(stored -> consumer.start());
   }
 
-  /** Else a bridge that fails before its first ack would begin at a later end of the stream. */
+  /** Else a bridge that fails before its first ack would begin at a later end, or a later time. */
   private CompletableFuture<Void> storeStart() {
     StreamStart.Kind kind = wanted.start().kind();
-    if (kind != StreamStart.Kind.NEXT && kind != StreamStart.Kind.LAST) {
+    if (kind == StreamStart.Kind.FIRST || kind == StreamStart.Kind.OFFSET) {
       return completedFuture(null);
     }
     String name = Objects.requireNonNull(wanted.name());
