@@ -18,6 +18,7 @@ import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.PublishOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -151,8 +152,13 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
 
   /** A Quorate stores a message with the header of a cancellation only if it has a number. */
   private Message asNoCancellation(Message message) {
-    Map<String, ?> headers =
-        protection == Protection.NUMBERS ? BasicFormat.properties(message).headers() : null;
+    boolean mayCancel = // cheaper than to decode the headers of each message
+        protection == Protection.NUMBERS
+            && message
+                .getProperties()
+                .toString(StandardCharsets.ISO_8859_1)
+                .contains(KeyHeaders.CANCEL);
+    Map<String, ?> headers = mayCancel ? BasicFormat.properties(message).headers() : null;
     if (headers == null
         || headers.get(KeyHeaders.CANCEL) == null
         || PublishHeaders.readTransit(headers.get(PublishHeaders.TRANSIT)) != null) {
