@@ -24,7 +24,11 @@ for package in org.apache.ratis.server org.apache.ratis.proto org.apache.ratis.s
   COMPILER_OPTIONS="$COMPILER_OPTIONS -XX:CompileCommand=MaxNodeLimit,$package*::*,1"
 done
 
-# Sets JAVA_FOUND, JAVA_VERSION_FOUND, JAVA_CLASS_PATH and AOT_CACHE, the file of the AOT cache for this Java and this build; empty if none is wanted.
+# A short process: the fast compiler alone, and no log messages below warnings. Java 22 to 24 would take a pipe for a terminal.
+COMMAND_OPTIONS='-Xmx128m -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/quorate/node/logback.xml -Dquorate.log.level=warn -Djdk.console=java.base'
+
+# Sets JAVA_FOUND, JAVA_VERSION_FOUND and JAVA_CLASS_PATH, and the files of the AOT cache for this Java and this build: AOT_CACHE for a node,
+# COMMAND_CACHE for the command line. Both are empty if no cache is wanted.
 choose_java() {
   if ! find_java java; then
     trap - EXIT
@@ -32,9 +36,10 @@ choose_java() {
     exit 1
   fi
   JAVA_CLASS_PATH=$(class_path)
-  AOT_CACHE=''
+  AOT_CACHE='' COMMAND_CACHE=''
   if [ "${QUORATE_AOT_CACHE:-}" != off ]; then
     AOT_CACHE=${QUORATE_AOT_CACHE:-$QUORATE_HOME/cache}/java-$JAVA_VERSION_FOUND-$(build_key).aot
+    COMMAND_CACHE=${AOT_CACHE%.aot}-commands.aot
   fi
 }
 

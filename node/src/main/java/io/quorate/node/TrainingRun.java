@@ -7,7 +7,6 @@ import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -52,11 +51,11 @@ final class TrainingRun {
   private TrainingRun() {}
 
   /**
-   * Starts three nodes in this process, runs the workloads at each node, then some commands, and
-   * stops the nodes.
+   * Starts three nodes in this process, runs the workloads at each node, then the program for
+   * {@link TrainingCommands}, and stops the nodes.
    *
    * @param arguments a directory for the data, which the caller deletes; the duration of the load
-   *     in seconds
+   *     in seconds; that program with its arguments
    */
   public static void main(String[] arguments) throws Exception {
     NodeLogging.configure("info", "", "");
@@ -86,7 +85,7 @@ final class TrainingRun {
       }
       readPage(nodes.get(0), "/health/ready");
       readPage(nodes.get(0), "/metrics");
-      administer(nodes);
+      administer(nodes, List.of(arguments).subList(2, arguments.length));
       inParallel(threads, nodes.stream().map(node -> Executors.callable(node::close)).toList());
     } finally {
       threads.shutdown();
@@ -132,15 +131,19 @@ final class TrainingRun {
     return results;
   }
 
-  private static void administer(List<NodeAssembly> nodes) {
-    PrintWriter out = new PrintWriter(System.out, false, StandardCharsets.UTF_8);
+  private static void administer(List<NodeAssembly> nodes, List<String> program)
+      throws IOException, InterruptedException {
     String endpoints =
         nodes.stream()
             .map(node -> "127.0.0.1:" + node.adminPort())
             .collect(Collectors.joining(","));
-    Map<String, String> environment = Map.of(Quorate.ENVIRONMENT_VARIABLE, endpoints);
-    for (String command : List.of("cluster status", "queue list", "shard list --output json")) {
-      Quorate.run(command.split(" "), out, out, environment);
+    ProcessBuilder builder = new ProcessBuilder(program).inheritIO();
+    // The user's variables could name a login or a certificate for another cluster.
+    builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
+    builder.environment().put(Quorate.ENVIRONMENT_VARIABLE, endpoints);
+    int code = builder.start().waitFor();
+    if (code != 0) {
+      throw new IOException("the training of the command line has ended with exit code " + code);
     }
   }
 }

@@ -146,9 +146,14 @@ public final class Quorate implements Runnable {
     return watchSeconds == null ? null : Duration.ofSeconds(watchSeconds);
   }
 
+  /** Shortens the start of commands. Only for a process that runs nothing else. */
+  public static void prepareProcess() {
+    Startup.prepare();
+  }
+
   /** Runs the command and exits with its code. */
   public static void main(String[] args) {
-    Startup.prepare();
+    prepareProcess();
     PrintWriter out = new PrintWriter(System.out, false, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
     System.exit(run(args, out, err, System.getenv(), Terminal.ofProcess()));
