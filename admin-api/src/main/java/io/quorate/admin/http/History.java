@@ -29,6 +29,8 @@ final class History {
   /** A queue that has not changed for so long can lose its history to one that has traffic. */
   private static final long IDLE_SECONDS = 60;
 
+  private static final int MIN_QUEUES_PER_SHARD = 20;
+
   private final Broker broker;
   private final ClusterStatus status;
   private final NodeReports reports;
@@ -76,7 +78,17 @@ final class History {
     long step = second - second % Series.STEP;
     reports
         .all(NodeReports.MESSAGES, TIMEOUT_MS)
-        .thenAcceptBoth(busiest(maxQueues), (messages, shards) -> add(step, messages, shards));
+        .thenAcceptBoth(
+            busiest(queuesPerShard()), (messages, shards) -> add(step, messages, shards));
+  }
+
+  /**
+   * Twice a shard's share of the histories. Every node asks every shard, so the whole number would
+   * make the work of an idle node grow with the cluster.
+   */
+  private int queuesPerShard() {
+    long shards = Math.max(1, status.groups().stream().filter(group -> group.id() >= 0).count());
+    return (int) Math.min(maxQueues, Math.max(MIN_QUEUES_PER_SHARD, 2L * maxQueues / shards));
   }
 
   /**
