@@ -19,11 +19,19 @@ import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Passes each event and message of a link to the part of this node that handles it. */
 final class LinkDispatcher implements LinkListener {
 
+  /** An idle node pings all others, and answers their pings, within a moment. */
+  private static final long REPORT_LIFE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private record Report(Ping content, long madeNanos) {}
+
   private final ClusterMember member;
+  private volatile @Nullable Report report;
 
   LinkDispatcher(ClusterMember member) {
     this.member = member;
@@ -164,11 +172,20 @@ final class LinkDispatcher implements LinkListener {
 
   @Override
   public Ping ping() {
+    long now = System.nanoTime();
+    Report last = report;
+    if (last == null || now - last.madeNanos() > REPORT_LIFE_NANOS) {
+      last = new Report(describeNode(), now);
+      report = last;
+    }
+    return last.content().toBuilder().setClockMs(System.currentTimeMillis()).build();
+  }
+
+  private Ping describeNode() {
     Ping.Builder ping =
         member.flowControl.alarms(member.config.nodeId()).toPing().toBuilder()
             .addAllProblems(member.problems.report())
             .putAllSilentMs(member.router.heardNodes())
-            .setClockMs(System.currentTimeMillis())
             .setFitness(member.fitness.report(member.config.nodeId()).toMessage())
             .setFreeDiskBytes(member.diskAlarm.bytesUntilAlarm());
     for (int group : member.links.ledGroups()) {

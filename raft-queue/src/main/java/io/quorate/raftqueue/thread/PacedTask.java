@@ -72,7 +72,7 @@ public final class PacedTask {
   private void changePace() {
     cancelRuns();
     if (isIdle) {
-      long untilAligned = idleMs - System.currentTimeMillis() % idleMs;
+      long untilAligned = PeriodicTask.untilMultipleMs(System.currentTimeMillis(), idleMs);
       runs = executor.scheduleAtFixedRate(this::run, untilAligned, idleMs, TimeUnit.MILLISECONDS);
       activity.whenUsed(() -> ignoreShutdown(() -> executor.execute(this::run)));
     } else {

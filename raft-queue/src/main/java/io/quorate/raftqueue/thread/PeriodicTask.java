@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.thread;
 
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -11,19 +11,53 @@ public final class PeriodicTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
 
+  private static final long EARLY_MS = 2;
+
   private PeriodicTask() {}
 
   /**
-   * Runs a task periodically. If the task throws, the exception is logged and the next run follows
-   * as usual. A {@link ScheduledExecutorService} alone would cancel the task without a log entry.
+   * Runs a task periodically, until the executor is shut down. If the task throws, the exception is
+   * logged and the next run follows as usual.
    *
-   * @param delayMs milliseconds between the end of a run and the start of the next
+   * @param delayMs milliseconds between the end of a run and the start of the next; see {@link
+   *     #pauseMs}
    * @param name name of the task in the log
    */
-  public static ScheduledFuture<?> schedule(
+  public static void schedule(
       ScheduledExecutorService executor, long delayMs, String name, Runnable task) {
-    return executor.scheduleWithFixedDelay(
-        guarded(name, task), delayMs, delayMs, TimeUnit.MILLISECONDS);
+    runAfterPause(executor, delayMs, guarded(name, task));
+  }
+
+  private static void runAfterPause(
+      ScheduledExecutorService executor, long delayMs, Runnable task) {
+    Runnable run =
+        () -> {
+          if (!executor.isShutdown()) {
+            task.run();
+            runAfterPause(executor, delayMs, task);
+          }
+        };
+    try {
+      executor.schedule(run, pauseMs(delayMs), TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      LOG.trace("a periodic task ends with its executor");
+    }
+  }
+
+  /**
+   * The time until the next run of a periodic task. While the process is idle, that is the next
+   * multiple of the delay on the clock: waking a processor costs more than most tasks, and so the
+   * tasks and the pings of all nodes share it (decision 0084).
+   */
+  public static long pauseMs(long delayMs) {
+    return Activity.PROCESS.isIdle()
+        ? untilMultipleMs(System.currentTimeMillis(), delayMs)
+        : delayMs;
+  }
+
+  static long untilMultipleMs(long nowMs, long periodMs) {
+    // A timer can end a moment before the clock shows its time; the task must not run twice then.
+    return periodMs + EARLY_MS - (nowMs + EARLY_MS) % periodMs;
   }
 
   /** Returns a task that logs the exceptions of another one. */

@@ -11,6 +11,13 @@ import org.junit.jupiter.api.Test;
 class PeriodicTaskTest {
 
   @Test
+  void idleTasksMeetOnTheClockAndRunOnceInEachPeriod() {
+    assertThat(PeriodicTask.untilMultipleMs(4_000, 400)).isEqualTo(400);
+    assertThat(PeriodicTask.untilMultipleMs(4_150, 400)).isEqualTo(250);
+    assertThat(PeriodicTask.untilMultipleMs(4_399, 400)).isEqualTo(401);
+  }
+
+  @Test
   void aFailedTaskRunsAgain() throws Exception {
     ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
     try {

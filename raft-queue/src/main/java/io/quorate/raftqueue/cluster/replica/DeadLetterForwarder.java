@@ -150,13 +150,13 @@ public final class DeadLetterForwarder {
             catalog, source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
     PublishOptions options =
         new PublishOptions(
-            QueueSettings.UNLIMITED,
-            delayMs(source.vhost(), exchange, formatted),
-            formatted.priority(),
-            number(letter),
-            PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)),
-            // not each protocol has its deaths among the headers
-            keys == null ? null : keys.toBuilder().setIsDeadLetter(true).build());
+                QueueSettings.UNLIMITED,
+                delayMs(source.vhost(), exchange, formatted),
+                formatted.priority(),
+                number(letter),
+                PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)),
+                keys)
+            .asNoDuplicate(); // not each protocol has its deaths among the headers
     broker
         .get()
         .publish(

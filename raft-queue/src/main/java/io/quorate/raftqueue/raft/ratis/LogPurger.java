@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.thread.PeriodicTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -53,7 +54,8 @@ final class LogPurger {
   /** Purges from time to time, until the group closes. */
   void schedule() {
     try {
-      background.schedule(this::purgeAndSchedule, CHECK_MS, TimeUnit.MILLISECONDS);
+      background.schedule(
+          this::purgeAndSchedule, PeriodicTask.pauseMs(CHECK_MS), TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("group {}: the node is closed", group.id());
     }
