@@ -23,6 +23,19 @@ final class JvmMemory implements MemoryRelease.Memory {
   private static final String MIN_FREE = "MinHeapFreeRatio";
   private static final String MAX_FREE = "MaxHeapFreeRatio";
 
+  /** G1 prepares in the first collection after a cycle, and compacts from the second on. */
+  private static final int COMPACTING_COLLECTIONS = 3;
+
+  /** Below half of the smallest region, from which an array would get a region of its own. */
+  private static final int GARBAGE_BYTES = 120 << 10;
+
+  /** The size of the heap when it was compact. */
+  private long compactedBytes;
+
+  /** Keeps the compiler from leaving out the allocation. */
+  @SuppressWarnings("UnusedVariable")
+  private volatile byte[] garbage = new byte[0];
+
   @Override
   public long collections() {
     return ManagementFactory.getGarbageCollectorMXBeans().stream()
@@ -37,14 +50,14 @@ final class JvmMemory implements MemoryRelease.Memory {
 
   @Override
   public void release() {
-    if (Runtime.getRuntime().totalMemory() > SMALL_HEAP_BYTES) {
+    if (heapBytes() > SMALL_HEAP_BYTES) {
       shrinkHeap();
     }
     trimNativeMemory();
   }
 
   /** G1 resizes the heap during a marking cycle, by the ratios that it has then. */
-  private static void shrinkHeap() {
+  private void shrinkHeap() {
     HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     if (vm == null || !isOn(vm, "UseG1GC") || !isOn(vm, "ExplicitGCInvokesConcurrent")) {
       return; // a full collection can pause the node for long enough to cause an election
@@ -54,9 +67,32 @@ final class JvmMemory implements MemoryRelease.Memory {
     vm.setVMOption(MAX_FREE, Integer.toString(Math.max(least, FREE_PERCENT)));
     try {
       System.gc(); // returns when the cycle has ended
+      if (isIdle() && heapBytes() > Math.max(SMALL_HEAP_BYTES, compactedBytes)) {
+        compactOldRegions();
+        System.gc();
+        compactedBytes = heapBytes();
+      }
+      compactedBytes = Math.min(compactedBytes, heapBytes());
     } finally {
       vm.setVMOption(MAX_FREE, usual);
     }
+  }
+
+  private static long heapBytes() {
+    return Runtime.getRuntime().totalMemory();
+  }
+
+  /**
+   * A marking cycle frees only regions that are all garbage. The others wait for the collections
+   * that follow, and an idle node has none.
+   */
+  private void compactOldRegions() {
+    long end = collections() + COMPACTING_COLLECTIONS;
+    long left = COMPACTING_COLLECTIONS * heapBytes();
+    for (; left > 0 && collections() < end && isIdle(); left -= GARBAGE_BYTES) {
+      garbage = new byte[GARBAGE_BYTES];
+    }
+    garbage = new byte[0];
   }
 
   private static boolean isOn(HotSpotDiagnosticMXBean vm, String option) {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.thread.Activity;
 import io.quorate.raftqueue.thread.PeriodicTask;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,6 +46,9 @@ final class LogPurger {
   /** Index up to which the log was purged, as far as it was in whole segments. */
   private long purged = RaftLog.INVALID_LOG_INDEX;
 
+  /** The applied index when the log last gave up its memory. */
+  private volatile long released = RaftLog.INVALID_LOG_INDEX;
+
   LogPurger(RatisGroup group, GroupStateMachine machine, ScheduledExecutorService background) {
     this.group = group;
     this.machine = machine;
@@ -65,6 +69,26 @@ final class LogPurger {
     if (!machine.isClosing()) {
       schedule();
       purge();
+      releaseMemory();
+    }
+  }
+
+  /** An idle node keeps only the open segment in memory. */
+  private void releaseMemory() {
+    if (!group.isStarted() || !Activity.PROCESS.isIdle()) {
+      return;
+    }
+    try {
+      RaftServer.Division division = machine.division();
+      long applied = division.getInfo().getLastAppliedIndex();
+      if (applied != released) {
+        released = applied;
+        RatisInternals.dropClosedSegments(division);
+      }
+    } catch (IOException | RuntimeException e) {
+      if (group.isStarted()) {
+        LOG.warn("group {}: the log stays in memory: {}", group.id(), e.toString());
+      }
     }
   }
 

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.raft.ratis;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -10,6 +11,8 @@ import java.util.function.UnaryOperator;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.util.AutoCloseableLock;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.JvmPauseMonitor;
 
@@ -67,6 +70,30 @@ final class RatisInternals {
   /** Ends a thread that looks for pauses, which {@link ElectionTimer} measures itself. */
   static void stopPauseMonitor(RaftServer server) throws IOException {
     read(server, "pauseMonitor", JvmPauseMonitor.class).stop();
+  }
+
+  /**
+   * Empties the cache of each closed log segment that is on disk and applied. Ratis would keep the
+   * last one until the next segment is full. It reads a segment again if it needs an entry.
+   */
+  static void dropClosedSegments(RaftServer.Division division) throws IOException {
+    RaftLogBase log = (RaftLogBase) division.getRaftLog();
+    Object cache = read(log, "cache", Object.class);
+    Object worker = read(log, "fileLogWorker", Object.class);
+    try (AutoCloseableLock unused = log.writeLock()) {
+      Object onDisk = method(worker, "getSafeCacheEvictIndex").invoke(worker);
+      method(cache, "evictCache", long[].class, long.class, long.class)
+          .invoke(cache, new long[0], onDisk, division.getInfo().getLastAppliedIndex());
+    } catch (ReflectiveOperationException e) {
+      throw unsupported(e);
+    }
+  }
+
+  private static Method method(Object owner, String name, Class<?>... parameters)
+      throws NoSuchMethodException {
+    Method method = owner.getClass().getDeclaredMethod(name, parameters);
+    method.setAccessible(true);
+    return method;
   }
 
   private static <T> T read(Object owner, String name, Class<T> type) throws IOException {

@@ -1,0 +1,51 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ref.WeakReference;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class IdleLogTest {
+  private static final int SEGMENT_BYTES = 64 << 10;
+
+  @TempDir Path directory;
+
+  @Test
+  void aClosedSegmentLeavesTheHeapAndStillReachesANewMember() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 2)) {
+      cluster.ownLimits.put(1, new RatisConfig.Limits(500, 1_000, 1 << 20, 1 << 20, SEGMENT_BYTES));
+      cluster.start(1, List.of(1));
+      RatisGroup leader = (RatisGroup) cluster.leading().group();
+      await(() -> cluster.tryPropose("a".repeat(SEGMENT_BYTES * 3 / 4)));
+      RaftServer.Division division = leader.division();
+      WeakReference<?> entry =
+          new WeakReference<>(division.getRaftLog().get(division.getRaftLog().getNextIndex() - 1));
+      cluster.propose("b".repeat(SEGMENT_BYTES / 2), null);
+      cluster.propose("c", null);
+
+      await(() -> isGoneAfterDrop(division, entry));
+
+      TestCluster.Member added = cluster.start(2, List.of());
+      leader.changeMembers(List.of(1), List.of(1, 2)).join();
+      cluster.awaitSizeEverywhere(3);
+      assertThat(added.state().entries()).isEqualTo(cluster.running.get(1).state().entries());
+    }
+  }
+
+  private static boolean isGoneAfterDrop(RaftServer.Division division, WeakReference<?> entry) {
+    try {
+      RatisInternals.dropClosedSegments(division);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    System.gc();
+    return entry.get() == null;
+  }
+}
