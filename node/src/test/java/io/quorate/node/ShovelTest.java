@@ -363,6 +363,16 @@ class ShovelTest {
     assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
   }
 
+  @Test
+  void aShovelThatStartsAtATimeLeavesOutOlderRecords() throws Exception {
+    declare(Route.LOCAL, Map.of("x-queue-type", "stream"), null);
+    publish(-5, 5);
+    Thread.sleep(5_000); // they become older than the start
+    publish(0, 10);
+    put(Route.LOCAL, queues() + ",'src-consumer-args':{'x-stream-offset':'4s'}");
+    assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"PUSH", "PULL"})
   void aDeletedSourceIsDeclaredAgain(Route route) throws Exception {

@@ -9,6 +9,9 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.StreamCursor;
+import io.quorate.raftqueue.api.StreamFilter;
+import io.quorate.raftqueue.api.StreamRead;
 import io.quorate.raftqueue.api.StreamStart;
 import java.util.HashMap;
 import java.util.List;
@@ -79,10 +82,25 @@ public final class StreamFeed {
     return broker
         .streams()
         .resolve(consumer.queue(), wanted.start())
+        .thenCompose(this::offsetOf)
         .thenApply(
-            start ->
-                new Commit.Offset(consumer.queue(), name, start.offset() - 1, OptionalLong.empty()))
+            start -> new Commit.Offset(consumer.queue(), name, start - 1, OptionalLong.empty()))
         .thenCompose(before -> broker.commit(new Commit(List.of(), List.of(), List.of(before))));
+  }
+
+  /** Only a read finds the offset of a time. */
+  private CompletableFuture<Long> offsetOf(StreamCursor cursor) {
+    if (cursor.timeMs() == 0) {
+      return completedFuture(cursor.offset());
+    }
+    return broker
+        .streams()
+        .read(consumer.queue(), cursor, new StreamRead.Options(1, StreamFilter.ALL, true))
+        .thenCompose(
+            read ->
+                read.blocks().isEmpty()
+                    ? offsetOf(read.next())
+                    : completedFuture(read.blocks().get(0).firstOffset()));
   }
 
   /** Delivers a record again. */
