@@ -19,9 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** RabbitMQ's definitions and figures. For one thread. */
 final class RabbitSide implements Side, AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RabbitSide.class);
 
   /** The bridges of every Quorate begin the names of their connections so. */
   private static final String OWN_CONNECTION = "quorate bridge";
@@ -160,7 +164,7 @@ final class RabbitSide implements Side, AutoCloseable {
    * The virtual host and the name of each queue that does not work. A quorum queue without a leader
    * looks empty and unused to every other question, also to a passive declaration.
    */
-  Set<List<String>> downQueues(Map<String, Topology> all) throws IOException {
+  Set<List<String>> downQueues(Map<String, Topology> all) {
     Set<List<String>> down = new LinkedHashSet<>();
     all.forEach(
         (vhost, topology) ->
@@ -171,10 +175,9 @@ final class RabbitSide implements Side, AutoCloseable {
       for (JsonNode item : api.check(WITHOUT_LEADERS).path("queues")) {
         down.add(List.of(item.path("virtual_host").asText(), item.path("name").asText()));
       }
-    } catch (RefusedException e) {
-      if (e.reason() != RefusedException.Reason.NOT_FOUND) { // the check is new in RabbitMQ 4.1
-        throw e;
-      }
+    } catch (IOException | RefusedException e) {
+      // The check is new in RabbitMQ 4.1, and a broker with very many processes refuses it.
+      LOG.debug("RabbitMQ does not tell which queues have no leader: {}", e.getMessage());
     }
     return down;
   }

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -185,6 +186,11 @@ class MigrationIT {
   /** RabbitMQ shows such a queue as running and empty. */
   @Test
   void aFinishWaitsForAQuorumQueueThatIsDownInRabbitMq() throws Exception {
+    String version =
+        rabbit.call("GET", "overview", "").getAsJsonObject().get("rabbitmq_version").getAsString();
+    Requirements.check(
+        Optional.of("needs RabbitMQ 4.1 or newer, got " + version)
+            .filter(text -> version.matches("(3|4\\.0)\\..*")));
     rabbit.addVhost("down");
     try (Connection there = rabbit.connect("down")) {
       Channel old = there.createChannel();
