@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,15 +77,18 @@ final class History {
   void sample() {
     long second = System.currentTimeMillis() / 1000;
     long step = second - second % Series.STEP;
+    int share = queuesPerShard();
     reports
         .all(NodeReports.MESSAGES, TIMEOUT_MS)
         .thenAcceptBoth(
-            busiest(queuesPerShard()), (messages, shards) -> add(step, messages, shards));
+            busiest(shard -> shard >= 0 ? share : maxQueues),
+            (messages, shards) -> add(step, messages, shards));
   }
 
   /**
    * Twice a shard's share of the histories. Every node asks every shard, so the whole number would
-   * make the work of an idle node grow with the cluster.
+   * make the work of an idle node grow with the cluster. Unreplicated queues have no share: they
+   * are where their clients are.
    */
   private int queuesPerShard() {
     long shards = Math.max(1, status.groups().stream().filter(group -> group.id() >= 0).count());
@@ -96,12 +100,16 @@ final class History {
    * queues takes long.
    */
   CompletableFuture<Map<Integer, Map<Long, QueueStats>>> busiest(int count) {
+    return busiest(shard -> count);
+  }
+
+  private CompletableFuture<Map<Integer, Map<Long, QueueStats>>> busiest(IntUnaryOperator count) {
     Map<Integer, Map<Long, QueueStats>> shards = new ConcurrentHashMap<>();
     List<CompletableFuture<?>> replies = new ArrayList<>();
     for (int shard : shards(status)) {
       replies.add(
           broker
-              .busiest(shard, count)
+              .busiest(shard, count.applyAsInt(shard))
               .copy()
               .orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
               .handle((found, failure) -> found == null ? null : shards.put(shard, found)));

@@ -49,7 +49,7 @@ public final class HttpSettings {
           ValueTypes.integer(0, 100_000, "queues"),
           "500",
           "Number of queues for which a node keeps the charts of the last day. Queues with"
-              + " traffic are preferred. The charts of one queue take 20 kB of memory.");
+              + " traffic are preferred. A shard gets at most twice its share, or 20. The charts of one queue take 20 kB of memory.");
 
   private HttpSettings() {}
 
