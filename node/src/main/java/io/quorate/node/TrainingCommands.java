@@ -18,10 +18,7 @@ final class TrainingCommands {
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     Quorate.prepareProcess();
     for (String command : List.of("cluster status", "queue list", "shard list --output json")) {
-      int code = Quorate.run(command.split(" "), out, out, System.getenv());
-      if (code != 0) {
-        System.exit(code);
-      }
+      Quorate.run(command.split(" "), out, out, System.getenv());
     }
     System.exit(0);
   }
