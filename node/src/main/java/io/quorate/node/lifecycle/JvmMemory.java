@@ -23,14 +23,17 @@ final class JvmMemory implements MemoryRelease.Memory {
   private static final String MIN_FREE = "MinHeapFreeRatio";
   private static final String MAX_FREE = "MaxHeapFreeRatio";
 
-  /** G1 prepares in the first collection after a cycle, and compacts from the second on. */
-  private static final int COMPACTING_COLLECTIONS = 3;
+  /** G1 spreads the work over at most so many collections. */
+  private static final int MAX_COMPACTIONS = 8;
 
   /** Below half of the smallest region, from which an array would get a region of its own. */
   private static final int GARBAGE_BYTES = 120 << 10;
 
-  /** The size of the heap when it was compact. */
-  private long compactedBytes;
+  /** A heap whose content has changed by less is still compact. */
+  private static final long MIN_CHANGE_BYTES = 16L << 20;
+
+  /** The content of the heap when it was last compacted. */
+  private long compactBytes;
 
   /** Keeps the compiler from leaving out the allocation. */
   @SuppressWarnings("UnusedVariable")
@@ -67,12 +70,11 @@ final class JvmMemory implements MemoryRelease.Memory {
     vm.setVMOption(MAX_FREE, Integer.toString(Math.max(least, FREE_PERCENT)));
     try {
       System.gc(); // returns when the cycle has ended
-      if (isIdle() && heapBytes() > Math.max(SMALL_HEAP_BYTES, compactedBytes)) {
-        compactOldRegions();
+      boolean hasChanged = Math.abs(usedBytes() - compactBytes) > MIN_CHANGE_BYTES;
+      if (hasChanged && heapBytes() > SMALL_HEAP_BYTES && compactOldRegions()) {
         System.gc();
-        compactedBytes = heapBytes();
+        compactBytes = usedBytes();
       }
-      compactedBytes = Math.min(compactedBytes, heapBytes());
     } finally {
       vm.setVMOption(MAX_FREE, usual);
     }
@@ -84,15 +86,30 @@ final class JvmMemory implements MemoryRelease.Memory {
 
   /**
    * A marking cycle frees only regions that are all garbage. The others wait for the collections
-   * that follow, and an idle node has none.
+   * that follow, and an idle node has none. Returns false if the node has work.
    */
-  private void compactOldRegions() {
-    long end = collections() + COMPACTING_COLLECTIONS;
-    long left = COMPACTING_COLLECTIONS * heapBytes();
-    for (; left > 0 && collections() < end && isIdle(); left -= GARBAGE_BYTES) {
+  private boolean compactOldRegions() {
+    collectYoung(); // G1 only prepares in the first one
+    long before = Long.MAX_VALUE;
+    for (int i = 0; i < MAX_COMPACTIONS && usedBytes() < before - GARBAGE_BYTES; i++) {
+      before = usedBytes();
+      collectYoung();
+    }
+    return isIdle();
+  }
+
+  /** Java has no call for that, so this fills the young regions with garbage. */
+  private void collectYoung() {
+    long before = collections();
+    for (long left = heapBytes(); left > 0 && collections() == before && isIdle(); ) {
       garbage = new byte[GARBAGE_BYTES];
+      left -= GARBAGE_BYTES;
     }
     garbage = new byte[0];
+  }
+
+  private static long usedBytes() {
+    return heapBytes() - Runtime.getRuntime().freeMemory();
   }
 
   private static boolean isOn(HotSpotDiagnosticMXBean vm, String option) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -90,9 +91,36 @@ class MemoryReleaseTest {
     }
   }
 
+  /** As {@link Burst}, but a tenth of the content stays, in every region. */
+  static final class Remains {
+    private static final byte[][] HELD = new byte[20_000][];
+
+    public static void main(String[] arguments) throws InterruptedException {
+      JvmMemory memory = new JvmMemory();
+      memory.isIdle(); // the process counts as used when it is first asked
+      Arrays.setAll(HELD, i -> new byte[10 << 10]);
+      long loaded = Runtime.getRuntime().totalMemory();
+      Arrays.setAll(HELD, i -> i % 10 == 0 ? HELD[i] : null);
+      while (!memory.isIdle()) {
+        Thread.sleep(100);
+      }
+      memory.release();
+      memory.release();
+      System.out.println("heap " + loaded + " " + Runtime.getRuntime().totalMemory());
+    }
+  }
+
+  @Test
+  void anIdleHeapAlsoLosesTheGarbageBetweenLiveObjects() throws Exception {
+    String output = run(Remains.class, "-XX:+ExplicitGCInvokesConcurrent");
+    assertThat(output).doesNotContain("Pause Full");
+    assertThat(heapSize(output, 1)).isGreaterThan(190 * MIB);
+    assertThat(heapSize(output, 2)).as(output).isLessThanOrEqualTo(128 * MIB);
+  }
+
   @Test
   void theHeapShrinksWithoutAFullCollection() throws Exception {
-    String output = runBurst("-XX:+ExplicitGCInvokesConcurrent");
+    String output = run(Burst.class, "-XX:+ExplicitGCInvokesConcurrent");
     assertThat(output).doesNotContain("Pause Full");
     assertThat(heapSize(output, 1)).isGreaterThan(170 * MIB);
     assertThat(heapSize(output, 2)).isLessThanOrEqualTo(96 * MIB);
@@ -100,7 +128,7 @@ class MemoryReleaseTest {
 
   @Test
   void aJvmThatWouldPauseKeepsItsHeap() throws Exception {
-    assertThat(runBurst("-XX:-ExplicitGCInvokesConcurrent")).doesNotContain("System.gc()");
+    assertThat(run(Burst.class, "-XX:-ExplicitGCInvokesConcurrent")).doesNotContain("System.gc()");
   }
 
   private static long heapSize(String output, int column) {
@@ -108,7 +136,8 @@ class MemoryReleaseTest {
     return Long.parseLong(line.split(" ")[column]);
   }
 
-  private static String runBurst(String option) throws IOException, InterruptedException {
+  private static String run(Class<?> program, String option)
+      throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -121,7 +150,7 @@ class MemoryReleaseTest {
                 option,
                 "-cp",
                 System.getProperty("java.class.path"),
-                Burst.class.getName())
+                program.getName())
             .redirectErrorStream(true)
             .start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -17,8 +17,8 @@ import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.JvmPauseMonitor;
 
 /**
- * All access to private fields of Ratis 3.3, which has no setters for them (decision 0058). Each
- * replica passes here when it starts, so a version of Ratis without one of them stops the start.
+ * All access to private members of Ratis 3.3 (decision 0058). Each replica passes here when it
+ * starts, so a version of Ratis without a field that replication needs stops the start.
  */
 final class RatisInternals {
 
