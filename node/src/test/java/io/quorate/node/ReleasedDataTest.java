@@ -8,6 +8,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
@@ -65,6 +66,7 @@ class ReleasedDataTest {
             TestNodes.start(work, 1, Map.of("shards", "2", SESSION_EXPIRY, TEN_YEARS));
         Connection connection = node.connect(1)) {
       new SampleMessages(connection, PREFIXES.get(0)).publishAll();
+      operations(node, connection, PREFIXES.get(0)).storeAll();
       quorate(node, "cluster", "backup", first);
     }
     String data = work.resolve("data").toString();
@@ -76,6 +78,7 @@ class ReleasedDataTest {
         Connection connection = node.connect(1)) {
       quorate(node, "definitions", "import", DEFINITIONS);
       new SampleMessages(connection, PREFIXES.get(1)).publishAll();
+      operations(node, connection, PREFIXES.get(1)).storeAll();
       quorate(node, "cluster", "backup", work.resolve("backup").toString());
     }
     Path release = ReleaseSamples.own();
@@ -117,10 +120,10 @@ class ReleasedDataTest {
   void isRead(Path release, String setting, String part) throws Exception {
     tar("-xzf", release.resolve(DATA).toString(), "-C", directory.toString());
     String content = Files.readString(release.resolve(CONTENT));
-    if (part.equals("backup")) { // consumers may have received any message since
-      content = content.replace("\"redelivered\": false", "\"redelivered\": true");
-    }
     JsonObject then = JsonParser.parseString(content).getAsJsonObject();
+    if (part.equals("backup")) {
+      markRedelivered(then);
+    }
     Map<String, String> settings = Map.of(setting, directory.resolve(part).toString());
     try (TestNodes node = TestNodes.start(directory, 1, settings)) {
       JsonObject now = read(node);
@@ -135,6 +138,17 @@ class ReleasedDataTest {
                       .anyMatch(candidate -> includes(candidate, one));
                 }
               });
+    }
+  }
+
+  /** Consumers may have received any message since the backup. A stream does not note that. */
+  private static void markRedelivered(JsonObject content) {
+    for (JsonElement queue : content.getAsJsonArray("messages")) {
+      for (JsonElement one : queue.getAsJsonObject().getAsJsonArray("stored")) {
+        if (!(one.getAsJsonObject().get("offset") instanceof JsonPrimitive)) {
+          one.getAsJsonObject().getAsJsonObject("message").addProperty("redelivered", true);
+        }
+      }
     }
   }
 
@@ -188,6 +202,7 @@ class ReleasedDataTest {
               }
             });
     JsonArray queues = new JsonArray();
+    JsonArray probes = new JsonArray();
     try (Connection connection = node.connect(1);
         Channel channel = connection.createChannel()) {
       for (String prefix : PREFIXES) {
@@ -198,11 +213,17 @@ class ReleasedDataTest {
       JsonArray all = quorate(node, "queue", "list").getAsJsonArray("queues");
       all.addAll(
           quorate(node, "queue", "list", "--filter", "internal:yes").getAsJsonArray("queues"));
+      for (String prefix : PREFIXES) {
+        if (all.toString().contains('"' + SampleOperations.marker(prefix) + '"')) {
+          probes.add(operations(node, connection, prefix).probe());
+        }
+      }
       for (JsonElement queue : all) {
         queues.add(readQueue(node, channel, queue.getAsJsonObject()));
       }
     }
     content.add("messages", queues);
+    content.add("probes", probes);
     return content;
   }
 
@@ -219,7 +240,7 @@ class ReleasedDataTest {
     messages.addProperty("queue", name);
     messages.add("stored", stored);
     messages.add("delivered", delivered);
-    if (!stored.isEmpty()) {
+    if (!stored.isEmpty() && !queue.get("type").getAsString().equals("stream")) {
       messages.addProperty("ready", channel.messageCount(name));
       GetResponse got = channel.basicGet(name, false);
       while (got != null && delivered.size() < stored.size()) {
@@ -231,6 +252,11 @@ class ReleasedDataTest {
   }
 
   // ---- programs
+
+  private static SampleOperations operations(TestNodes node, Connection connection, String prefix)
+      throws IOException {
+    return new SampleOperations(connection, command -> quorate(node, command), prefix);
+  }
 
   /** Runs a command of {@code quorate} and returns its output. */
   private static JsonObject quorate(TestNodes node, String... command) {

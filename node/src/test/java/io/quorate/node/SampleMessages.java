@@ -218,7 +218,27 @@ final class SampleMessages {
       if (status.get(20, TimeUnit.SECONDS) != Publisher.Status.ACCEPTED) {
         throw new IOException("the message was not accepted");
       }
+      annotateOverAmqp10(client);
     }
+  }
+
+  /** Leaves a message with the annotation of an outcome, and with a counted failure. */
+  private void annotateOverAmqp10(com.rabbitmq.client.amqp.Connection client) throws Exception {
+    declare("annotated", Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", LONG_MS));
+    publish("annotated", "modified", null);
+    CompletableFuture<Void> modified = new CompletableFuture<>();
+    com.rabbitmq.client.amqp.Consumer consumer =
+        client
+            .consumerBuilder()
+            .queue(prefix + "annotated")
+            .messageHandler(
+                (context, message) -> {
+                  context.requeue(Map.of("x-reason", "sample"));
+                  modified.complete(null);
+                })
+            .build();
+    modified.get(20, TimeUnit.SECONDS);
+    consumer.close();
   }
 
   /** Leaves a session with a message, the packet ids of QoS 2, and a retained message. */
