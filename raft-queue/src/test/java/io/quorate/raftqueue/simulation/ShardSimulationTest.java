@@ -76,6 +76,14 @@ class ShardSimulationTest {
         SEEDS, deliveries, damagedPages, diskFailures);
   }
 
+  @Test
+  void aNewLeaderLetsNoMessageOfADeletedQueueExpire() {
+    try (Simulation simulation = new Simulation(13_875, Mutation.NONE, false)) {
+      simulation.run();
+      assertThat(simulation.isDeleted(252)).as("the seed still deletes the queue").isTrue();
+    }
+  }
+
   /** Shows that each check can fail. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

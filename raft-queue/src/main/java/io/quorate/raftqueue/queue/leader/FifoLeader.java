@@ -115,6 +115,11 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     return settings;
   }
 
+  /** False for a queue that was deleted before this leader knew it: no rule may decide for it. */
+  private boolean hasSettings() {
+    return settingsVersion != null || context.definitions().exists(id());
+  }
+
   /** The queue was declared again, perhaps with other arguments. */
   void onRedeclared() {
     settingsVersion = null;
@@ -320,7 +325,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
       deliverer.replyEmpty();
       return 0;
     }
-    if (isSetAside()) {
+    if (isSetAside() || !hasSettings()) {
       return 0;
     }
     if (deletion.isPending() || purging || withdrawals.stopsDeliveries()) {
