@@ -25,6 +25,7 @@ for package in org.apache.ratis.server org.apache.ratis.proto org.apache.ratis.s
 done
 
 # A short process: the fast compiler alone, and no log messages below warnings. Java 22 to 24 would take a pipe for a terminal.
+# shellcheck disable=SC2034 # for the scripts that source this one
 COMMAND_OPTIONS='-Xmx128m -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/quorate/node/logback.xml -Dquorate.log.level=warn -Djdk.console=java.base'
 
 # Sets JAVA_FOUND, JAVA_VERSION_FOUND and JAVA_CLASS_PATH, and the files of the AOT cache for this Java and this build: AOT_CACHE for a node,
@@ -39,6 +40,7 @@ choose_java() {
   AOT_CACHE='' COMMAND_CACHE=''
   if [ "${QUORATE_AOT_CACHE:-}" != off ]; then
     AOT_CACHE=${QUORATE_AOT_CACHE:-$QUORATE_HOME/cache}/java-$JAVA_VERSION_FOUND-$(build_key).aot
+    # shellcheck disable=SC2034 # for the scripts that source this one
     COMMAND_CACHE=${AOT_CACHE%.aot}-commands.aot
   fi
 }
