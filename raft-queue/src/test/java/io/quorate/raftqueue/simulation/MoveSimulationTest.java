@@ -87,6 +87,19 @@ class MoveSimulationTest {
     simulation(230, MoveMutation.NONE).run();
   }
 
+  /** The catalog of the target's leader learns of the move and the deletion by one snapshot. */
+  @Test
+  void theCopyOfADeletedQueueIsDropped() throws IOException {
+    simulation(1556, MoveMutation.NONE).run();
+    simulation(1649, MoveMutation.NONE).run();
+  }
+
+  /** A new leader waits for the consumers of a queue, and the queue is deleted meanwhile. */
+  @Test
+  void requestsEndWhenAQueueIsDeletedAsItArrives() throws IOException {
+    simulation(1849, MoveMutation.NONE).run();
+  }
+
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void detectsMutation(MoveMutation mutation) throws IOException {

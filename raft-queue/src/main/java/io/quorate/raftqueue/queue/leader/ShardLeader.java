@@ -164,6 +164,7 @@ public final class ShardLeader implements ApplyListener {
   /** A snapshot has replaced this node's catalog: any definition may be gone. */
   public void catalogRestored() {
     upkeep.onCatalogRestored();
+    moves.catalogRestored();
   }
 
   public void definitionChanged(long queueId) {
@@ -227,6 +228,7 @@ public final class ShardLeader implements ApplyListener {
   public void onQueueDeleted(QueueState queue) {
     quota.onDeleted(queue.id());
     upkeep.onQueueDeleted(queue.id());
+    moves.onQueueDeleted(queue.id());
   }
 
   /** What transactions have for other shards: the number of operations. */

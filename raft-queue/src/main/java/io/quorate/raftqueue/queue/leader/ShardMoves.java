@@ -110,6 +110,11 @@ final class ShardMoves {
     }
   }
 
+  /** A snapshot does not name a queue that has begun a move and been deleted since the last one. */
+  void catalogRestored() {
+    records.all().forEach(record -> changed.add(record.getQueueId()));
+  }
+
   void placesChanged(Collection<Long> queueIds) {
     changed.addAll(queueIds);
   }
@@ -240,6 +245,11 @@ final class ShardMoves {
     if (departure != null && event != Moves.Event.COPY_BEGUN) {
       departure.onSealDecided();
     }
+  }
+
+  /** Its record is gone, so no review would end the wait of requests for the queue. */
+  void onQueueDeleted(long id) {
+    arrived.end(id);
   }
 
   /** The consumers are not ended: their nodes hand them over when the catalog changes. */
