@@ -73,6 +73,8 @@
     <test.jvm.args/>
     <!-- Short tests need less than half the CPU time without the second JIT compiler. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <!-- Tests block in tasks of the common pool. Java 25 gives it one thread on two cores. -->
+    <test.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=32</test.pool>
     <!-- Unit test classes that run at one time: many wait for timeouts. End-to-end tests keep two processors busy one by one. -->
     <test.forks>3</test.forks>
     <!-- End-to-end tests by their JUnit tags: "long", and "tools" for those that need more than a JDK. -->
@@ -410,7 +412,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <environmentVariables>
               <!-- The nodes that tests start have the same shards on any machine, and their queues stay there. -->
               <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
@@ -425,7 +427,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <environmentVariables>
               <!-- The nodes that tests start have the same shards on any machine, and their queues stay there. -->
               <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
