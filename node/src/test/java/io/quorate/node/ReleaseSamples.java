@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What is kept of each release, in a directory of its own: see docs/releases.md. */
+/** What is kept of each release, in a directory: see docs/contributing/releasing.md. */
 final class ReleaseSamples {
 
   private static final Path ALL = Path.of("src/test/resources/releases");
