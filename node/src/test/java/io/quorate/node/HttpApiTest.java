@@ -63,17 +63,9 @@ class HttpApiTest {
 
   @BeforeAll
   static void start() throws Exception {
-    // A stall must not cost a leader or a link, or let a change return before all nodes have it.
-    Map<String, String> steady =
-        Map.of(
-            "raft.election-timeout-max", "4s",
-            "link.timeout", "10s",
-            "catalog.propagation-timeout", "10s");
-    nodes = TestNodes.start(directory, 3, steady);
+    nodes = TestNodes.startSteady(directory);
     client = client(1);
     other = client(2);
-    // Nodes accept clients before all links are up and all replicas have caught up.
-    await(() -> get("health/checks/node-is-quorum-critical").statusCode() == 200);
   }
 
   private static Client client(int node) throws Exception {
@@ -590,6 +582,7 @@ class HttpApiTest {
       } while (moved.statusCode() == 503);
       assertThat(json(moved).get("leader").getAsInt()).isEqualTo(node);
     }
+    nodes.placeLeaders(); // or the shard would go back during another test
   }
 
   // ---- administration

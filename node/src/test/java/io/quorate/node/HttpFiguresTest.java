@@ -43,17 +43,8 @@ class HttpFiguresTest {
 
   @BeforeAll
   static void start() throws Exception {
-    // A stall must not cost a leader, whose counts would begin again.
-    nodes =
-        TestNodes.start(
-            directory,
-            3,
-            Map.of(
-                "raft.election-timeout-max", "4s",
-                "link.timeout", "10s",
-                "catalog.propagation-timeout", "10s"));
+    nodes = TestNodes.startSteady(directory);
     api = new ApiCalls(nodes.api(1), "guest:guest");
-    await(() -> api.status("GET", "health/checks/node-is-quorum-critical"), 200);
   }
 
   @BeforeEach

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /** A cluster of nodes in this process. */
 final class TestNodes implements AutoCloseable {
@@ -32,6 +33,46 @@ final class TestNodes implements AutoCloseable {
       return cluster;
     } finally {
       threads.shutdown();
+    }
+  }
+
+  /**
+   * Starts three nodes whose shards keep their leaders, for tests of counts: those of a queue begin
+   * again with each leader.
+   */
+  static TestNodes startSteady(Path directory) throws Exception {
+    // A stall must not cost a leader or a link, or let a change return before all nodes have it.
+    TestNodes nodes =
+        start(
+            directory,
+            3,
+            Map.of(
+                "raft.election-timeout-max", "4s",
+                "link.timeout", "10s",
+                "catalog.propagation-timeout", "10s"));
+    // Nodes accept clients before all links are up and all replicas have caught up.
+    nodes.repeat("GET", "health/checks/node-is-quorum-critical", "");
+    nodes.placeLeaders();
+    return nodes;
+  }
+
+  /** Gives each of three shards to its preferred node, as the nodes would do some seconds later. */
+  void placeLeaders() throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      repeat("PUT", "quorate/v1/groups/%d/leader".formatted(node - 1), "{\"node\":" + node + "}");
+    }
+  }
+
+  /** Sends a request until it succeeds, for at most a minute. */
+  private void repeat(String method, String path, String json) throws Exception {
+    ApiCalls api = new ApiCalls(api(1), "guest:guest");
+    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    while (api.send(method, path, json).statusCode() != 200) {
+      if (System.nanoTime() - deadline > 0) {
+        api.succeed(method, path, json);
+        return;
+      }
+      Thread.sleep(100);
     }
   }
 
