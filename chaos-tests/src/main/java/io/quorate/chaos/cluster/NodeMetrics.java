@@ -96,6 +96,7 @@ public record NodeMetrics(Map<String, Replica> replicas, Map<String, Map<String,
           .computeIfAbsent(line.group(2), shard -> new TreeMap<>())
           .put(line.group(1), (long) Double.parseDouble(line.group(3)));
     }
+    byShard.remove("local"); // the node's unreplicated queues, which have no leader
     Map<String, Replica> replicas = new TreeMap<>();
     byShard.forEach(
         (shard, values) ->

@@ -25,9 +25,12 @@ final class LogFiller {
   private static final int MESSAGES_PER_BATCH = 8;
   private static final int MESSAGE_BYTES = 512 * 1024;
 
+  /** A snapshot of these takes several chunks of 4 MiB, so its transfer can be interrupted. */
+  private static final int KEPT_BATCHES = 5;
+
   private LogFiller() {}
 
-  /** Does so through a node. The last batch stays in the queue: a snapshot is not empty then. */
+  /** Does so through a node. The last batches stay in the queue. */
   static void fill(InjectedFault fault, int node) {
     fault.record(Event.unrecorded("purged").count(BATCHES * MESSAGES_PER_BATCH));
     ConnectionFactory factory = new ConnectionFactory();
@@ -40,7 +43,9 @@ final class LogFiller {
         channel.queueDeclare(QUEUE, true, false, false, Map.of());
         channel.confirmSelect();
         for (int batch = 0; batch < BATCHES; batch++) {
-          channel.queuePurge(QUEUE);
+          if (batch % KEPT_BATCHES == 0) {
+            channel.queuePurge(QUEUE);
+          }
           for (int i = 0; i < MESSAGES_PER_BATCH; i++) {
             channel.basicPublish(
                 "", QUEUE, MessageProperties.PERSISTENT_BASIC, new byte[MESSAGE_BYTES]);

@@ -98,6 +98,16 @@ class FaultsTakeEffectIT {
     cluster.kill(2);
     assertThat(cluster.isRunning(2)).isFalse();
     assertThat(cluster.exitCode(2)).isEqualTo(OptionalInt.of(137));
+    // The faults that damage files wait for this, and are left out without it.
+    Await.until(
+        "the others lead all groups",
+        LIMIT,
+        () -> {
+          assertThat(cluster.metrics(1).replicas().values())
+              .isNotEmpty()
+              .allMatch(replica -> replica.leader() == 1 || replica.leader() == 3);
+          return true;
+        });
     cluster.start(2);
     awaitWell();
   }
