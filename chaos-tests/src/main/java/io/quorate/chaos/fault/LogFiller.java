@@ -25,12 +25,12 @@ final class LogFiller {
   private static final int MESSAGES_PER_BATCH = 8;
   private static final int MESSAGE_BYTES = 512 * 1024;
 
-  /** A snapshot of these takes several chunks of 4 MiB, so its transfer can be interrupted. */
-  private static final int KEPT_BATCHES = 5;
-
   private LogFiller() {}
 
-  /** Does so through a node. The last batches stay in the queue. */
+  /**
+   * Does so through a node. The messages stay in the queue until the next call: only a snapshot of
+   * several chunks of 4 MiB can be interrupted.
+   */
   static void fill(InjectedFault fault, int node) {
     fault.record(Event.unrecorded("purged").count(BATCHES * MESSAGES_PER_BATCH));
     ConnectionFactory factory = new ConnectionFactory();
@@ -42,10 +42,8 @@ final class LogFiller {
           Channel channel = connection.createChannel()) {
         channel.queueDeclare(QUEUE, true, false, false, Map.of());
         channel.confirmSelect();
+        channel.queuePurge(QUEUE);
         for (int batch = 0; batch < BATCHES; batch++) {
-          if (batch % KEPT_BATCHES == 0) {
-            channel.queuePurge(QUEUE);
-          }
           for (int i = 0; i < MESSAGES_PER_BATCH; i++) {
             channel.basicPublish(
                 "", QUEUE, MessageProperties.PERSISTENT_BASIC, new byte[MESSAGE_BYTES]);
