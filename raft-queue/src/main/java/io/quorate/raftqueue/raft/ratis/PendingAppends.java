@@ -49,6 +49,15 @@ final class PendingAppends {
     bytes = 0;
   }
 
+  /** Returns the index of the first pending entry; {@link Long#MAX_VALUE} if there is none. */
+  synchronized long firstIndex() {
+    return byCall.values().stream()
+        .filter(PendingAppend::hasEntries)
+        .mapToLong(PendingAppend::firstIndex)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
   /** Returns the number of pending appends that contain entries. */
   synchronized int withEntries() {
     return withEntries;

@@ -554,11 +554,11 @@ final class StreamLogAppender extends LogAppenderBase
       stream = null;
       gate.reset();
       promises.endNap();
-      pending.clear();
+      // Entries that have arrived go again too: the reply to a heartbeat acknowledges none.
       long matched = getFollower().getMatchIndex();
-      if (matched > 0) { // else the follower reports its next index in its first reply
-        getFollower().computeNextIndex(next -> Math.min(next, matched + 1));
-      }
+      long unacknowledged = matched > 0 ? matched + 1 : pending.firstIndex();
+      pending.clear();
+      getFollower().computeNextIndex(next -> Math.min(next, unacknowledged));
     }
     sideHeartbeats.disconnect();
     signal.signal();

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,18 @@ class SlowNetworkTest {
     long term = leader.status().term();
     leader.propose(new byte[2 << 20], null).get(60, TimeUnit.SECONDS);
     assertThat(leader.status().term()).isEqualTo(term);
+  }
+
+  /** The reply to a heartbeat does not say which entries the follower has. */
+  @Test
+  void aNewLeaderServesAlthoughTheReplyToItsFirstEntryIsLost() {
+    int old = cluster.leader();
+    List<SlowPort> ports =
+        Stream.of(1, 2, 3).filter(node -> node != old).map(cluster.slowPorts::get).toList();
+    ports.forEach(port -> port.losesFirstReply.set(true));
+    cluster.stop(old);
+    await(() -> cluster.tryPropose("second"));
+    assertThat(ports).anyMatch(port -> !port.losesFirstReply.get());
   }
 
   @Test

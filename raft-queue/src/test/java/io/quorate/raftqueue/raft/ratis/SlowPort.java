@@ -6,9 +6,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A port on loopback that forwards each connection to another port, slowly or late. */
@@ -23,6 +25,9 @@ final class SlowPort implements AutoCloseable {
 
   /** Whether all bytes get lost while the connections stay open, as if the target had no power. */
   volatile boolean isDropping;
+
+  /** Whether the next append stream breaks at its first reply, which gets lost. */
+  final AtomicBoolean losesFirstReply = new AtomicBoolean();
 
   /** Of all connections, in both directions. */
   final AtomicLong forwardedBytes = new AtomicLong();
@@ -50,10 +55,35 @@ final class SlowPort implements AutoCloseable {
   private void forward(Socket near, int target) throws IOException {
     try {
       Socket far = new Socket(InetAddress.getLoopbackAddress(), target);
-      DaemonThreads.of(() -> copy(near, far), "slow-port-there").start();
-      DaemonThreads.of(() -> copy(far, near), "slow-port-back").start();
+      if (losesFirstReply.get()) {
+        DaemonThreads.of(() -> loseFirstReply(near, far), "slow-port-loss").start();
+      } else {
+        connect(near, far);
+      }
     } catch (IOException e) {
       near.close();
+    }
+  }
+
+  private void connect(Socket near, Socket far) {
+    DaemonThreads.of(() -> copy(near, far), "slow-port-there").start();
+    DaemonThreads.of(() -> copy(far, near), "slow-port-back").start();
+  }
+
+  private void loseFirstReply(Socket near, Socket far) {
+    try {
+      byte[] start = near.getInputStream().readNBytes(3);
+      far.getOutputStream().write(start);
+      boolean isHttp2 = new String(start, StandardCharsets.US_ASCII).equals("PRI");
+      if (isHttp2 || !losesFirstReply.getAndSet(false)) {
+        connect(near, far);
+        return;
+      }
+      DaemonThreads.of(() -> copy(near, far), "slow-port-there").start();
+      far.getInputStream().read();
+      near.close();
+    } catch (IOException e) {
+      // One side has closed the connection.
     }
   }
 

@@ -38,6 +38,9 @@ final class Appender {
   private int backoffMs = RECONNECT_MS;
   private int next;
 
+  /** The index before the pending entries, until the follower has acknowledged one. */
+  private int beforePending;
+
   /** Rises when the pending appends are given up. */
   private int attempt;
 
@@ -48,6 +51,7 @@ final class Appender {
     this.follower = follower;
     this.lease = replica.node.timeouts.new Lease();
     this.next = replica.lastIndex() + 1;
+    this.beforePending = replica.lastIndex();
     this.repliedMs = cluster.nowMs();
   }
 
@@ -141,11 +145,12 @@ final class Appender {
     pending.clear();
     pendingBytes = 0;
     next = index + 1;
+    beforePending = index;
   }
 
   private void onClosed() {
     stream = null;
-    restartAfter(match > 0 ? match : replica.lastIndex());
+    restartAfter(match > 0 ? match : beforePending);
     close();
   }
 
