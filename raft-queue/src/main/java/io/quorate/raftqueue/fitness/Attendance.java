@@ -26,7 +26,10 @@ public final class Attendance {
   /** Limits of {@link Fitness} after which a group without a leader gets its replica back. */
   private static final int LEADERLESS_LIMITS = 5;
 
-  /** For how long the replica then takes part, whatever ails it. */
+  /**
+   * For how long the replica then takes part, whatever ails it. The first time it may leave when
+   * there is a leader: the others may only have been slow, and its disk alarm blocks publishers.
+   */
   private static final long NEEDED_MS = 30_000;
 
   /**
@@ -76,6 +79,9 @@ public final class Attendance {
 
   private final Map<Integer, Long> neededUntil = new HashMap<>();
 
+  /** The groups that have got their replica back during this ailment, with the number of times. */
+  private final Map<Integer, Integer> returns = new HashMap<>();
+
   /** The last time at which this node did not sit out, or only for lack of room. */
   private long servedMs;
 
@@ -94,8 +100,14 @@ public final class Attendance {
   public FitnessReport decide(List<Group> groups, Map<Integer, Heard> others) {
     long nowMs = fitness.nowMs();
     neededUntil.values().removeIf(endMs -> endMs <= nowMs);
-    satOut.keySet().retainAll(groups.stream().map(Group::id).toList());
+    List<Integer> ids = groups.stream().map(Group::id).toList();
+    satOut.keySet().retainAll(ids);
+    returns.keySet().retainAll(ids);
     for (Group group : groups) {
+      if (group.leader() != null && returns.getOrDefault(group.id(), 0) == 1) {
+        neededUntil.computeIfPresent(
+            group.id(), (id, endMs) -> Math.min(endMs, nowMs + fitness.limitMs()));
+      }
       Long ledMs = satOut.remove(group.id());
       if (ledMs == null ? canLeave(group, others) : canStayOut(group, others)) {
         boolean isLed = group.leader() != null && group.leader() != node;
@@ -105,6 +117,7 @@ public final class Attendance {
         } else {
           // Fit nodes may still be unable to elect: one has lost its log, or they are cut apart.
           neededUntil.put(group.id(), nowMs + NEEDED_MS);
+          returns.merge(group.id(), 1, Integer::sum);
         }
       }
     }

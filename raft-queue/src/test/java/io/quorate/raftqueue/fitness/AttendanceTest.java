@@ -225,6 +225,13 @@ class AttendanceTest {
     runUntil(2_000, sick::sitsOut);
     othersCanElect = false;
     runUntil(6_000, () -> !sick.sitsOut());
+    run(5_000);
+    assertThat(sick.sitsOut()).isFalse();
+    othersCanElect = true; // they may only have been slow
+    runUntil(1_500, sick::sitsOut);
+
+    othersCanElect = false;
+    runUntil(6_000, () -> !sick.sitsOut());
     othersCanElect = true;
     assertThat(runUntil(31_000, sick::sitsOut)).isGreaterThan(29_000);
   }

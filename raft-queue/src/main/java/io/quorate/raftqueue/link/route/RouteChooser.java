@@ -64,6 +64,9 @@ public final class RouteChooser {
     long firstKnockMs;
     int knocks;
 
+    /** Relays that were tried in a row without a word of the node. */
+    int silentRelays;
+
     // While the route is relayed.
     long probeHeardMs = NEVER;
     long probeWorksSinceMs;
@@ -101,7 +104,10 @@ public final class RouteChooser {
   /** A node has sent something on its current route. */
   public void heard(int node, long atMs) {
     Peer peer = peer(node);
-    peer.heardMs = Math.max(peer.heardMs, atMs);
+    if (atMs > peer.heardMs) {
+      peer.heardMs = atMs;
+      peer.silentRelays = 0;
+    }
   }
 
   /** A relayed node has sent something on the probe, a second link that is direct. */
@@ -191,7 +197,7 @@ public final class RouteChooser {
             || peer.probeHeardMs - peer.heardMs > SILENT_MS
             || isOnlyWayToAnother(peer, nowMs))) {
       change(peer, DIRECT, nowMs);
-    } else if (silentMs > SILENT_MS) {
+    } else if (silentMs > relayedSilenceMs(peer)) {
       // A witness must have heard more than this node has: the node itself may be silent.
       long sinceMs = Math.max(peer.heardMs + DOUBT_MS, nowMs - WITNESS_MS);
       boolean relayHears = isWitness(peer.relay, node, sinceMs);
@@ -202,6 +208,14 @@ public final class RouteChooser {
         change(peer, DIRECT, nowMs);
       }
     }
+  }
+
+  /**
+   * On a long round trip, a connection through a relay takes longer to open than {@link
+   * #SILENT_MS}. Each further route gets twice the time, or two relays would take turns for ever.
+   */
+  private static long relayedSilenceMs(Peer peer) {
+    return Math.min(MUTE_MS, (long) (SILENT_MS * Math.pow(2, Math.max(0, peer.silentRelays - 1))));
   }
 
   /** A relay needs a direct route itself, so this one cannot wait for it. */
@@ -243,6 +257,7 @@ public final class RouteChooser {
     if (relay == DIRECT) {
       peer.probeHeardMs = NEVER;
     }
+    peer.silentRelays = relay == DIRECT ? 0 : peer.silentRelays + 1;
     peer.relay = relay;
     peer.heardMs = nowMs;
     peer.knocks = 0;

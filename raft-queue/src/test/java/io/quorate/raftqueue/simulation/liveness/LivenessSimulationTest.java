@@ -20,7 +20,9 @@ class LivenessSimulationTest {
   private static final int DEFAULT_SEEDS = 24;
 
   /** Beside the default seeds: the product has missed its promise in these. */
-  private static final long[] REGRESSIONS = {27, 72, 120, 133, 181, 294, 303, 348, 352};
+  private static final long[] REGRESSIONS = {
+    27, 72, 120, 133, 181, 294, 303, 348, 352, 503, 976, 1722
+  };
 
   @Test
   void keepsThePromise() {
