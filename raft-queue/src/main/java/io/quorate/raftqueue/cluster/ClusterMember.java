@@ -308,7 +308,7 @@ public final class ClusterMember implements AutoCloseable {
         new SlowCluster(
             config.nodeId(),
             config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN),
-            raft::patienceMs,
+            raft::lastingPatienceMs,
             raft::promiseMs));
     this.fitness =
         new FitnessMonitor(

@@ -95,6 +95,9 @@ public interface RaftNode extends AutoCloseable {
    */
   int patienceMs();
 
+  /** Returns the same without the effect of a single delay, which passes soon. Thread-safe. */
+  int lastingPatienceMs();
+
   /**
    * Returns the longest election timeout that a leader needs from this node for its round trips.
    */

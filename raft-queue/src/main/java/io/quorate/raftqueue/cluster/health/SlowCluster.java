@@ -7,19 +7,18 @@ import java.util.function.IntSupplier;
 /** Tells the operator that this node has raised its election timeout for some time. Thread-safe. */
 public final class SlowCluster implements Problem.Source {
 
-  /** Longer than a single delay counts, so that one pause is no problem. */
-  private static final long LASTING_NANOS = 3_500_000_000L;
-
-  /** Shorter, since a promise grows only when no round trip has been quick for a second. */
+  /** For how long the round trips must be slow, so that one stall is no problem. */
   private static final long SLOW_NETWORK_NANOS = 2_500_000_000L;
 
   private final int node;
   private final int minMs;
   private final IntSupplier patienceMs;
   private final IntSupplier promiseMs;
-  private volatile long calmNanos = System.nanoTime();
-  private volatile long quickNanos = calmNanos;
+  private volatile long quickNanos = System.nanoTime();
 
+  /**
+   * @param patienceMs the election timeout after repeated delays; one pause is no problem
+   */
   public SlowCluster(int node, int minMs, IntSupplier patienceMs, IntSupplier promiseMs) {
     this.promiseMs = promiseMs;
     this.node = node;
@@ -31,14 +30,11 @@ public final class SlowCluster implements Problem.Source {
   public List<Problem> problems() {
     long now = System.nanoTime();
     int currentMs = patienceMs.getAsInt();
-    if (!isRaised(currentMs)) {
-      calmNanos = now;
-    }
     int promisedMs = promiseMs.getAsInt();
     if (!isRaised(promisedMs)) {
       quickNanos = now;
     }
-    if (now - calmNanos >= LASTING_NANOS) {
+    if (isRaised(currentMs)) {
       return notice("sees late heartbeats or pauses", currentMs);
     }
     // On a slow network heartbeats come in time, and only the promise to the leader grows.

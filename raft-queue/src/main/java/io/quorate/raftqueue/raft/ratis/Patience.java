@@ -40,18 +40,25 @@ final class Patience {
 
   private long slotStartMs;
   private volatile int currentMs;
+  private volatile int lastingMs;
   private volatile long tickMs;
   private volatile long saturatedMs;
 
   Patience(int minMs, long nowMs) {
     this.minMs = minMs;
     this.currentMs = minMs;
+    this.lastingMs = minMs;
     this.slotStartMs = nowMs;
     this.tickMs = nowMs;
   }
 
   int millis() {
     return currentMs;
+  }
+
+  /** Returns the patience that the repeated delays alone would cause. */
+  int lastingMs() {
+    return lastingMs;
   }
 
   /** Returns the wait for a connected leader, or for its majority. */
@@ -102,7 +109,7 @@ final class Patience {
   private void update() {
     long single = Arrays.stream(delays, 0, SLOTS_FOR_SINGLE_DELAY).max().orElse(0);
     long repeated = Arrays.stream(delays).sorted().toArray()[SLOTS - REPEATS];
-    long wanted = Math.max(Math.min(MARGIN * single, MAX_AFTER_SINGLE_DELAY_MS), MARGIN * repeated);
-    currentMs = (int) Math.max(minMs, Math.min(MAX_MS, wanted));
+    lastingMs = (int) Math.max(minMs, Math.min(MAX_MS, MARGIN * repeated));
+    currentMs = (int) Math.max(lastingMs, Math.min(MARGIN * single, MAX_AFTER_SINGLE_DELAY_MS));
   }
 }

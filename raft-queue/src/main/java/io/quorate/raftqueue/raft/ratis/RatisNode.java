@@ -348,6 +348,11 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
+  public int lastingPatienceMs() {
+    return patience.lastingMs();
+  }
+
+  @Override
   public int promiseMs() {
     int longest = 0;
     for (RatisGroup group : groups) {

@@ -9,6 +9,13 @@ import org.junit.jupiter.api.Timeout;
 class SlowClusterTest {
 
   @Test
+  void repeatedDelaysAreNamedAtOnce() {
+    assertThat(new SlowCluster(1, 200, () -> 280, () -> 0).problems()).isEmpty();
+    assertThat(new SlowCluster(1, 200, () -> 700, () -> 0).problems().get(0).text())
+        .contains("late heartbeats or pauses", "from 200 to 700 ms");
+  }
+
+  @Test
   @Timeout(60)
   void aSlowNetworkIsNamedAlthoughHeartbeatsComeInTime() throws InterruptedException {
     AtomicInteger promiseMs = new AtomicInteger(680);

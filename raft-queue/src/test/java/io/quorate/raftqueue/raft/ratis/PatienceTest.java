@@ -22,6 +22,7 @@ class PatienceTest {
       patience.recordDelay(30_000, 30_000 + group);
     }
     assertThat(patience.millis()).isEqualTo(1_500);
+    assertThat(patience.lastingMs()).isEqualTo(200);
     patience.advance(33_000);
     assertThat(patience.millis()).isEqualTo(200);
   }
@@ -33,6 +34,7 @@ class PatienceTest {
     }
     patience.advance(11_000);
     assertThat(patience.millis()).isEqualTo(3_800);
+    assertThat(patience.lastingMs()).isEqualTo(3_800);
     patience.advance(12_000);
     assertThat(patience.millis()).isEqualTo(200);
   }
