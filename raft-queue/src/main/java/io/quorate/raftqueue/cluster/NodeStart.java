@@ -6,13 +6,14 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 
 /** Starts the parts of a node in their order, after a recovery if nodes are named as lost. */
 final class NodeStart {
 
   private final ClusterMember member;
   private volatile boolean hasStartedGroups;
-  private volatile boolean isAnnounced;
+  private final CompletableFuture<Void> announced = new CompletableFuture<>();
 
   NodeStart(ClusterMember member) {
     this.member = member;
@@ -40,7 +41,12 @@ final class NodeStart {
 
   /** Whether the catalog has this start. */
   boolean isAnnounced() {
-    return isAnnounced;
+    return announced.isDone();
+  }
+
+  /** Completes when this node's catalog has this start, and so every change from before it. */
+  CompletableFuture<Void> announced() {
+    return announced;
   }
 
   /** Starts when the groups that have lost their majority are recovered. */
@@ -84,7 +90,7 @@ final class NodeStart {
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
-                isAnnounced = true;
+                announced.complete(null);
               } else if (RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE)) {
                 announceStart(); // a snapshot contains the request, and not its result
               } else {

@@ -29,10 +29,13 @@ public interface ReplicaServices {
   CompletableFuture<Void> refreshCatalog();
 
   /**
-   * How many nodes the cluster has lost or removed. After a loss this waits for the catalog, and
-   * fails if the catalog has not started.
+   * Completes when this node's catalog has every change from before the start of this process.
+   * Until then the catalog passes through its past states. Never fails.
    */
-  CompletableFuture<Integer> departedNodes();
+  CompletableFuture<Void> catalogReplayed();
+
+  /** How many nodes the cluster has lost or removed; known once the catalog is replayed. */
+  int departedNodes();
 
   /** The bounds that are no settings. */
   default LeaderContext.Bounds bounds() {

@@ -46,7 +46,6 @@ final class ShardLeadership {
    */
   record Start(long term, long number) {}
 
-  private static final long RETRY_MS = 50;
   private static final long RETRY_AFTER_DEFECT_MS = 1_000;
 
   private final int shard;
@@ -108,23 +107,17 @@ final class ShardLeadership {
 
   private void begin(Start next) {
     stop();
-    guard(next, () -> awaitDepartedNodes(next));
+    guard(next, () -> awaitCatalog(next));
   }
 
-  private void awaitDepartedNodes(Start next) {
-    CompletableFuture<Integer> departed = services.departedNodes();
-    if (departed.isDone() && !departed.isCompletedExceptionally()) {
-      proposeFirstEntry(next, departed.join());
-      return;
+  /** A leader with a catalog of the past would drop messages by policies that are deleted. */
+  private void awaitCatalog(Start next) {
+    CompletableFuture<Void> replayed = services.catalogReplayed();
+    if (replayed.isDone()) {
+      proposeFirstEntry(next);
+    } else {
+      replayed.thenRun(() -> loop.execute(() -> guard(next, () -> proposeFirstEntry(next))));
     }
-    departed.whenComplete(
-        (nodes, failure) -> {
-          if (failure == null) {
-            loop.execute(() -> guard(next, () -> proposeFirstEntry(next, nodes)));
-          } else {
-            loop.schedule(() -> beginIfCurrent(next), RETRY_MS);
-          }
-        });
   }
 
   private void beginIfCurrent(Start next) {
@@ -133,7 +126,7 @@ final class ShardLeadership {
     }
   }
 
-  private void proposeFirstEntry(Start next, int departedNodes) {
+  private void proposeFirstEntry(Start next) {
     if (propose != null && isCurrent(next)) {
       beginning = next;
       int level = services.definitions().level();
@@ -143,7 +136,7 @@ final class ShardLeadership {
               // An order needs level 2, which the catalog of a node that starts may not show yet.
               .setLevel(quarantines.isEmpty() ? level : Math.max(level, Release.LEVEL_2))
               .addAllQuarantines(quarantines)
-              .setDepartedNodes(level >= Release.LEVEL_2 ? departedNodes : 0)
+              .setDepartedNodes(level >= Release.LEVEL_2 ? services.departedNodes() : 0)
               .build();
       propose.accept(first.toByteArray(), next); // if it fails, onLeadershipLost follows
     }

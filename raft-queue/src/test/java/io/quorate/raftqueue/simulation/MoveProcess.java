@@ -306,8 +306,13 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
   }
 
   @Override
-  public CompletableFuture<Integer> departedNodes() {
-    return CompletableFuture.completedFuture(0);
+  public CompletableFuture<Void> catalogReplayed() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public int departedNodes() {
+    return 0;
   }
 
   @Override

@@ -157,12 +157,13 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   }
 
   @Override
-  public CompletableFuture<Integer> departedNodes() {
-    int departed =
-        sim.isMutated(Mutation.RECOVERY_KEEPS_NUMBERS) ? 0 : sim.otherShard().departedNodes();
-    return departed == 0
-        ? CompletableFuture.completedFuture(0)
-        : refreshCatalog().thenApply(done -> departed);
+  public CompletableFuture<Void> catalogReplayed() {
+    return departedNodes() == 0 ? CompletableFuture.completedFuture(null) : refreshCatalog();
+  }
+
+  @Override
+  public int departedNodes() {
+    return sim.isMutated(Mutation.RECOVERY_KEEPS_NUMBERS) ? 0 : sim.otherShard().departedNodes();
   }
 
   void start(int knownCatalogSize) {

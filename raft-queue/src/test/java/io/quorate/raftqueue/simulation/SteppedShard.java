@@ -309,9 +309,14 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   @Override
-  public CompletableFuture<Integer> departedNodes() {
+  public CompletableFuture<Void> catalogReplayed() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public int departedNodes() {
     onQuestion.run();
-    return CompletableFuture.completedFuture(departedNodes);
+    return departedNodes;
   }
 
   @Override

@@ -30,7 +30,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -69,9 +68,6 @@ public final class LostNodes {
 
   /** The groups that this node has continued alone since it started. */
   private final Set<Integer> continued = ConcurrentHashMap.newKeySet();
-
-  /** Whether the catalog of this node was up to date once since the start. */
-  private volatile boolean isCatalogKnown;
 
   private long nextReportNanos = System.nanoTime();
 
@@ -303,24 +299,14 @@ public final class LostNodes {
 
   /**
    * How many nodes are lost or removed. Each recovery raises this count, also if the catalog goes
-   * back. A catalog that has just started may not know the removals yet.
-   *
-   * @param refresh completes when this node's catalog has all committed changes
+   * back.
    */
-  public CompletableFuture<Integer> countDeparted(
-      Supplier<Membership> membership, Supplier<CompletableFuture<Void>> refresh) {
-    CompletableFuture<Void> known =
-        exist() && !isCatalogKnown
-            ? refresh.get().thenRun(() -> isCatalogKnown = true)
-            : CompletableFuture.completedFuture(null);
-    return known.thenApply(
-        done -> {
-          Set<Integer> departed = new TreeSet<>(nodes);
-          membership.get().nodes().values().stream()
-              .filter(node -> node.state() == State.REMOVED)
-              .forEach(node -> departed.add(node.id()));
-          return departed.size();
-        });
+  public int countDeparted(Membership membership) {
+    Set<Integer> departed = new TreeSet<>(nodes);
+    membership.nodes().values().stream()
+        .filter(node -> node.state() == State.REMOVED)
+        .forEach(node -> departed.add(node.id()));
+    return departed.size();
   }
 
   /** Whether the membership still has lost nodes. */

@@ -45,6 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +69,8 @@ public final class ShardReplicas implements ReplicaServices {
   private final StreamReplicas streams;
   private final Supplier<CompletableFuture<Void>> readBarrier;
   private final ClusterClock clock;
-  private final Supplier<CompletableFuture<Integer>> departedNodes;
+  private final CompletableFuture<Void> catalogReplayed;
+  private final IntSupplier departedNodes;
   private final LongAdder undelivered = new LongAdder();
   private final DeadLetterForwarder deadLetters;
   private final Map<Integer, ShardClient> clients;
@@ -100,7 +102,8 @@ public final class ShardReplicas implements ReplicaServices {
       QueueDefinitions definitions,
       StreamReplicas streams,
       Supplier<CompletableFuture<Void>> readBarrier,
-      Supplier<CompletableFuture<Integer>> departedNodes,
+      CompletableFuture<Void> catalogReplayed,
+      IntSupplier departedNodes,
       ClusterClock clock,
       DeadLetterForwarder deadLetters,
       Map<Integer, ShardClient> clients,
@@ -113,6 +116,7 @@ public final class ShardReplicas implements ReplicaServices {
     this.streams = streams;
     this.readBarrier = readBarrier;
     this.clock = clock;
+    this.catalogReplayed = catalogReplayed;
     this.departedNodes = departedNodes;
     this.deadLetters = deadLetters;
     this.clients = clients;
@@ -182,8 +186,13 @@ public final class ShardReplicas implements ReplicaServices {
   }
 
   @Override
-  public CompletableFuture<Integer> departedNodes() {
-    return departedNodes.get();
+  public CompletableFuture<Void> catalogReplayed() {
+    return catalogReplayed;
+  }
+
+  @Override
+  public int departedNodes() {
+    return departedNodes.getAsInt();
   }
 
   @Override

@@ -295,8 +295,8 @@ final class QueueLeaders {
   }
 
   /**
-   * Whether the settings of a queue are known, or that it is deleted. The catalog of a node that
-   * has just started can be old: without its settings, a queue would lose its dead letters.
+   * Whether the settings of a queue are known, or that it is deleted. The catalog of a new leader
+   * can lag: without its settings, a queue would lose its dead letters.
    */
   boolean knows(long queueId) {
     return catalogRefreshed || context.definitions().exists(queueId);

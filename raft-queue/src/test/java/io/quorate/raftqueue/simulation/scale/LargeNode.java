@@ -173,8 +173,13 @@ final class LargeNode implements ReplicaServices {
   }
 
   @Override
-  public CompletableFuture<Integer> departedNodes() {
-    return CompletableFuture.completedFuture(0);
+  public CompletableFuture<Void> catalogReplayed() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public int departedNodes() {
+    return 0;
   }
 
   @Override
