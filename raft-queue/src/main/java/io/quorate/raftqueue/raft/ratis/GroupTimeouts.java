@@ -100,6 +100,9 @@ final class GroupTimeouts implements DivisionProperties {
     if (term == leaderTerm && expectsHeartbeat && !isNapping) {
       patience.recordDelay(now - heardMs - minMs / 2, now);
     }
+    if (term > leaderTerm) {
+      yieldsUntilMs = Long.MIN_VALUE; // that election has ended
+    }
     endedNapMs = 0;
     leaderPingDueMs = pingDueMs;
     isNapping = pingDueMs + minMs / 2 > now;

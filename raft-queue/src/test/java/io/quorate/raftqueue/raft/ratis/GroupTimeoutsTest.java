@@ -9,6 +9,20 @@ class GroupTimeoutsTest {
   private final TimeoutParts node = new TimeoutParts(() -> nowMs * 1_000_000, true);
 
   @Test
+  void aFollowerYieldsToARivalOnlyUntilANewLeaderAppends() {
+    TimeoutParts.Group follower = node.new Group(() -> false, () -> false, () -> true, () -> 1);
+    follower.onAppend(1, 200);
+    follower.onElection(2);
+    follower.onPreVoteGranted(1, 2);
+
+    follower.onAppend(1, 200);
+    assertThat(follower.yields()).isTrue();
+
+    follower.onAppend(2, 200);
+    assertThat(follower.yields()).isFalse();
+  }
+
+  @Test
   void aLeaderOutlastsAPauseThatItsTimerHasNotSeenYet() {
     TimeoutParts.Group leader = node.new Group(() -> true, () -> false, () -> true, () -> 1);
     assertThat(leader.maxMs()).isEqualTo(1_200);
