@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -133,7 +134,7 @@ public final class MovedQueues {
     }
     ShardClient target = client(shard);
     if (!successors(from).contains(target)) {
-      successors.computeIfAbsent(from, key -> ConcurrentHashMap.newKeySet()).add(target);
+      successors.computeIfAbsent(from, key -> new CopyOnWriteArraySet<>()).add(target);
     }
     work.sendTo(target);
   }

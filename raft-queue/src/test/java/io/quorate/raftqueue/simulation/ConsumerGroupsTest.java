@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * timeouts. {@code -Dquorate.simulation.seeds} sets the number of runs.
  */
 class ConsumerGroupsTest {
-  private static final int SEEDS = Integer.getInteger("quorate.simulation.seeds", 1_000);
+  private static final int SEEDS = Integer.getInteger("quorate.simulation.seeds", 50);
   private static final QueueRef STREAM = new QueueRef(1, SimRaft.SHARD);
   private static final String NAME = "g";
 

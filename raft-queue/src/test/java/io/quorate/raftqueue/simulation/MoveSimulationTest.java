@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class MoveSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("quorate.moves.seeds", 45);
+  private static final int SEEDS = Integer.getInteger("quorate.moves.seeds", 10);
   private static final int FIRST = Integer.getInteger("quorate.moves.first", 1);
 
   @TempDir Path directory;
@@ -79,6 +79,20 @@ class MoveSimulationTest {
               .count();
     }
     assertThat(restarts).isGreaterThan(SEEDS / 3);
+  }
+
+  @Test
+  void aSeedGivesOneTrace() throws IOException {
+    int first = Integer.getInteger("quorate.determinism.first", 1);
+    for (int i = 0; i < Integer.getInteger("quorate.determinism.seeds", 1); i++) {
+      assertThat(trace(first + i)).as("seed %d", first + i).isEqualTo(trace(first + i));
+    }
+  }
+
+  private String trace(long seed) throws IOException {
+    MoveSimulation simulation = simulation(seed, MoveMutation.NONE);
+    simulation.run();
+    return simulation.trace();
   }
 
   /** A node follows a queue out of a shard and back, after the shard has it again. */

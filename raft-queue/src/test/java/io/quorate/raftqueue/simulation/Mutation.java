@@ -13,7 +13,7 @@ enum Mutation {
   /** One ack in twenty removes nothing. */
   ACK_LOST("ack is confirmed, but it is still in the queue"),
   /** An ack removes messages that are with another consumer by now. */
-  ACK_UNCHECKED("acked while"),
+  ACK_UNCHECKED("acked while", 21),
   /** One requeue in five removes its messages. */
   REQUEUE_LOST("acked without a request"),
   /** A purge leaves the last three messages that it has to remove. */
@@ -21,11 +21,11 @@ enum Mutation {
   /** A purge is applied again ten entries later. */
   PURGE_REPEATED("purged by a purge that was requested before"),
   /** A new leader does not know which purges an earlier one has carried out. */
-  PURGE_RESULT_LOST("without a reply that says so"),
+  PURGE_RESULT_LOST("without a reply that says so", 92),
   /** A purge removes unacknowledged messages. */
   PURGE_TAKES_UNACKED("purged while"),
   /** An operation that is sent again is applied again. */
-  DEDUP_OFF("is queued twice"),
+  DEDUP_OFF("is queued twice", 10),
 
   /** Queues take a numbered message each time that it is published. */
   NUMBERS_IGNORED("is queued twice"),
@@ -48,19 +48,19 @@ enum Mutation {
   /** Snapshots lack the delivery watermarks. */
   SNAPSHOT_INCOMPLETE("differs from the log"),
   /** Leaders use their own clocks, and that of node 2 is an hour ahead. */
-  OWN_CLOCK("before its delay"),
+  OWN_CLOCK("before its delay", 37),
   /** Leaders deliver the messages of a group to any consumer. */
   GROUPS_IGNORED("has messages of its group"),
   /** Leaders deliver as fast as they can. */
-  RATE_IGNORED("sooner than its rate"),
+  RATE_IGNORED("sooner than its rate", 7),
   /** Leaders look for no duplicates. */
   KEYS_IGNORED("has its key"),
   /** Leaders know no quota. */
-  QUOTA_IGNORED("beyond the quota"),
+  QUOTA_IGNORED("beyond the quota", 13),
   /** A cancellation also removes messages that were due. */
   CANCELS_DUE_MESSAGES("cancelled and delivered"),
   /** A leader delivers although it may have been deposed. */
-  LEASE_IGNORED("delivered by"),
+  LEASE_IGNORED("delivered by", 53),
 
   // ---- between frontends and leaders: LinkMutator
 
@@ -69,13 +69,13 @@ enum Mutation {
   /** A message whose queues were deleted is confirmed. */
   UNROUTED_CONFIRMED("is confirmed, but no queue has taken it"),
   /** A new leader does not tell which operations an earlier one refused. */
-  REFUSAL_FORGOTTEN("is confirmed, but no queue has taken it"),
+  REFUSAL_FORGOTTEN("is confirmed, but no queue has taken it", 6),
   /** A transaction acks its messages without forwarding the results. */
-  TRANSACTION_TORN("and its result is missing"),
+  TRANSACTION_TORN("and its result is missing", 486),
   /** Other shards do not learn that a transaction has committed: its acks have no effect. */
-  COMMIT_NOT_FORWARDED("although it was not acked"),
+  COMMIT_NOT_FORWARDED("although it was not acked", 80),
   /** A transaction commits after its acks were requeued. */
-  CANCEL_FORGOTTEN("although it was not acked"),
+  CANCEL_FORGOTTEN("although it was not acked", 588),
   /** Other shards do not check the epochs of numbered messages in a transaction. */
   EPOCH_UNCHECKED("had ended"),
   /** No delivery is flagged redelivered. */
@@ -85,9 +85,9 @@ enum Mutation {
   /** One delivery in twenty has another body. */
   BODY_CHANGED("was never queued"),
   /** Deliveries that are sent together are reversed. */
-  DELIVERIES_REVERSED("first received after"),
+  DELIVERIES_REVERSED("first received after", 6),
   /** One delivery in twenty is not sent. */
-  DELIVERY_LOST("leader reports"),
+  DELIVERY_LOST("leader reports", 6),
   /** One message in ten is delivered to a second consumer while the first one has it. */
   DELIVERED_TO_TWO("and delivered to"),
   /** A message for a consumer with auto-ack is sent twice. */
@@ -102,33 +102,44 @@ enum Mutation {
   // ---- bounds and recoveries: the services of a node
 
   /** Deliveries without acks do not wait for room, and count towards the overflow of a link. */
-  NO_ACK_OVERFLOWS_LINK("never arrived"),
+  NO_ACK_OVERFLOWS_LINK("never arrived", 534),
   /** Deliveries without acks do not wait for room. */
-  NO_ACK_UNBOUNDED("more bytes than its bound"),
+  NO_ACK_UNBOUNDED("more bytes than its bound", 890),
   /** A shard that has lost its majority numbers its dead letters as before. */
-  RECOVERY_KEEPS_NUMBERS("as a repetition"),
+  RECOVERY_KEEPS_NUMBERS("as a repetition", 97),
   /** After a restore, shards remember numbers that their source is going to give again. */
-  RESTORE_KEEPS_NUMBERS("as a repetition"),
+  RESTORE_KEEPS_NUMBERS("as a repetition", 127),
   /** A leader proposes operations that fit into no entry. */
-  OVERSIZED_PROPOSED("bytes in flight"),
+  OVERSIZED_PROPOSED("bytes in flight", 119),
   /** Dead letters without a destination keep their numbers, and later ones cannot pass. */
-  ORPHANS_NOT_PARKED("waits behind dead letters"),
+  ORPHANS_NOT_PARKED("waits behind dead letters", 9),
 
   // ---- streams: SimStreams and LogMutator
 
   /** A snapshot counts before the segments that it lists are on disk. */
-  SEGMENTS_NOT_FORCED("lacks records"),
+  SEGMENTS_NOT_FORCED("lacks records", 4),
   /** A follower installs a snapshot, and copies its segments afterwards. */
-  SNAPSHOT_BEFORE_SEGMENTS("lacks records"),
+  SNAPSHOT_BEFORE_SEGMENTS("lacks records", 4),
   /** A transaction stores its offset whichever is stored. */
-  EXPECTED_OFFSET_IGNORED("processed twice"),
+  EXPECTED_OFFSET_IGNORED("processed twice", 4),
   /** Each replica gives blocks the time of its own clock. */
-  CLOCK_IN_APPLY("other records or times");
+  CLOCK_IN_APPLY("other records or times", 4);
 
   private final String finding;
+  private final long firstSeed;
 
   Mutation(String finding) {
+    this(finding, 1);
+  }
+
+  Mutation(String finding, long firstSeed) {
     this.finding = finding;
+    this.firstSeed = firstSeed;
+  }
+
+  /** Where the search for the defect begins. A seed that is known to show it saves the search. */
+  long firstSeed() {
+    return firstSeed;
   }
 
   /** A part of the text of the violation. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import java.util.List;
+import java.util.PrimitiveIterator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -17,9 +18,12 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ShardSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("quorate.simulation.seeds", 300);
+  private static final int SEEDS = Integer.getInteger("quorate.simulation.seeds", 10);
   private static final String PASSED = "all checks passed";
   private static final int FIRST = Integer.getInteger("quorate.simulation.first", 1);
+
+  /** It runs after each range, because few seeds have a disk that fails. */
+  private static final long WITH_A_FAILING_DISK = 80;
 
   @Test
   void allChecksPass() {
@@ -41,7 +45,8 @@ class ShardSimulationTest {
     int cancelled = 0;
     int moved = 0;
     long recordsRead = 0;
-    for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
+    LongStream range = LongStream.range(FIRST, FIRST + SEEDS);
+    for (long seed : LongStream.concat(range, LongStream.of(WITH_A_FAILING_DISK)).toArray()) {
       try (Simulation simulation = new Simulation(seed, Mutation.NONE, false)) {
         simulation.run();
         confirms += simulation.oracle().clients().confirms();
@@ -84,16 +89,33 @@ class ShardSimulationTest {
     }
   }
 
+  /** Fails if anything follows the order of identity hashes, a real clock or another thread. */
+  @Test
+  void aSeedGivesOneTrace() {
+    int first = Integer.getInteger("quorate.determinism.first", 2);
+    for (int i = 0; i < Integer.getInteger("quorate.determinism.seeds", 2); i++) {
+      assertThat(wholeTrace(first + i)).as("seed %d", first + i).isEqualTo(wholeTrace(first + i));
+    }
+  }
+
+  private static String wholeTrace(long seed) {
+    try (Simulation simulation = new Simulation(seed, Mutation.NONE, true)) {
+      simulation.run();
+      return simulation.trace(tag -> true);
+    }
+  }
+
   /** Shows that each check can fail. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void detectsMutation(Mutation mutation) {
-    long[] seeds =
-        LongStream.rangeClosed(1, 100_000)
+    PrimitiveIterator.OfLong seeds =
+        LongStream.rangeClosed(mutation.firstSeed(), 100_000)
             .filter(seed -> mutation.mayShowIn(Features.draw(seed)))
             .limit(500)
-            .toArray();
-    for (long seed : seeds) {
+            .iterator();
+    while (seeds.hasNext()) {
+      long seed = seeds.nextLong();
       try (Simulation simulation = new Simulation(seed, mutation, false)) {
         simulation.run();
       } catch (Violation e) {

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -759,12 +760,14 @@ final class Simulation implements AutoCloseable {
   /** The trace of one message or queue, with the events of the cluster. */
   String trace(String tag) {
     String queue = tag.contains("#") ? tag.substring(0, tag.indexOf('#')) : tag;
+    boolean isWhole = Boolean.getBoolean("quorate.simulation.all");
+    return trace(other -> isWhole || other.isEmpty() || other.equals(tag) || other.equals(queue));
+  }
+
+  String trace(Predicate<String> isShown) {
     StringBuilder text = new StringBuilder("seed " + seed + ": " + features + "\n");
     for (Line line : trace) {
-      if (Boolean.getBoolean("quorate.simulation.all")
-          || line.tag().isEmpty()
-          || line.tag().equals(tag)
-          || line.tag().equals(queue)) {
+      if (isShown.test(line.tag())) {
         text.append("%9.3f ms  %s%n".formatted(line.at() / 1000.0, line.text()));
       }
     }

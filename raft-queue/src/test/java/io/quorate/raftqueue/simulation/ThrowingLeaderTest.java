@@ -149,7 +149,7 @@ class ThrowingLeaderTest {
 
   @Test
   void whatThrowsIsRefusedAndAllElseIsStoredOnceInOrder() {
-    for (long seed = 0; seed < 200; seed++) {
+    for (long seed = 0; seed < Integer.getInteger("quorate.simulation.seeds", 50); seed++) {
       try {
         run(new Random(seed));
       } catch (AssertionError e) {

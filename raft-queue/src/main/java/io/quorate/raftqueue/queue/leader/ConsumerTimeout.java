@@ -2,7 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.api.QueueSettings;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -69,7 +69,7 @@ final class ConsumerTimeout {
     QueueSettings settings = queue.settings();
     shortestOwnMs = QueueSettings.UNLIMITED;
     queue.consumers().allActive().forEach(this::watch);
-    Set<Consumer> overdue = new HashSet<>();
+    Set<Consumer> overdue = new LinkedHashSet<>();
     List<Long> gotten = new ArrayList<>(); // the gets of a node are one consumer
     queue.unacked.forEach(
         (position, message) -> {

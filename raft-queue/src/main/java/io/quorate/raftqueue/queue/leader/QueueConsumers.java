@@ -2,7 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -38,7 +38,7 @@ final class QueueConsumers {
   Set<Consumer> allActive() {
     return consumers.stream()
         .filter(Consumer::isActive)
-        .collect(Collectors.toCollection(HashSet::new));
+        .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
   boolean isEmpty() {

@@ -43,7 +43,7 @@ final class QueueLeaders {
   final DeadLetters.Budget letterBudget = new DeadLetters.Budget();
 
   /** Queues with consumers of an earlier leadership that the log may not record. */
-  private final Set<QueueLeader> unrecorded = new HashSet<>();
+  private final Set<QueueLeader> unrecorded = new LinkedHashSet<>();
 
   /** Auto-delete queues that may have lost their last consumer. */
   private final Set<QueueLeader> abandoned = new LinkedHashSet<>();

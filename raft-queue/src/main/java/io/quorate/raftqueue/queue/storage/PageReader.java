@@ -5,7 +5,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import io.quorate.raftqueue.queue.storage.Pages.PageRead;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,7 +23,7 @@ final class PageReader {
 
   private final Pages pages;
   private final Totals totals;
-  private final Map<ChunkKey, List<Runnable>> waiting = new HashMap<>();
+  private final Map<ChunkKey, List<Runnable>> waiting = new LinkedHashMap<>();
   private MessageStore.DamageListener listener = (queue, first, positions, failure) -> {};
   private long maxAheadBytes = 1 << 20;
   private long maxReadingBytes = 8 << 20;

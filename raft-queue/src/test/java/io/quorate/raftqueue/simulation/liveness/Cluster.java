@@ -3,6 +3,7 @@ package io.quorate.raftqueue.simulation.liveness;
 import io.quorate.raftqueue.simulation.SimTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 
 /** One run: the nodes, the network between them, and the clients. */
@@ -22,6 +23,9 @@ final class Cluster {
   private final List<List<Replica>> replicas = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
   private final boolean isTracing;
+
+  /** Of all lines of the trace so far, printed or not. */
+  int traceHash;
 
   Cluster(long seed, Mutation mutation, boolean isTracing) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -79,6 +83,7 @@ final class Cluster {
   }
 
   void trace(int node, String text) {
+    traceHash = Objects.hash(traceHash, time.now(), node, text);
     if (isTracing) {
       System.out.printf("%7d %s%s%n", nowMs(), node == 0 ? "" : "node " + node + " ", text);
     }

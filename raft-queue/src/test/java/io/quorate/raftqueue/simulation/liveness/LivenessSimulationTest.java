@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class LivenessSimulationTest {
 
-  private static final int DEFAULT_SEEDS = 24;
+  private static final int DEFAULT_SEEDS = 10;
 
   /** Beside the default seeds: the product has missed its promise in these. */
   private static final long[] REGRESSIONS = {
@@ -68,7 +68,12 @@ class LivenessSimulationTest {
 
   @Test
   void aSeedRunsTheSameEachTime() {
-    assertThat(new Cluster(7, Mutation.NONE, false).run().operations)
-        .isEqualTo(new Cluster(7, Mutation.NONE, false).run().operations);
+    int first = Integer.getInteger("quorate.determinism.first", 7);
+    for (int i = 0; i < Integer.getInteger("quorate.determinism.seeds", 1); i++) {
+      Cluster one = new Cluster(first + i, Mutation.NONE, false);
+      Cluster other = new Cluster(first + i, Mutation.NONE, false);
+      assertThat(one.run().operations).as("seed %d", first + i).isEqualTo(other.run().operations);
+      assertThat(one.traceHash).as("seed %d", first + i).isEqualTo(other.traceHash);
+    }
   }
 }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code -Dquorate.simulation.queues=1000000} sets the larger size. */
+@Tag("replication")
 class ScaleSimulationTest {
 
   private static final int FEW = 300;
