@@ -235,11 +235,6 @@ command_kill() {
   signal_nodes KILL "${chosen[@]}"
   [ ${#killed[@]} -gt 0 ] || return 0
   wait_gone 10 "${killed[@]}" || fail "not all nodes ended"
-  # The ports may stay in use for a moment after the process has ended.
-  for _ in 1 2 3 4 5 6 7 8 9 10; do
-    (check_ports "${killed[@]}") >/dev/null 2>&1 && break
-    sleep 0.2
-  done
   say "Killed node ${killed[*]}."
 }
 

@@ -19,6 +19,8 @@ read_process() {
     # After the name, which may hold blanks and brackets, the 20th field is the start time.
     read -ra fields <<<"${stat##*) }"
     process_state=${fields[0]} process_start=${fields[19]}
+    # The state is that of the first thread. The ports and file locks are free only when the last thread has ended.
+    [ "$process_state" != Z ] || [ "${fields[17]}" -le 1 ] || process_state=S
   else
     process_start=$(ps -p "$1" -o lstart= 2>/dev/null) || return 1
     process_state=$(ps -p "$1" -o state= 2>/dev/null | cut -c 1)
@@ -56,7 +58,12 @@ signal_nodes() {
       say "node $n is not running"
     fi
   done
-  [ ${#pids[@]} -eq 0 ] || kill "-$signal" "${pids[@]}"
+  if [ ${#pids[@]} -gt 0 ] && ! kill "-$signal" "${pids[@]}" 2>/dev/null; then
+    # A node that has ended meanwhile is no error.
+    for pid in "${pids[@]}"; do
+      kill -0 "$pid" 2>/dev/null || ! process_start "$pid" >/dev/null || fail "no permission to send a signal to process $pid"
+    done
+  fi
 }
 
 # Waits until none of the nodes runs; fails after $1 seconds.
