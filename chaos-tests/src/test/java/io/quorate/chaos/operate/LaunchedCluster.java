@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -25,7 +24,8 @@ import java.util.stream.IntStream;
 final class LaunchedCluster implements AutoCloseable {
 
   private final ClusterDirectory directory;
-  private final int portOffset = 1000 + 10 * new Random().nextInt(500);
+  private final PortOffset reserved = PortOffset.reserve();
+  private final int portOffset = reserved.value();
   private final Map<String, String> environment;
 
   /**
@@ -139,6 +139,8 @@ final class LaunchedCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    directory.close();
+    try (reserved) {
+      directory.close();
+    }
   }
 }
