@@ -52,6 +52,8 @@ public final class Cluster implements AutoCloseable {
   private static final int ADMIN_PORT = 22_000;
   private static final int HTTP_PORT = 23_000;
   private static final int API_PORT = 24_000;
+
+  /** The default is a quarter of the machine, which these nodes share. */
   private static final String HEAP = "512m";
 
   private static final Set<Cluster> OPEN = ConcurrentHashMap.newKeySet();
@@ -83,10 +85,13 @@ public final class Cluster implements AutoCloseable {
   private Cluster(ClusterOptions options, ClusterDirectory directory) {
     this.options = options;
     this.directory = directory;
-    this.distribution = Repository.prepareDistribution(directory.path());
+    Map<String, String> variables = variables(options.settings());
+    this.distribution = Repository.prepare(Repository.distribution(), directory.path(), variables);
     Path earlier = options.earlierRelease();
     this.earlierDistribution =
-        earlier == null ? null : Repository.prepare(earlier, directory.path().resolve("earlier"));
+        earlier == null
+            ? null
+            : Repository.prepare(earlier, directory.path().resolve("earlier"), variables);
     boolean hasNetworkFaults = options.capabilities().contains(Capability.NETWORK);
     this.subnet =
         Subnet.of(directory, hasNetworkFaults || options.provider() == Provider.CONTAINERS);
@@ -116,6 +121,18 @@ public final class Cluster implements AutoCloseable {
       start(node);
       awaitReady();
     }
+  }
+
+  /** A cluster is founded with one shard for each node, and then adds the others. */
+  private void awaitShards(int ofEachNode) {
+    int expected = ofEachNode * nodes.size();
+    Await.until(
+        expected + " shards have leaders",
+        READY_LIMIT,
+        () ->
+            admin(1).shards().stream().filter(shard -> shard.id() >= 0 && shard.isSettled()).count()
+                == expected,
+        () -> "" + admin(1).shards());
   }
 
   /** Whether a node runs an earlier release, which keeps the cluster at its feature level. */
@@ -149,6 +166,8 @@ public final class Cluster implements AutoCloseable {
       cluster.heal();
       if (cluster.isMixed()) {
         cluster.upgradeAllButFirst();
+      } else if (options.settings().containsKey(NodeSettings.LEADS)) {
+        cluster.awaitShards(Integer.parseInt(options.settings().get(NodeSettings.LEADS)));
       }
       return cluster;
     } catch (RuntimeException | Error e) {
@@ -173,7 +192,7 @@ public final class Cluster implements AutoCloseable {
       disks.put(node, LoopDisk.create(directory(node).resolve("disk.img"), disk));
     }
     Map<String, String> environment = environment(node);
-    more.forEach((name, value) -> environment.put(NodeSettings.variable(name), value));
+    environment.putAll(variables(more));
     runner.add(node, new Nodes.Launch(directory(node), data(node), log(node), environment));
     if (network != null) {
       network.add(node, runner.namespace(node));
@@ -231,8 +250,6 @@ public final class Cluster implements AutoCloseable {
         NodeSettings.CLUSTER_NODES,
         nodes().stream().map(each -> each + "@" + address(each)).collect(Collectors.joining(",")));
     settings.put(NodeSettings.NODE_ID, "" + node);
-    settings.put(NodeSettings.LEADS, "1"); // on any machine
-    settings.put(NodeSettings.BALANCE_INTERVAL, "0s"); // faults aim at the shard of a queue
     settings.put(NodeSettings.BIND_HOST, subnet.isPrivate() ? "0.0.0.0" : host(node));
     settings.put(NodeSettings.AMQP_PORT, "" + amqpPort(node));
     settings.put(NodeSettings.RAFT_PORT, "" + (RAFT_PORT + node));
@@ -252,14 +269,19 @@ public final class Cluster implements AutoCloseable {
       settings.put(NodeSettings.DISK_FREE_LIMIT, "0");
     }
     settings.putAll(options.settings());
-    Map<String, String> environment = new TreeMap<>();
-    settings.forEach((name, value) -> environment.put(NodeSettings.variable(name), value));
+    Map<String, String> environment = variables(settings);
     environment.put("QUORATE_HEAP", HEAP);
     environment.put("QUORATE_JAVA_OPTS", options.javaOptions());
     if (options.capabilities().contains(Capability.CLOCK)) {
       environment.putAll(WallClock.environment(directory.path(), clock(node)));
     }
     return environment;
+  }
+
+  private static Map<String, String> variables(Map<String, String> settings) {
+    Map<String, String> variables = new TreeMap<>();
+    settings.forEach((name, value) -> variables.put(NodeSettings.variable(name), value));
+    return variables;
   }
 
   /** The key that the nodes share, made as users make it. */

@@ -69,7 +69,7 @@ public record ClusterOptions(
     Path agent = Repository.module().resolve("mutants/target/mutants.jar");
     if (!Files.exists(agent)) {
       throw new IllegalArgumentException(
-          agent + " is missing: run mvn -Dfast -pl chaos-tests/mutants -am package");
+          agent + " is missing: run mvn -pl chaos-tests/mutants -am package");
     }
     return withJavaOptions(javaOptions + " -javaagent:" + agent + "=" + mutant);
   }

@@ -11,9 +11,11 @@ public final class NodeSettings {
   public static final String RESIDENT_BYTES = "memory.alarm-bytes";
   public static final String REQUEST_TIMEOUT = "request.timeout";
   public static final String UNLIMITED_PREFETCH = "amqp.unlimited-prefetch";
+  public static final String LEADS = "node.leads";
 
-  static final String BALANCE_INTERVAL = "cluster.balance-interval";
-  static final String LEADS = "node.leads";
+  /** A variable of the start scripts, which is passed in the same way. */
+  public static final String AOT_CACHE = "aot-cache";
+
   static final String DISK_FREE_LIMIT = "disk.free-limit";
   static final String LOOPBACK_USERS = "amqp.loopback-users";
   static final String ADMIN_LOOPBACK_USERS = "admin.loopback-users";

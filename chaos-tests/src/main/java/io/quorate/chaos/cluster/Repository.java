@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -52,7 +53,7 @@ public final class Repository {
               () ->
                   new IllegalStateException(
                       "no distribution in node/target:"
-                          + " run mvn -Dfast -Dmaven.test.skip -pl node -am package"));
+                          + " run mvn -Dmaven.test.skip -pl node -am package"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -70,11 +71,11 @@ public final class Repository {
    * @return the directory with {@code bin} and {@code lib}
    */
   public static Path prepareDistribution(Path directory) {
-    return prepare(distribution(), directory);
+    return prepare(distribution(), directory, Map.of());
   }
 
-  /** As {@link #prepareDistribution}, for any archive. */
-  static Path prepare(Path archive, Path directory) {
+  /** As {@link #prepareDistribution}, for any archive and with variables of the nodes. */
+  static Path prepare(Path archive, Path directory, Map<String, String> environment) {
     Command.of(
             launcher().toString(),
             "prepare",
@@ -82,6 +83,7 @@ public final class Repository {
             directory.toString(),
             "--dist",
             archive.toString())
+        .withEnvironment(environment)
         .withTimeout(PREPARE_LIMIT)
         .runSuccessfully();
     return directory.resolve("dist");

@@ -1,5 +1,6 @@
 package io.quorate.chaos.fault;
 
+import io.quorate.chaos.cluster.AdminApi;
 import io.quorate.chaos.cluster.AdminApi.AdminException;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
@@ -10,8 +11,6 @@ import java.util.Set;
 final class NodeFaults {
 
   /** Of those that a cluster has; a transfer of others is refused. */
-  private static final int SHARDS = 3;
-
   private static final int MOST_SECONDS_OFF = 2 * 3600;
 
   private NodeFaults() {}
@@ -97,9 +96,12 @@ final class NodeFaults {
     fault.repeat(
         () -> {
           int next = fault.anyNode();
-          int shard = fault.random().nextInt(SHARDS);
+          double choice = fault.random().nextDouble(); // drawn even if the node does not answer
+          AdminApi asked = fault.cluster().admin(fault.anyNode());
           try {
-            fault.cluster().admin(fault.anyNode()).transferLeader(shard, next);
+            int shard =
+                (int) (choice * asked.shards().stream().filter(one -> one.id() >= 0).count());
+            asked.transferLeader(shard, next);
             fault.say("node " + next + " leads shard " + shard);
           } catch (AdminException e) {
             fault.say("no leadership was transferred: " + e.getMessage());

@@ -50,6 +50,12 @@ public enum Workloads {
   },
 
   MANY_QUEUES("20 queues that share shards, channels and connections between nodes", Set.of()) {
+    /** The default of a server with four cores; the small nodes of a test lead one shard each. */
+    @Override
+    public Map<String, String> settings() {
+      return Map.of(NodeSettings.LEADS, "2");
+    }
+
     @Override
     void addClients(Workload workload) throws IOException {
       List<Integer> nodes = workload.nodes();
@@ -134,6 +140,7 @@ public enum Workloads {
     private static final List<Integer> SIZES =
         List.of(12, 200, 1_000, 1_000, 4_096, 4_096, 20_000, 60_000, 131_072, 1_000_000);
 
+    /** Messages are paged out within a run, and not each large one causes a snapshot. */
     @Override
     public Map<String, String> settings() {
       return Map.of(NodeSettings.PAGE_OUT_BYTES, "8MiB", NodeSettings.SNAPSHOT_BYTES, "32MiB");
@@ -469,6 +476,7 @@ public enum Workloads {
     private static final List<Integer> SIZES =
         List.of(12, 12, 200, 200, 200, 200, 1_000, 1_000, 1_000, 4_096, 20_000, 2 << 20);
 
+    /** With the small logs of other runs, each large message would cause a snapshot. */
     @Override
     public Map<String, String> settings() {
       return Map.of(NodeSettings.SNAPSHOT_BYTES, "32MiB");
