@@ -75,10 +75,12 @@
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- Tests block in tasks of the common pool. Java 25 gives it one thread on two cores. -->
     <test.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=32</test.pool>
-    <!-- Unit test classes that run at one time: many wait for timeouts. End-to-end tests keep two processors busy one by one. -->
-    <test.forks>3</test.forks>
-    <!-- End-to-end tests by their JUnit tags: "long", and "tools" for those that need more than a JDK. -->
-    <test.groups>!long</test.groups>
+    <!-- Processes that run test classes at one time, for unit tests and for end-to-end tests. -->
+    <test.forks>2</test.forks>
+    <it.forks>1</it.forks>
+    <!-- A JUnit tag names the part of .ci/run that runs a test. "mvn verify" runs the tests without a tag. -->
+    <test.groups>none()</test.groups>
+    <it.groups>${test.groups}</it.groups>
   </properties>
 
   <dependencyManagement>
@@ -413,11 +415,7 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
-            <environmentVariables>
-              <!-- The nodes that tests start have the same shards on any machine, and their queues stay there. -->
-              <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
-              <QUORATE_CLUSTER_BALANCE_INTERVAL>0s</QUORATE_CLUSTER_BALANCE_INTERVAL>
-            </environmentVariables>
+            <groups>${test.groups}</groups>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>true</trimStackTrace>
           </configuration>
@@ -428,11 +426,8 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
-            <environmentVariables>
-              <!-- The nodes that tests start have the same shards on any machine, and their queues stay there. -->
-              <QUORATE_NODE_LEADS>1</QUORATE_NODE_LEADS>
-              <QUORATE_CLUSTER_BALANCE_INTERVAL>0s</QUORATE_CLUSTER_BALANCE_INTERVAL>
-            </environmentVariables>
+            <groups>${it.groups}</groups>
+            <forkCount>${it.forks}</forkCount>
           </configuration>
           <executions>
             <execution>
@@ -512,15 +507,26 @@
               <removeUnusedImports/>
             </java>
           </configuration>
-          <executions>
-            <execution>
-              <id>format-check</id>
-              <phase>process-sources</phase>
-              <goals>
-                <goal>check</goal>
-              </goals>
-            </execution>
-          </executions>
+        </plugin>
+        <plugin>
+          <!-- .ci/lint copies the files to check, of all modules. -->
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-checkstyle-plugin</artifactId>
+          <version>3.6.0</version>
+          <dependencies>
+            <dependency>
+              <groupId>com.puppycrawl.tools</groupId>
+              <artifactId>checkstyle</artifactId>
+              <!-- the newest that runs on Java 17 -->
+              <version>12.3.1</version>
+            </dependency>
+          </dependencies>
+          <configuration>
+            <configLocation>.ci/checkstyle.xml</configLocation>
+            <sourceDirectories>
+              <sourceDirectory>${project.build.directory}/new-sources</sourceDirectory>
+            </sourceDirectories>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -580,86 +586,42 @@
       </properties>
     </profile>
     <profile>
-      <!-- The end-to-end tests that "mvn verify" leaves out, always or for want of tools. -->
+      <!-- All tests that "mvn verify" leaves out. -->
       <id>long</id>
       <properties>
-        <test.groups>long | tools</test.groups>
+        <test.groups>any()</test.groups>
       </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-surefire-plugin</artifactId>
-              <configuration>
-                <skip>true</skip>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
     </profile>
     <profile>
-      <!-- Formatting and static analysis; on unless -Dfast is given (a developer's inner loop). -->
-      <id>quality</id>
+      <!-- A test that is asked for by name runs, whatever its tag. -->
+      <id>named-test</id>
       <activation>
         <property>
-          <name>!fast</name>
+          <name>test</name>
         </property>
       </activation>
+      <properties>
+        <test.groups>any() | none()</test.groups>
+        <it.groups>none()</it.groups>
+      </properties>
+    </profile>
+    <profile>
+      <id>named-end-to-end-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <it.groups>any() | none()</it.groups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The static analysis of .ci/lint. It has its own directory, because the compiler would find nothing to do after a build. -->
+      <id>quality</id>
       <build>
+        <directory>${project.basedir}/target/quality</directory>
         <plugins>
-          <plugin>
-            <!-- Brings shellcheck along. -->
-            <groupId>dev.dimlight</groupId>
-            <artifactId>shellcheck-maven-plugin</artifactId>
-            <version>0.5.1</version>
-            <inherited>false</inherited>
-            <executions>
-              <execution>
-                <id>scripts</id>
-                <phase>validate</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-                <configuration>
-                  <binaryResolutionMethod>embedded</binaryResolutionMethod>
-                  <failBuildIfWarnings>true</failBuildIfWarnings>
-                  <args>
-                    <arg>--check-sourced</arg>
-                  </args>
-                  <sourceDirs>
-                    <sourceDir>
-                      <directory>${project.basedir}</directory>
-                      <includes>
-                        <include>.ci/*</include>
-                        <include>chaos-tests/list-repeated</include>
-                        <include>chaos-tests/prove</include>
-                        <include>chaos-tests/run</include>
-                        <include>chaos-tests/outside-suites/run</include>
-                        <include>deploy/docker/build</include>
-                        <include>deploy/docker/make-base</include>
-                        <include>deploy/docker/probe</include>
-                        <include>deploy/docker/rabbitmqctl</include>
-                        <include>deploy/docker/run-as</include>
-                        <include>deploy/docker/start-node</include>
-                        <include>deploy/local/cluster</include>
-                        <include>deploy/release</include>
-                        <include>node/src/main/dist/bin/*</include>
-                      </includes>
-                      <excludes>
-                        <exclude>**/*.sh</exclude>
-                      </excludes>
-                    </sourceDir>
-                  </sourceDirs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>

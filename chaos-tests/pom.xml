@@ -146,34 +146,11 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- A test that passes only when it is repeated is a defect, which the next plugin lists. -->
-          <rerunFailingTestsCount>1</rerunFailingTestsCount>
-          <groups>${test.groups}</groups>
           <environmentVariables>
             <!-- Testcontainers would fetch an image that removes containers. The tests remove theirs. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
           </environmentVariables>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Before the phase "verify", in which a failed test ends the build. -->
-            <id>list-repeated</id>
-            <phase>post-integration-test</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>${project.basedir}/list-repeated</executable>
-              <arguments>
-                <argument>${project.build.directory}/failsafe-reports</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

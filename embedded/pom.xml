@@ -171,11 +171,13 @@
                   <shadedPattern>io.quorate.shaded.org.apache.qpid</shadedPattern>
                 </relocation>
                 <relocation>
+                  <!-- The first match counts, so this package stays. An exclusion below would be matched against every name, which is slow. -->
+                  <pattern>org.apache.ratis.thirdparty</pattern>
+                  <shadedPattern>org.apache.ratis.thirdparty</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>org.apache.ratis</pattern>
                   <shadedPattern>io.quorate.shaded.org.apache.ratis</shadedPattern>
-                  <excludes>
-                    <exclude>org.apache.ratis.thirdparty.**</exclude>
-                  </excludes>
                 </relocation>
                 <relocation>
                   <pattern>org.HdrHistogram</pattern>
@@ -218,7 +220,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <groups>${test.groups}</groups>
           <systemPropertyVariables>
             <embedded.jar>${project.build.directory}/${project.build.finalName}.jar</embedded.jar>
           </systemPropertyVariables>

@@ -12,8 +12,6 @@
   <description>Queues and catalog, replicated by Raft</description>
 
   <properties>
-    <!-- The simulations run for minutes, so they need both JIT compilers. -->
-    <test.jit/>
     <!-- This order starts the package "simulation" early, so that the other tests run beside it. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>

@@ -2,7 +2,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <!-- JMH benchmarks of the codec, routing and the queue logic. Compiled with everything else, run by
-         mvn -q -Dfast -DskipTests -Pjmh -pl benchmarks/jmh -am verify -Djmh.args="Routing" -->
+         mvn -q -DskipTests -Pjmh -pl benchmarks/jmh -am verify -Djmh.args="Routing" -->
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>io.quorate</groupId>

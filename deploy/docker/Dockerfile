@@ -13,7 +13,7 @@ FROM ${BUILDER} AS distribution
 WORKDIR /source
 COPY . .
 RUN ls quorate-*.tar.gz 2>/dev/null \
-  || { mvn -B -ntp -Dfast -Dmaven.test.skip -pl node -am package && mv node/target/quorate-*.tar.gz .; } \
+  || { mvn -B -ntp -Dmaven.test.skip -pl node -am package && mv node/target/quorate-*.tar.gz .; } \
   && mkdir /quorate && tar -xzf quorate-*.tar.gz -C /quorate --strip-components=1
 
 FROM ${BASE} AS node

@@ -42,7 +42,7 @@ build() {
   local log=$root/.quorate/build.log
   require_maven
   say "Building with Maven on Java $JAVA_VERSION_FOUND (complete output: $log)"
-  if ! run_maven -Dmaven.test.skip -Dfast -pl node -am package 2>&1 | tee "$log" | show_progress; then
+  if ! run_maven -Dmaven.test.skip -pl node -am package 2>&1 | tee "$log" | show_progress; then
     show_maven_errors "$log"
     fail "the build failed"
   fi
@@ -63,12 +63,11 @@ require_maven() {
 # Runs Maven in the checkout, after require_maven. JAVA_HOME selects the JDK that was found, since the javac in the path may be an old one.
 run_maven() { (cd "$root" && JAVA_HOME=$JAVA_FOUND mvn -B "$@"); }
 
-# run_maven_quietly LOG OPTION...: runs Maven without the format and static checks, and writes its output to the log. If Maven fails, prints its
-# errors and exits.
+# run_maven_quietly LOG OPTION...: runs Maven, and writes its output to the log. If Maven fails, prints its errors and exits.
 run_maven_quietly() {
   local log=$1
   shift
-  run_maven -Dfast "$@" >"$log" 2>&1 && return
+  run_maven "$@" >"$log" 2>&1 && return
   show_maven_errors "$log"
   fail "Maven has failed; its output is in $log"
 }

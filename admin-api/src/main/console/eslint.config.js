@@ -9,5 +9,7 @@ export default defineConfig(
   typescript.configs.recommended,
   // The browser tests run in Node.js, and pass some of their functions to the page.
   { languageOptions: { globals: globals.browser } },
-  { ignores: ['src/**'], languageOptions: { globals: globals.node } },
+  { ignores: ['src/**', '**/console/src/**'], languageOptions: { globals: globals.node } },
+  // The programs of the end-to-end tests and the examples are CommonJS modules.
+  { files: ['chaos-tests/**', 'examples/**'], rules: { '@typescript-eslint/no-require-imports': 'off' } },
 );

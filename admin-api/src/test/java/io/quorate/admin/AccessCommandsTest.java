@@ -14,10 +14,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code quorate user} and {@code quorate vhost}, and who may call what. */
+@Tag("nodes")
 class AccessCommandsTest {
 
   @TempDir Path directory;

@@ -37,9 +37,11 @@ import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+@Tag("nodes")
 @Timeout(60)
 class AdminServicesTest {
 
@@ -360,6 +362,7 @@ class AdminServicesTest {
     SettingValues narrow =
         TestCluster.ANY_PORT
             .with(AdminSettings.MAX_CALLS, 1)
+            // No timeout may end the call that takes the only place.
             .with(AdminSettings.STATS_TIMEOUT, Duration.ofSeconds(60))
             .with(AdminSettings.REQUEST_TIMEOUT, Duration.ofSeconds(60));
     cluster.state.declare("/", "orders", 1);

@@ -16,10 +16,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code quorate definitions}, with a catalog and an admin server. */
+@Tag("nodes")
 class DefinitionsCommandTest {
 
   private static final Path EXPORT = Path.of("src/test/resources/definitions/rabbitmq-4.2.json");

@@ -3,11 +3,13 @@ package io.quorate.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands of RabbitMQ lead to those here. */
+@Tag("nodes")
 class RabbitMqHintsTest {
 
   /** The commands that its documentation and scripts use most. */

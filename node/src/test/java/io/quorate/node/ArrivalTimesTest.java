@@ -10,11 +10,13 @@ import java.util.Date;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where the time of arrival has to survive. EventsIT compares its forms with RabbitMQ's. */
+@Tag("nodes")
 @Timeout(120)
 class ArrivalTimesTest {
   private static final AMQP.BasicProperties OWN_TIME =

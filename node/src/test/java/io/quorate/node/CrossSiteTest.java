@@ -11,11 +11,13 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Forms as a browser posts them, with the password that it remembers. */
+@Tag("nodes")
 @Timeout(120)
 class CrossSiteTest {
 

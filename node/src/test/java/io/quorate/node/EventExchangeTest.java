@@ -26,11 +26,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The events of three nodes. EventsIT compares their headers with RabbitMQ's. */
+@Tag("nodes")
 @Timeout(180)
 class EventExchangeTest {
   private static final String EXCHANGE = "amq.rabbitmq.event";
@@ -52,6 +54,7 @@ class EventExchangeTest {
 
   @BeforeAll
   static void start() throws Exception {
+    // Events and arrival times are off by default.
     nodes = TestNodes.start(directory, 3, Map.of("events.vhost", "/", "amqp.timestamps", "keep"));
   }
 

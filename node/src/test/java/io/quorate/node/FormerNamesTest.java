@@ -33,6 +33,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What programs of commit 28e447d see of a running node. {@link ReleasedInterfacesTest} checks that
  * no name is missing.
  */
+@Tag("nodes")
 class FormerNamesTest {
 
   @TempDir Path directory;

@@ -46,11 +46,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The HTTP API of a cluster, used by RabbitMQ's Java client and by plain requests. */
+@Tag("nodes")
 @Timeout(120)
 class HttpApiTest {
 

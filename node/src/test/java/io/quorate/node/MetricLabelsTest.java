@@ -6,15 +6,18 @@ import com.rabbitmq.client.Connection;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("nodes")
 @Timeout(120)
 class MetricLabelsTest {
   @Test
   void aNameNeitherControlsTheDisplayNorTakesTheSeriesOfAnother(@TempDir Path directory)
       throws Exception {
+    // The test waits for the next sample.
     try (TestNodes nodes = TestNodes.start(directory, 1, Map.of("metrics.interval", "100ms"));
         Connection connection = nodes.connect(1)) {
       for (String name : List.of("a\u202e\033\"", "a\\u202e\\u001b\"")) {

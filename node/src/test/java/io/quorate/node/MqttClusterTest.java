@@ -25,6 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * QoS 2 or retained messages (3.2.2-12, 3.2.2-13), refuses a client id (3.1.3-8), or grants QoS 2
  * to a shared subscription (4.8.2-4, 4.8.2-5).
  */
+@Tag("nodes")
 @Timeout(300)
 class MqttClusterTest {
 

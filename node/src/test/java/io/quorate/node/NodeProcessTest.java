@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The output and the exit codes of the main class in its own process. */
+@Tag("nodes")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // reads ignore interrupts
 class NodeProcessTest {
 
@@ -296,6 +298,11 @@ class NodeProcessTest {
                 QuorateNode.class.getName()));
     for (String port : List.of("--amqp-port", "--admin-port", "--api-port", "--http-port")) {
       command.addAll(List.of(port, "0"));
+    }
+    if (Runtime.version().feature() >= 24) { // as run-java.sh does, or the JVM prints warnings
+      command.addAll(
+          1,
+          List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
     }
     command.addAll(0, wrapper);
     command.addAll(List.of(arguments));

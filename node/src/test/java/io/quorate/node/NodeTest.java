@@ -3,7 +3,6 @@ package io.quorate.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -85,6 +84,7 @@ import org.jose4j.jws.JsonWebSignature;
 import org.jose4j.jwt.JwtClaims;
 import org.jose4j.jwt.NumericDate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -93,6 +93,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** One node in this process, used over its sockets. */
+@Tag("nodes")
 @Timeout(120)
 class NodeTest {
 
@@ -263,6 +264,7 @@ class NodeTest {
   void healthAndMetricsDescribeTheNode() throws Exception {
     settings.put("events.vhost", "/");
     settings.put("otel.endpoint", "http://127.0.0.1:" + FreePort.reserve()); // nothing is sampled
+    // The test waits for the next sample.
     settings.put("metrics.interval", "100ms");
     start();
     assertThat(get("/health/live").body()).isEqualTo("live\n");
@@ -467,7 +469,7 @@ class NodeTest {
             .flatMap(NetworkInterface::inetAddresses)
             .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
             .findFirst();
-    assumeTrue(other.isPresent(), "this machine has only loopback addresses");
+    assertThat(other).as("an address of this machine beside loopback").isPresent();
     settings.put("admin.loopback-users", "guest,local");
     start();
     for (String user : List.of("local", "remote")) {
@@ -590,6 +592,7 @@ class NodeTest {
 
   @Test
   void onlyTheLongestQueuesHaveMetricsOfTheirOwn() throws Exception {
+    // The test waits for the next sample.
     settings.put("metrics.interval", "100ms");
     settings.put("metrics.queues", "2");
     start();
@@ -766,8 +769,6 @@ class NodeTest {
     all.put("admin.port", "0");
     all.put("http.port", "0");
     all.put("api.port", "0");
-    all.put("raft.election-timeout-min", "150ms");
-    all.put("raft.election-timeout-max", "300ms");
     if (!settings.containsKey("cluster.nodes")) {
       all.put("raft.port", Integer.toString(raftPort()));
     }

@@ -8,11 +8,13 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Release 0.1.0 cannot follow a quarantine, so a cluster that it may return to refuses one. */
+@Tag("nodes")
 @Timeout(120)
 class QuarantineAtLevel1Test {
 

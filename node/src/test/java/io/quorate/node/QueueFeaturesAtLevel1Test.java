@@ -10,11 +10,13 @@ import io.quorate.node.Way.Login;
 import java.nio.file.Path;
 import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What release 0.1.0 has ignored or refused stays so while the cluster can have such a node. */
+@Tag("nodes")
 @Timeout(120)
 class QueueFeaturesAtLevel1Test {
 

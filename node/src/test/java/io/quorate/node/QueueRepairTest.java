@@ -24,6 +24,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pause, delete, move, retry and ages. Clients, HTTP API and command line use three nodes. */
+@Tag("nodes")
 @Timeout(180)
 class QueueRepairTest {
 
@@ -44,6 +46,7 @@ class QueueRepairTest {
 
   @BeforeAll
   static void start() throws Exception {
+    // The test waits for the next sample.
     nodes = TestNodes.start(directory, 3, Map.of("metrics.interval", "1s"));
     connection = nodes.connect(1);
     channel = connection.createChannel();

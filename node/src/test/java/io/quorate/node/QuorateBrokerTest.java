@@ -20,9 +20,11 @@ import java.util.Set;
 import java.util.logging.Handler;
 import java.util.logging.LogManager;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+@Tag("nodes")
 @Timeout(120)
 class QuorateBrokerTest {
 

@@ -17,11 +17,13 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What clients see of a node that has started with RabbitMQ's files. */
+@Tag("nodes")
 @Timeout(120)
 class RabbitMqServiceTest {
 

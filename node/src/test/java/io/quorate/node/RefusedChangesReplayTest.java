@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * look-ahead, exchanges of the types x-recent-history and x-local-random, and the queue of retained
  * messages at the limit of the virtual host.
  */
+@Tag("nodes")
 @Timeout(120)
 class RefusedChangesReplayTest {
 

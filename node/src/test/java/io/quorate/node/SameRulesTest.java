@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each rule has the same outcome through every protocol and every admin API. */
+@Tag("nodes")
 @Timeout(120)
 class SameRulesTest {
 
@@ -76,6 +78,7 @@ class SameRulesTest {
 
   @BeforeAll
   static void start() throws Exception {
+    // A small limit, which each protocol can exceed cheaply.
     nodes = TestNodes.start(directory, 1, Map.of("amqp.max-message-bytes", "16KiB"));
     guest = new Login(nodes.node(1), "guest");
     connection = guest.amqp();

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shovels within one cluster and between two. All of them are defined in the cluster "here". */
+@Tag("nodes")
 class ShovelTest {
 
   private static final String PASSWORD = "s3cret";
@@ -77,6 +79,7 @@ class ShovelTest {
 
   @BeforeAll
   static void start() throws Exception {
+    // A lower limit than here, so that this cluster can refuse a message as too large.
     there =
         TestNodes.start(directory.resolve("there"), 1, Map.of("amqp.max-message-bytes", "2MiB"));
     Path files = Files.createDirectory(directory.resolve("files"));

@@ -6,6 +6,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -20,6 +21,7 @@ import org.springframework.amqp.rabbit.junit.RabbitAvailable;
  * A test of a Spring application that needs RabbitMQ with its management API. The module's pom.xml
  * sets {@code RABBITMQ_SERVER_REQUIRED}, or Spring would skip the test if its check failed.
  */
+@Tag("nodes")
 @ExtendWith(SpringRabbitTest.StartedNode.class)
 @RabbitAvailable(queues = "spring", management = true)
 @Timeout(120)

@@ -28,11 +28,13 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams in the command line and the HTTP API, which ask other nodes than the client uses. */
+@Tag("nodes")
 @Timeout(180)
 class StreamAdministrationTest {
 

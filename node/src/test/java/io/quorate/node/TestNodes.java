@@ -3,8 +3,11 @@ package io.quorate.node;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.node.config.Configuration;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.settings.Setting;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -20,11 +23,16 @@ final class TestNodes implements AutoCloseable {
 
   /** Starts nodes and waits until they accept clients. */
   static TestNodes start(Path directory, int count, Map<String, String> settings) throws Exception {
+    // The embedded broker has other defaults for these than a server.
+    Map<String, String> all = new HashMap<>(settings);
+    for (Setting<?> setting : List.of(ClusterSettings.LEADS, ClusterSettings.BALANCE_INTERVAL)) {
+      all.putIfAbsent(setting.name(), setting.defaultText());
+    }
     TestNodes cluster = new TestNodes();
     ExecutorService threads = Executors.newFixedThreadPool(count);
     try {
       List<Future<NodeAssembly>> started = new ArrayList<>();
-      for (Configuration node : QuorateBroker.configurations(directory, count, settings)) {
+      for (Configuration node : QuorateBroker.configurations(directory, count, all)) {
         started.add(threads.submit(() -> NodeAssembly.start(node, new CompletableFuture<>())));
       }
       for (Future<NodeAssembly> one : started) {

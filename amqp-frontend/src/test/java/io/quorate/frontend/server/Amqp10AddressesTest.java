@@ -15,12 +15,14 @@ import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.amqp10.protocol.ValueWriter;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The addresses that RabbitMQ 4.2 takes, and what a sender learns of one that leads nowhere. */
+@Tag("nodes")
 class Amqp10AddressesTest extends Amqp10Conversation {
 
   Amqp10AddressesTest(TestBroker broker) {

@@ -27,12 +27,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Failures and annotations, as a quorum queue of RabbitMQ 4.2 has them. */
+@Tag("nodes")
 class Amqp10OutcomesTest extends Amqp10Conversation {
 
   private static final Symbol REASON = new Symbol("x-reason");

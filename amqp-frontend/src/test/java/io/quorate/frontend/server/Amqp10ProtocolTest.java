@@ -26,10 +26,12 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Handshakes, windows, credit, settlement and errors of AMQP 1.0, frame by frame. */
+@Tag("nodes")
 @ExtendWith(SharedBroker.class)
 class Amqp10ProtocolTest {
 

@@ -22,12 +22,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consuming, acking and fetching, with the Java client. */
+@Tag("nodes")
 class ConsumingTest extends ChannelFixture {
 
   private final String queue = "consuming-" + System.nanoTime();

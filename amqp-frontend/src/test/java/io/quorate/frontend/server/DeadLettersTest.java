@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Dead letters and their headers, and messages with numbers. */
+@Tag("nodes")
 @Timeout(60)
 class DeadLettersTest extends ChannelFixture {
 

@@ -15,9 +15,11 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+@Tag("nodes")
 @Timeout(120)
 class EventsUnderPressureTest {
   private static final SettingValues SETTINGS =

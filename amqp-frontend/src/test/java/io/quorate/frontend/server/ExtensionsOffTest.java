@@ -11,10 +11,12 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** With two settings, headers mean only what they mean to RabbitMQ with its plugin for delays. */
+@Tag("nodes")
 @Timeout(60)
 class ExtensionsOffTest {
 

@@ -28,11 +28,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** HiveMQ's Java client, which speaks MQTT 5 and checks what the server sends. */
+@Tag("nodes")
 @ExtendWith(SharedBroker.class)
 @Timeout(120)
 class HiveMqClientTest {

@@ -26,10 +26,12 @@ import org.apache.qpid.jms.JmsConnectionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Qpid JMS: queues, topics and subscriptions by their names, browsers, transactions. */
+@Tag("nodes")
 @ExtendWith(SharedBroker.class)
 class QpidJmsTest {
 

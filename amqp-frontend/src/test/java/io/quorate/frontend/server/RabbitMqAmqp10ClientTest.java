@@ -26,10 +26,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** RabbitMQ's client for AMQP 1.0: what its six tutorials do, management, outcomes. */
+@Tag("nodes")
 @ExtendWith(SharedBroker.class)
 class RabbitMqAmqp10ClientTest {
 

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,7 @@ import org.slf4j.LoggerFactory;
  * quorate.clients}), how often each speaks ({@code quorate.bursts}), and which one begins ({@code
  * quorate.seed}); a failure names its seed.
  */
+@Tag("nodes")
 @ExtendWith(SharedBroker.class)
 class RandomConversationsTest {
 

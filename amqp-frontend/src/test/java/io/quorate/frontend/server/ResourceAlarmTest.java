@@ -7,9 +7,11 @@ import com.rabbitmq.client.Connection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A memory alarm pauses publishers only. */
+@Tag("nodes")
 class ResourceAlarmTest {
 
   private static final int RESIDENT_BYTES = 500_000;

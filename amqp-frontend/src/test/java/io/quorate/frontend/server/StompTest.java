@@ -36,12 +36,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@link StompConversationsTest} cannot show: limits, time, and differences from RabbitMQ. */
+@Tag("nodes")
 @Timeout(120)
 class StompTest {
 
@@ -63,6 +65,7 @@ class StompTest {
                 settings
                     .with(StompSettings.PORT, stompPort)
                     .with(StompSettings.WEBSOCKET_ORIGINS, Set.of("*"))
+                    // Low limits, which two tests exceed.
                     .with(StompSettings.MAX_SUBSCRIPTIONS, 3)
                     .with(AmqpSettings.TRANSACTION_BYTES, 1L << 20));
     amqp = broker.connect();

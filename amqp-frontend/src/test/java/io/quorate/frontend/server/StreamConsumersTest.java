@@ -13,9 +13,11 @@ import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Streams for clients of AMQP 0-9-1. */
+@Tag("nodes")
 class StreamConsumersTest extends StreamFixture {
 
   private static final Map<String, Object> FIRST = from("first");

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 /** A broker of one node in this process: a real store on disk, a real server on loopback. */
 final class TestBroker implements AutoCloseable {
 
+  /** Below the default, so that the tests of this limit need not send 16 MiB each. */
   static final int MAX_MESSAGE_BYTES = 1 << 20;
 
   private final Path dir;

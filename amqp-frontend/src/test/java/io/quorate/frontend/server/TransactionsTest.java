@@ -17,9 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Transactions, beyond what the conversations show: many messages, their bounds and their end. */
+@Tag("nodes")
 class TransactionsTest extends ChannelFixture {
 
   private final String queue = "transactions-" + System.nanoTime();

@@ -26,11 +26,13 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What becomes of what a client had, when it is gone without connection.close. */
+@Tag("nodes")
 class VanishedClientTest extends ChannelFixture {
 
   private static final int MESSAGES = 10;

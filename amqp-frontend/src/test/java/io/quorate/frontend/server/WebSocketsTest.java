@@ -18,11 +18,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Who may open a WebSocket. {@link QpidJmsTest} uses one. */
+@Tag("nodes")
 class WebSocketsTest {
 
   /** Asks for AMQP 1.0 with a login, and gets the same back. */
@@ -37,6 +39,7 @@ class WebSocketsTest {
             settings ->
                 settings
                     .with(AmqpSettings.WEBSOCKET_ORIGINS, Set.of("https://a.example"))
+                    // A low limit, which a test exceeds.
                     .with(AmqpSettings.WEBSOCKET_FRAME_MAX, 4_096L));
   }
 

@@ -34,12 +34,14 @@ import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
 import org.eclipse.paho.client.mqttv3.MqttException;
 import org.eclipse.paho.client.mqttv3.MqttMessage;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The Java client's own recovery takes a connection, its channels, consumers, exchanges, queues and
  * bindings to another node when theirs dies. A client of MQTT finds its session there.
  */
+@Tag("clients")
 @OnSharedCluster
 class ClientRecoveryIT {
 

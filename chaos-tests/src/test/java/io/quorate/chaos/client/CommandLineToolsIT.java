@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tools of Debian's packages: librabbitmq's of {@code amqp-tools}, Mosquitto's for MQTT. And
  * clients of MQTT for JavaScript and Python: {@code src/test/resources/mqttjs} and {@code paho}.
  */
-@Tag("tools")
+@Tag("clients")
 @OnSharedCluster
 class CommandLineToolsIT {
 

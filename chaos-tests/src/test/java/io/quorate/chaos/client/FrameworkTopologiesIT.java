@@ -17,9 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The exchanges and queues that frameworks of other languages declare, with their arguments. */
+@Tag("clients")
 @OnSharedCluster
 class FrameworkTopologiesIT {
 

@@ -92,8 +92,8 @@ class LdapIT {
                 .with("ldap.bind-password", "service-secret")
                 .with("ldap.user-base", "dc=example")
                 .with("ldap.roles", "cn=ops,dc=example -> operators; cn=apps,dc=example -> apps")
-                .with("ldap.remember", "0s")
-                .with("log.level", "debug"));
+                .with("ldap.remember", "0s") // each login asks the directory
+                .with("log.level", "debug")); // even this log must have no password
     change("PUT", "users/operators", "{'password_hash':'','tags':'monitoring'}");
     change("PUT", "permissions/%2F/operators", ALL);
   }

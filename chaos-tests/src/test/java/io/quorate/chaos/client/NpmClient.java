@@ -6,9 +6,11 @@ import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.cluster.Requirements;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +28,7 @@ public final class NpmClient {
     this.directory = directory;
   }
 
-  /** Installs a client unless that was done before; skips the test if it can't be had. */
+  /** Installs a client unless that was done before; fails if it can't be had. */
   public static NpmClient install(String name) {
     return install(Repository.module().resolve("src/test/resources").resolve(name));
   }
@@ -36,7 +38,13 @@ public final class NpmClient {
     Requirements.check(Machine.obstacle("node", "npm"));
     NpmClient client =
         new NpmClient(Repository.module().resolve("target").resolve(source.getFileName()));
-    try {
+    // Test classes in other processes may install the same client.
+    try (FileChannel file =
+        FileChannel.open(
+            Path.of(client.directory + ".lock"),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.WRITE)) {
+      file.lock();
       client.copyPrograms(source);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -54,8 +62,9 @@ public final class NpmClient {
     try (Stream<Path> files = Files.walk(source)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         Path relative = source.relativize(file);
-        if (!relative.startsWith("node_modules")) {
-          Path copy = directory.resolve(relative);
+        Path copy = directory.resolve(relative);
+        if (!relative.startsWith("node_modules")
+            && !(Files.exists(copy) && Files.mismatch(file, copy) < 0)) {
           Files.createDirectories(copy.getParent());
           Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
         }

@@ -21,7 +21,7 @@ final class PythonClient {
     this.name = name;
   }
 
-  /** Skips the test if the module {@code name} is not installed. */
+  /** Fails if the module {@code name} is not installed. */
   static PythonClient require(String name) {
     return require(name, "python3-" + name);
   }

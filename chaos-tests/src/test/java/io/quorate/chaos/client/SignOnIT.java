@@ -39,6 +39,7 @@ class SignOnIT {
         .withDirectory(directory)
         .runSuccessfully();
     String issuer = "https://127.0.0.1:" + ReservedPort.next();
+    // The second node only shows that a session is valid there; it needs no replicas.
     ClusterOptions options = ClusterOptions.named("sign-on").withNodes(2).with("replication", "1");
     Path classes = Files.createDirectory(directory.resolve("classes"));
     try (Cluster cluster =

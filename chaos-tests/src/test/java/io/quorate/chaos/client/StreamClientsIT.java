@@ -29,7 +29,7 @@ import org.springframework.rabbit.stream.listener.StreamMessageListener;
 import org.springframework.rabbit.stream.producer.RabbitStreamTemplate;
 
 /** Java's clients of the stream protocol, unmodified, while their nodes are killed. */
-@Tag("long")
+@Tag("clients")
 @OnSharedCluster
 class StreamClientsIT {
 

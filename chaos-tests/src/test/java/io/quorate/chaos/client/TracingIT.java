@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node sends its spans to a collector of this test, which decodes OpenTelemetry's protocol. */
+@Tag("tools")
 class TracingIT {
   private static final Duration LIMIT = Duration.ofSeconds(90);
   private static final List<Span> SPANS = new CopyOnWriteArrayList<>();
@@ -56,7 +57,7 @@ class TracingIT {
                 .withNodes(1)
                 .with("otel.endpoint", endpoint)
                 .with("otel.headers", "x-key=a=b, x-team=shop")
-                .with("otel.max-spans", "100000"));
+                .with("otel.max-spans", "100000")); // the test expects every span
   }
 
   private static void receive(HttpExchange call) throws IOException {

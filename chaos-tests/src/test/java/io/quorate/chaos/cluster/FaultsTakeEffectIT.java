@@ -25,10 +25,10 @@ import org.junit.jupiter.api.TestInstance;
 
 /**
  * A harness whose faults do nothing finds nothing: each control has to show in what a node or a
- * client sees. On processes in network namespaces; skipped, with the reason, where these cannot be
- * made. The system property {@code quorate.chaos.provider} chooses containers instead.
+ * client sees. On processes in network namespaces. The system property {@code
+ * quorate.chaos.provider} chooses containers instead.
  */
-@Tag("tools")
+@Tag("faults")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FaultsTakeEffectIT {
 

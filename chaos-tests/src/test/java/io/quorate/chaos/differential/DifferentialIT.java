@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and {@code rabbitmq} with {@code quorate}, the AMQP and HTTP ports of running brokers, such as
  * {@code 5672,15672}.
  */
-@Tag("long")
+@Tag("tools")
 class DifferentialIT {
 
   private static final long SEED = Long.getLong("differential.seed", 1);

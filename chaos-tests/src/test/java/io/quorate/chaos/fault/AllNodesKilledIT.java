@@ -11,12 +11,14 @@ import io.quorate.chaos.load.Amqp;
 import io.quorate.chaos.load.Load;
 import io.quorate.chaos.load.LoadOptions;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * All nodes die at once during publishing: every confirmed message is there when they are started
  * again.
  */
+@Tag("faults")
 @OnSharedCluster
 class AllNodesKilledIT {
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * comes back and catches up from a snapshot while traffic goes on. Then it leads, and has what was
  * queued all along.
  */
-@Tag("long")
+@Tag("faults")
 class CatchUpIT {
 
   private static final int MESSAGES = Integer.getInteger("quorate.catchup.messages", 100_000);
@@ -45,6 +45,7 @@ class CatchUpIT {
     // One shard, so that both queues are in it.
     ClusterOptions options =
         ClusterOptions.named("catch-up")
+            // One log, and a short one, so that the absent node needs a snapshot.
             .with(NodeSettings.SNAPSHOT_BYTES, "1MiB")
             .with(NodeSettings.SHARDS, "1");
     LoadOptions fast = new LoadOptions(50_000, 500, 300, 1000, 20, false);

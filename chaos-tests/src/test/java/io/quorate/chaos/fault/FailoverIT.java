@@ -10,12 +10,14 @@ import io.quorate.chaos.load.Load;
 import io.quorate.chaos.load.LoadOptions;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The leader of a queue goes away under load: clients on the other nodes go on, and nothing is lost
  * or doubled.
  */
+@Tag("faults")
 @OnSharedCluster
 class FailoverIT {
 
@@ -54,9 +56,8 @@ class FailoverIT {
     void run(int leader);
   }
 
-  private static void failOver(Cluster cluster, String name, Step fault, Step repair)
+  private static void failOver(Cluster cluster, String queue, Step fault, Step repair)
       throws Exception {
-    String queue = name + "-" + System.nanoTime(); // a second try finds nothing of the first
     try (Load load = new Load(cluster, queue, LoadOptions.moderate()).declareQueue(1)) {
       load.publisher(1, 2).publisher(2, 3).publisher(3, 1);
       load.consumer(1, 3).consumer(2, 1).consumer(3, 2);

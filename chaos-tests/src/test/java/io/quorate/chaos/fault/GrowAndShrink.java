@@ -14,14 +14,12 @@ import io.quorate.chaos.load.Load;
 import io.quorate.chaos.load.LoadOptions;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * One node becomes five, and these become three, while 2,000 messages a second are published and
  * consumed.
  */
-@Tag("long")
 class GrowAndShrink {
 
   private static final String QUEUE = "grow-and-shrink";
@@ -33,6 +31,7 @@ class GrowAndShrink {
 
   @Test
   void nothingIsLostAndPublishingGoesOn() throws Exception {
+    // The first node has shards to give to those that join.
     ClusterOptions options =
         ClusterOptions.named(QUEUE).withNodes(1).with(NodeSettings.SHARDS, "3");
     try (Cluster cluster = Cluster.start(options);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
  * The errors for queues without a leader: queues in the memory of a node that is down, and
  * replicated queues without a majority.
  */
-@Tag("long")
+@Tag("faults")
 class NoLeaderIT {
 
   private static final String IN_MEMORY = "no-leader-in-memory";
@@ -64,6 +64,7 @@ class NoLeaderIT {
   @Test
   void errorsHaveTheCodesOfRabbitMq() throws Exception {
     // longer than it takes to give up the memory of a node that is down
+    // The test waits for this timeout.
     ClusterOptions options =
         ClusterOptions.named("no-leader").with(NodeSettings.REQUEST_TIMEOUT, "10s");
     try (Cluster cluster = Cluster.start(options)) {
@@ -101,6 +102,7 @@ class NoLeaderIT {
   /** It would have been given messages by the next leader, and kept all others from the queue. */
   @Test
   void aConsumerCancelledWithoutALeaderIsNotRestored() throws Exception {
+    // The test waits for this timeout.
     ClusterOptions options = ClusterOptions.named("left").with(NodeSettings.REQUEST_TIMEOUT, "2s");
     try (Cluster cluster = Cluster.start(options)) {
       Connection leaving = Amqp.connect(cluster, 1);

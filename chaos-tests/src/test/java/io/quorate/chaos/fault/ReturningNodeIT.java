@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * A node is away from a shard with a backlog, and the leader restarts meanwhile. What it receives
  * when it returns is counted at its network interface. Each node needs disk space for the backlog.
  */
-@Tag("long")
+@Tag("faults")
 class ReturningNodeIT {
 
   private static final int MB = 1_000_000;
@@ -51,7 +51,7 @@ class ReturningNodeIT {
             // Encryption would take most of the time, on nodes with the first JIT compiler only.
             .with(Map.of("cluster.key", "", "cluster.insecure", "true"))
             .with(NodeSettings.SNAPSHOT_BYTES, snapshotBytes)
-            .with(NodeSettings.SHARDS, "1");
+            .with(NodeSettings.SHARDS, "1"); // all bytes received are of this shard
     try (Cluster cluster = Cluster.start(options)) {
       publish(cluster, 1, BACKLOG_MB);
       int shard = cluster.admin(1).queue(QUEUE).shard();

@@ -15,9 +15,11 @@ import io.quorate.chaos.load.Amqp;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The command line {@code quorate}: what it prints as JSON is true. */
+@Tag("tools")
 @OnSharedCluster
 class CommandLineIT {
 

@@ -10,7 +10,10 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
 
-/** The archive of release 0.1.0. It is built once from the history of this checkout. */
+/**
+ * The archive of release 0.1.0. It is built once on each machine, from the history of this
+ * checkout.
+ */
 final class EarlierRelease {
 
   private static final String COMMIT = "6393d30b78f2791fe0f43ceefbcf3ec8a9b50998";
@@ -19,9 +22,8 @@ final class EarlierRelease {
 
   private EarlierRelease() {}
 
-  /** Skips the test if the archive cannot be built: see {@link Requirements}. */
   static Path archive() throws IOException {
-    Path cache = Repository.root().resolve(".quorate/releases");
+    Path cache = Path.of(System.getProperty("user.home"), ".cache/quorate/releases");
     Path archive = cache.resolve(ARCHIVE);
     if (!Files.exists(archive)) {
       Requirements.check(

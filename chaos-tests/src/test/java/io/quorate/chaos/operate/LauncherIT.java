@@ -23,13 +23,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * {@code deploy/local/cluster}: every command, clusters side by side, and a node that cannot start.
  */
+@Tag("operations")
 class LauncherIT {
 
+  /** Several clusters share this machine. */
   private static final Map<String, String> SMALL = Map.of("QUORATE_HEAP", "512m");
 
   @Test

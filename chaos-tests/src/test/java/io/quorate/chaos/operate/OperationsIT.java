@@ -27,9 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator follows docs/operations.md. {@link RollingUpgradeIT} has the rolling upgrade. */
-@Tag("long")
+@Tag("operations")
 class OperationsIT {
 
+  /** Several clusters share this machine. */
   private static final Map<String, String> SMALL = Map.of("QUORATE_HEAP", "512m");
 
   @Test

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Release 0.1.0 and this build side by side under load, with the commands of docs/operations.md.
  */
-@Tag("long")
+@Tag("operations")
 class RollingUpgradeIT {
 
   private static final int NODES = 3;
@@ -47,6 +47,7 @@ class RollingUpgradeIT {
   /** How docs/operations.md names the archive of the next release. */
   private static final String ARCHIVE = "quorate-0.2.0.tar.gz";
 
+  /** The nodes share this machine, and would make a cache for the old release during the test. */
   private final LaunchedCluster cluster =
       new LaunchedCluster("upgrade", Map.of("QUORATE_HEAP", "384m", "QUORATE_AOT_CACHE", "off"));
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The same parameter gives the same messages and status in RabbitMQ and in Quorate. Each broker
  * runs the shovel once within itself, once towards the other, and once from the other.
  */
-@Tag("tools")
+@Tag("bridges")
 class ShovelIT {
 
   private static final int MESSAGES = 4;

@@ -22,7 +22,7 @@ final class ClusterWithDisks {
 
   private ClusterWithDisks() {}
 
-  /** Runs a test on it; skips the test on a machine that does not allow it. */
+  /** Runs a test on it; fails on a machine that does not allow it. */
   static void run(String queue, Test test) throws Exception {
     Requirements.check(Capability.DISK.obstacle());
     ClusterOptions options = ClusterOptions.named(queue).withCapabilities(Set.of(Capability.DISK));

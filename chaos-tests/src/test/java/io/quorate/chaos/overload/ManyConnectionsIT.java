@@ -12,9 +12,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What 2,000 clients cost the node that they are connected to. */
+@Tag("faults")
 class ManyConnectionsIT {
 
   private static final int FIRST = 100;

@@ -25,14 +25,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Clients that know no bound, on a cluster with small ones. */
-@Tag("long")
+@Tag("faults")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OverloadIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int BODY = 16 << 10;
 
-  /** What a consumer without prefetch may hold. */
+  /**
+   * What a consumer without prefetch may hold; below the default, so that the test reaches it soon.
+   */
   private static final int UNLIMITED = 2_000;
 
   /** {@code amqp.unconfirmed-bytes}, and what sockets hold on both sides. */

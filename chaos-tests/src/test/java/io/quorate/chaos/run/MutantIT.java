@@ -6,12 +6,14 @@ import io.quorate.chaos.check.Verdict;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.workload.Workloads;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The checkers find a defect that the nodes have on purpose: they never set the flag {@code
  * redelivered}. The module {@code chaos-tests/mutants} builds the agent.
  */
+@Tag("chaos")
 class MutantIT {
 
   @Test

@@ -14,12 +14,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
  * 100,000 queues and 300,000 bindings: anything that costs the square of that doesn't end in time.
  */
+@Tag("replication")
 class LargeCatalogTest {
 
   private static final int QUEUES = 100_000;

@@ -35,10 +35,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node with a disk alarm sits out, or else blocks the publishers of the shards that need it. */
+@Tag("replication")
 class DiskAlarmTest {
 
   private static final long LIMIT = 256L << 20;

@@ -10,10 +10,12 @@ import io.quorate.raftqueue.api.QueueRef;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Votes, appends, read barriers and links of a cluster with a key. */
+@Tag("replication")
 class EncryptedClusterTest {
 
   @TempDir Path directory;

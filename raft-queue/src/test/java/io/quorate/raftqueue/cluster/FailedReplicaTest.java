@@ -32,10 +32,12 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An entry that throws an exception ends one replica, and not its node. */
+@Tag("replication")
 class FailedReplicaTest {
 
   private static final List<Integer> NODES = List.of(1, 2, 3);

@@ -16,10 +16,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When the level of the cluster rises, and how a data directory keeps it. */
+@Tag("replication")
 class LevelTest {
 
   private static final Release OLD = new Release("0.1.0", 1, 1);

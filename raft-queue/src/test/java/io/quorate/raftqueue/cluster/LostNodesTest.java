@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Most nodes of a cluster are gone for good, and the others continue. */
+@Tag("replication")
 class LostNodesTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup takes the snapshot of shard 0, then that of shard 1, then that of the catalog. */
+@Tag("replication")
 class MovedBackupTest {
 
   private static final int MESSAGES = 2_000;

@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Confirmed messages arrive at the real bounds of links and queues, and after a recovery. */
+@Tag("replication")
 class NoLossTest {
 
   /** Each message expires at once, and goes to the queue that its routing key names. */

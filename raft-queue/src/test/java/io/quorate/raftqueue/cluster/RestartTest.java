@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that starts has the catalog of its last snapshot, and then those of its log in turn. */
+@Tag("replication")
 class RestartTest {
 
   private static final int MESSAGES = 20;

@@ -17,10 +17,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Another node answers at the address of a member. */
+@Tag("replication")
 class ReusedAddressTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("replication")
 class StandbyTest {
   private static final Duration LIMIT = Duration.ofSeconds(90);
   private static final Duration ONE_WAY = Duration.ofMillis(50);

@@ -36,10 +36,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams in a cluster whose leader stops in the middle of the operations. */
+@Tag("replication")
 class StreamFailoverTest {
   private static final int COUNT = 600;
   private static final List<String> NUMBERS =

@@ -38,10 +38,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The segment files of a stream in shard 0, while nodes stop, return, join and lose bytes. */
+@Tag("replication")
 class StreamFilesTest {
   private static final int LARGE = 256 << 10;
 

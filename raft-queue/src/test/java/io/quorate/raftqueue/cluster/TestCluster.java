@@ -38,15 +38,22 @@ final class TestCluster implements AutoCloseable {
   private final Path directory;
   private final List<ClusterConfig.Node> nodes = new ArrayList<>();
   private final Map<Integer, ClusterMember> members = new HashMap<>();
-  private long snapshotBytes = 64L << 20;
+  private long snapshotBytes = SettingValues.DEFAULTS.get(ShardSettings.SNAPSHOT_BYTES);
   private String keyFile = "";
-  private int requestTimeoutMs = 20_000;
+  private int requestTimeoutMs =
+      (int) SettingValues.DEFAULTS.millis(ClusterSettings.REQUEST_TIMEOUT);
+
+  /** Off, so that the damage that a test makes is found by the reader that it tests. */
   private long scrubRate;
+
   private long snapshotRate = SettingValues.DEFAULTS.get(ClusterSettings.SNAPSHOT_RATE);
   private boolean isSteady;
   private int replication = SettingValues.DEFAULTS.get(ClusterSettings.REPLICATION);
   private Duration replaceAfter = SettingValues.DEFAULTS.get(ClusterSettings.REPLACE_AFTER);
+
+  /** The default is a quarter of the heap, which the nodes share. */
   private long pageOutBytes = 64L << 20;
+
   private final Map<Integer, AtomicLong> freeSpace = new ConcurrentHashMap<>();
   private final Map<Integer, SimpleMeterRegistry> registries = new HashMap<>();
 
@@ -138,11 +145,13 @@ final class TestCluster implements AutoCloseable {
     return id;
   }
 
+  /** For a test that needs snapshots without writing 64 MiB for each. */
   TestCluster snapshotBytes(long bytes) {
     snapshotBytes = bytes;
     return this;
   }
 
+  /** For a test that needs page files with a small backlog. */
   TestCluster pageOutBytes(long bytes) {
     pageOutBytes = bytes;
     return this;
@@ -170,6 +179,7 @@ final class TestCluster implements AutoCloseable {
     return this;
   }
 
+  /** For a test that acts while a snapshot is being sent. */
   TestCluster snapshotRate(long bytes) {
     snapshotRate = bytes;
     return this;
@@ -183,18 +193,19 @@ final class TestCluster implements AutoCloseable {
     return this;
   }
 
-  /** Sets {@code cluster.replace-after}. */
+  /** Sets {@code cluster.replace-after}, for a test that waits for it. */
   TestCluster replaceAfter(Duration time) {
     replaceAfter = time;
     return this;
   }
 
-  /** Sets {@code replication}. */
+  /** Sets {@code replication}, for a test that needs a shard on one node only, or on five. */
   TestCluster replication(int replicas) {
     replication = replicas;
     return this;
   }
 
+  /** For a test that waits for this timeout. */
   TestCluster requestTimeoutMs(int timeoutMs) {
     requestTimeoutMs = timeoutMs;
     return this;
@@ -230,8 +241,8 @@ final class TestCluster implements AutoCloseable {
     List<ClusterConfig.Node> known = asked.containsKey(id) ? List.of(nodes.get(id - 1)) : nodes;
     ClusterConfig config =
         new ClusterConfig("test", id, known, "127.0.0.1", directory(id), SettingValues.DEFAULTS)
+            // Tests name the shards 0 and 1, with any number of nodes.
             .with(ClusterSettings.SHARDS, 2)
-            .with(ClusterSettings.BALANCE_INTERVAL, Duration.ZERO)
             .with(ClusterSettings.KEY, keyFile)
             .with(ClusterSettings.JOIN, asked.getOrDefault(id, ""))
             .with(
@@ -240,6 +251,7 @@ final class TestCluster implements AutoCloseable {
             .with(ClusterSettings.REPLICATION, replication)
             .with(ClusterSettings.REPLACE_AFTER, replaceAfter)
             .with(ShardSettings.SNAPSHOT_BYTES, snapshotBytes)
+            // The nodes share one JVM, so each pause of its collector stops all of them.
             .with(ClusterSettings.ELECTION_TIMEOUT_MIN, Duration.ofMillis(300))
             .with(ClusterSettings.ELECTION_TIMEOUT_MAX, Duration.ofMillis(600))
             .with(ClusterSettings.REQUEST_TIMEOUT, Duration.ofMillis(requestTimeoutMs))

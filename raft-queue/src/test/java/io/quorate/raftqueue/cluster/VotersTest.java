@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clusters with more nodes than the catalog has voters, and with several shards for each node. */
+@Tag("replication")
 class VotersTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(120);

@@ -19,9 +19,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The links of three nodes with a key, over real connections. */
+@Tag("replication")
 class RouterTest {
 
   /** No link ends by a timeout: only a change of its route ends it. */

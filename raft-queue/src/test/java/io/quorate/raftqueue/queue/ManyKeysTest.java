@@ -12,9 +12,11 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Run;
 import io.quorate.raftqueue.api.KeyHeaders;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keys in numbers that {@link ShardModel} does not reach. */
+@Tag("replication")
 class ManyKeysTest {
 
   private final ShardState state = new ShardState();

@@ -8,12 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The expected names are those of RabbitMQ 4.2.4, which gives raw bytes for an IP address. */
+@Tag("replication")
 class CertificateNamesTest {
 
   @TempDir Path directory;

@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.api.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,13 +11,11 @@ public final class OpenSsl {
 
   private OpenSsl() {}
 
-  /** Runs a shell script. Without openssl the test is skipped, unless tools are required. */
+  /** Runs a shell script. */
   public static void run(Path directory, String script) throws IOException, InterruptedException {
     boolean isInstalled =
         new ProcessBuilder("sh", "-c", "command -v openssl").start().waitFor() == 0;
-    assumeTrue(
-        isInstalled || "1".equals(System.getenv("QUORATE_REQUIRE_TOOLS")),
-        "needs openssl: apt-get install openssl");
+    assertThat(isInstalled).as("needs openssl: apt-get install openssl").isTrue();
     Process shell =
         new ProcessBuilder("sh", "-e")
             .directory(directory.toFile())

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.IntToDoubleFunction;
 import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -145,6 +146,7 @@ class QueuePlannerTest {
   /** Zipf's law, half of the queues idle, and three times as many on a third of the nodes. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
+  @Tag("replication")
   void thirtyNodesShareAMillionQueues(int seed) {
     random = new Random(seed);
     nodes = 27;
@@ -177,6 +179,7 @@ class QueuePlannerTest {
   }
 
   @Test
+  @Tag("replication")
   void comesToRestForLongerThanItRemembersAMove() {
     for (int seed = 0; seed < 5; seed++) {
       QueuePlannerTest cluster = new QueuePlannerTest();

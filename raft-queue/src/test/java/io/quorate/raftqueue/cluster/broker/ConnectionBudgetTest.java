@@ -17,9 +17,11 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The budgets of a node, with models of shards and publishers, in steps of a millisecond. */
+@Tag("replication")
 class ConnectionBudgetTest {
 
   private static final long MIB = 1 << 20;

@@ -3,9 +3,11 @@ package io.quorate.raftqueue.cluster.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+@Tag("replication")
 class SlowClusterTest {
 
   @Test

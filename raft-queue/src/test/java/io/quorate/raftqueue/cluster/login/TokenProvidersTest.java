@@ -38,11 +38,13 @@ import org.jose4j.jws.JsonWebSignature;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tokens and keys in the forms that the providers document, from a server of the test. */
+@Tag("replication")
 class TokenProvidersTest {
 
   private static final String DISCOVERY = "/.well-known/openid-configuration";

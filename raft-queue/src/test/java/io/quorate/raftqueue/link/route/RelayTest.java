@@ -20,10 +20,12 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A relay with a key, whose only other member is node 2: a plain socket of the test. */
+@Tag("replication")
 @Timeout(90)
 class RelayTest {
 

@@ -20,10 +20,12 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The other end has Java's TLS, as a node of release 0.1.0 does. */
+@Tag("replication")
 @Timeout(120)
 class TlsChannelTest {
   private final ClusterKey key = ClusterKey.random();

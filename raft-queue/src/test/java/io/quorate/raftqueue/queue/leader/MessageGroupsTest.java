@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MessageGroupsTest {
@@ -114,6 +115,7 @@ class MessageGroupsTest {
   }
 
   @Property(tries = 3, shrinking = ShrinkingMode.OFF)
+  @Tag("replication")
   void deliversInOrderFromALongQueue(@ForAll long seed) {
     new MessageGroupsTest().compareWithThePlainRule(seed, 20_000);
   }

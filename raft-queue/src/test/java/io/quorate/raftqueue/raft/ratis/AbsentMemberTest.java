@@ -13,10 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member is away for some 250 KB of log, while a snapshot has 700 KB. */
+@Tag("replication")
 class AbsentMemberTest {
   private static final RatisConfig.Limits SMALL_SEGMENTS =
       new RatisConfig.Limits(300, 600, 8 << 20, 1 << 30, 32 << 10);

@@ -6,10 +6,12 @@ import io.quorate.raftqueue.raft.ratis.TestCluster.Member;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses long timeouts, so that a busy machine does not change the results. */
+@Tag("replication")
 class ElectionTimerTest {
   private static final int MIN_MS = 2_000;
   private static final int MAX_MS = 5_000;

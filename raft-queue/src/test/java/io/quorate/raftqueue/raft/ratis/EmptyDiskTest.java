@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The leader and one follower have confirmed entries. That follower loses its disk and starts with
  * its old number, and the leader stops. The two that run must wait for the leader.
  */
+@Tag("replication")
 class EmptyDiskTest {
 
   /** An append has at most 64 entries. */

@@ -9,9 +9,11 @@ import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("replication")
 class IdleLogTest {
   private static final int SEGMENT_BYTES = 64 << 10;
 

@@ -20,6 +20,7 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +94,7 @@ class OpenSegmentTest {
    * new ones end.
    */
   @Test
+  @Tag("replication")
   void aPowerCutKeepsAllForcedEntriesAndNoOldOnes() throws Exception {
     for (int seed = 0; seed < POWER_CUTS; seed++) {
       Random random = new Random(seed);

@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Votes and appends between two nodes with a key, which reach each other through a relay only. */
+@Tag("replication")
 class RelayedRaftTest {
 
   private static final String HOST = "127.0.0.1";

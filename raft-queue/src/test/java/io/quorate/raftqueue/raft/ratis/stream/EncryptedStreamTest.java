@@ -13,9 +13,11 @@ import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The tests of {@link StreamTest} with a cluster key, and what happens without it. */
+@Tag("replication")
 class EncryptedStreamTest extends StreamTest {
 
   private final ClusterKey key = newKey();
