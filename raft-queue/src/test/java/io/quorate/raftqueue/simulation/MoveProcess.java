@@ -260,7 +260,7 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
   }
 
   @Override
-  public void delete(long queueId) {
+  public void delete(long queueId, @Nullable String user) {
     later(time.between(500, 5_000), () -> sim.change(new CatalogChange.DeleteQueue(queueId)));
   }
 

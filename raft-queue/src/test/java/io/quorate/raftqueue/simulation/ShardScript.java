@@ -187,6 +187,7 @@ final class ShardScript {
       case "other-shards" -> shard.silence(first.equals("silent"));
       case "await-leader" -> awaitLeader(first, Integer.parseInt(words.get(1)));
       case "skip-queues" -> shard.skipQueues(Long.parseLong(first));
+      case "change-definition" -> shard.changeDefinition(1);
       case "delete-definition" -> shard.deleteDefinition(1);
       case "restore-catalog-without-queue" -> shard.restoreCatalogWithout(1);
       case "show-acks" -> showAcks();
@@ -485,7 +486,12 @@ final class ShardScript {
             words.contains("if-empty"),
             words.contains("if-had-consumer"));
     reply(
-        "delete", frontend(node).client.requests().delete(QUEUE, condition), ShardScript::describe);
+        "delete",
+        frontend(node)
+            .client
+            .requests()
+            .delete(QUEUE, condition, words.contains("as-guest") ? "guest" : null),
+        ShardScript::describe);
   }
 
   // ---- descriptions

@@ -627,7 +627,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   }
 
   @Override
-  public void delete(long queueId) {
+  public void delete(long queueId, @Nullable String user) {
     sim.log("q" + queueId, "node %s deletes the definition of the closed queue %d", this, queueId);
     later(time.between(1_000, 20_000), () -> sim.deleteClosed(queueId));
   }

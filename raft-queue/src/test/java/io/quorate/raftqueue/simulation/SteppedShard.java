@@ -443,6 +443,10 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     replica.catalogChanged();
   }
 
+  void changeDefinition(long queue) {
+    replica.definitionChanged(queue);
+  }
+
   void deleteDefinition(long queue) {
     queues.remove(queue);
     replica.definitionDeleted(queue);
@@ -572,8 +576,8 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   @Override
-  public void delete(long queueId) {
-    events.accept("queue " + queueId + " deleted");
+  public void delete(long queueId, @Nullable String user) {
+    events.accept("queue " + queueId + " deleted" + (user == null ? "" : " by " + user));
   }
 
   // ---- frontends

@@ -94,11 +94,6 @@ public final class CatalogQueues implements QueueDefinitions {
   }
 
   @Override
-  public void delete(long queueId) {
-    delete(queueId, null);
-  }
-
-  @Override
   public void delete(long queueId, @Nullable String user) {
     replica
         .changeCatalog(new CatalogChange.DeleteQueue(queueId), user)

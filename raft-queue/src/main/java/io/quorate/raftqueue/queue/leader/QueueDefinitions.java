@@ -50,13 +50,12 @@ public interface QueueDefinitions {
   /** The highest id seen. A higher one is not known here yet; a lower unknown one was deleted. */
   long lastQueueId();
 
-  /** Deletes the definition of a queue, later. */
-  void delete(long queueId);
-
-  /** With the user whom the event of the deletion names. */
-  default void delete(long queueId, @Nullable String user) {
-    delete(queueId);
-  }
+  /**
+   * Deletes the definition of a queue, later.
+   *
+   * @param user whom the event of the deletion names; null for the broker itself
+   */
+  void delete(long queueId, @Nullable String user);
 
   /** Null where queues do not move. */
   default @Nullable MoveContext moves() {

@@ -18,6 +18,7 @@ final class QueueUpkeep {
   private final Agenda agenda;
   private final QueueLeaders queues;
   private final FrontendSessions frontends;
+  private final LongConsumer onClosed;
   private final LongConsumer attend = this::attend;
 
   /** Queues that may need their leader, from {@link #next} on. */
@@ -25,7 +26,15 @@ final class QueueUpkeep {
 
   private int next;
 
-  QueueUpkeep(LeaderContext context, QueueLeaders queues, FrontendSessions frontends) {
+  /**
+   * @param onClosed receives a closed queue that still has its definition
+   */
+  QueueUpkeep(
+      LeaderContext context,
+      QueueLeaders queues,
+      FrontendSessions frontends,
+      LongConsumer onClosed) {
+    this.onClosed = onClosed;
     this.context = context;
     this.definitions = context.definitions();
     this.agenda = context.agenda();
@@ -80,7 +89,7 @@ final class QueueUpkeep {
           }
           QueueLeader queue = queues.get(id);
           if (queue.deletion().isClosed() && definitions.exists(id)) {
-            definitions.delete(id);
+            onClosed.accept(id);
           }
           queue.scheduleLease();
           queue.touch();

@@ -12,7 +12,7 @@ import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.ShardState;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +38,8 @@ public final class ShardLeader implements ApplyListener {
   private final QueueUpkeep upkeep;
   private final VhostQuota quota;
 
-  /** Queues that were closed in this burst. */
-  private final List<Long> closed = new ArrayList<>();
+  /** Closed queues whose definitions are deleted at the end of this burst. */
+  private final Set<Long> closed = new LinkedHashSet<>();
 
   private @Nullable Object settingsVersion;
 
@@ -58,7 +58,7 @@ public final class ShardLeader implements ApplyListener {
     this.moves = new ShardMoves(context, queues, frontends);
     this.quota = new VhostQuota(context);
     this.decisions = new Decisions(context, queues, transactions, quota, moves);
-    this.upkeep = new QueueUpkeep(context, queues, frontends);
+    this.upkeep = new QueueUpkeep(context, queues, frontends, closed::add);
     applySettings();
   }
 
