@@ -133,8 +133,7 @@ final class ShardLeadership {
       List<Quarantine> quarantines = provisional.get();
       Batch first =
           Batch.newBuilder()
-              // An order needs level 2, which the catalog of a node that starts may not show yet.
-              .setLevel(quarantines.isEmpty() ? level : Math.max(level, Release.LEVEL_2))
+              .setLevel(level)
               .addAllQuarantines(quarantines)
               .setDepartedNodes(level >= Release.LEVEL_2 ? services.departedNodes() : 0)
               .build();
