@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,11 +24,12 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class MoveSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("quorate.moves.seeds", 10);
+  private static final int SEEDS = Integer.getInteger("quorate.moves.seeds", 45);
   private static final int FIRST = Integer.getInteger("quorate.moves.first", 1);
 
   @TempDir Path directory;
 
+  @Tag("replication")
   @Test
   void queuesSurviveTheirMovesAndAFailureOfEachPartyAtEachStep() throws IOException {
     Set<List<?>> faults = new HashSet<>();
@@ -66,6 +68,7 @@ class MoveSimulationTest {
     assertThat(faults.size()).isGreaterThanOrEqualTo(Math.min(30, SEEDS / 3));
   }
 
+  @Tag("replication")
   @Test
   void queuesSurviveMovesThatAreGivenUpJustAsTheyAreSealed() throws IOException {
     long restarts = 0;
@@ -83,9 +86,8 @@ class MoveSimulationTest {
 
   @Test
   void aSeedGivesOneTrace() throws IOException {
-    int first = Integer.getInteger("quorate.determinism.first", 1);
-    for (int i = 0; i < Integer.getInteger("quorate.determinism.seeds", 1); i++) {
-      assertThat(trace(first + i)).as("seed %d", first + i).isEqualTo(trace(first + i));
+    for (int seed : RepeatedSeeds.or(1)) {
+      assertThat(trace(seed)).as("seed %d", seed).isEqualTo(trace(seed));
     }
   }
 

@@ -92,9 +92,8 @@ class ShardSimulationTest {
   /** Fails if anything follows the order of identity hashes, a real clock or another thread. */
   @Test
   void aSeedGivesOneTrace() {
-    int first = Integer.getInteger("quorate.determinism.first", 2);
-    for (int i = 0; i < Integer.getInteger("quorate.determinism.seeds", 2); i++) {
-      assertThat(wholeTrace(first + i)).as("seed %d", first + i).isEqualTo(wholeTrace(first + i));
+    for (int seed : RepeatedSeeds.or(2, 3)) {
+      assertThat(wholeTrace(seed)).as("seed %d", seed).isEqualTo(wholeTrace(seed));
     }
   }
 

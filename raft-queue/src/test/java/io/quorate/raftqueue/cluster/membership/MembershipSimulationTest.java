@@ -35,7 +35,7 @@ class MembershipSimulationTest {
 
   @Test
   void noStepCostsAMajorityAndAllComesToRest() {
-    for (int seed = 0; seed < Integer.getInteger("quorate.simulation.seeds", 3); seed++) {
+    for (int seed = 0; seed < Integer.getInteger("quorate.members.seeds", 3); seed++) {
       Random random = new Random(seed);
       start(3 + random.nextInt(98), 1 + random.nextInt(100));
       for (int step = 0; step < 150; step++) {

@@ -108,7 +108,7 @@ class ReplicaPlannerTest {
 
   @Test
   void comesToRestWhateverHappensAndMovesLittle() {
-    for (int seed = 0; seed < Integer.getInteger("quorate.simulation.seeds", 3); seed++) {
+    for (int seed = 0; seed < Integer.getInteger("quorate.members.seeds", 3); seed++) {
       Random random = new Random(seed);
       int nodes = 3 + random.nextInt(98);
       Membership cluster = settle(cluster(nodes, 1 + random.nextInt(2 * nodes)), Set.of());

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.simulation.liveness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.simulation.RepeatedSeeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -68,12 +69,11 @@ class LivenessSimulationTest {
 
   @Test
   void aSeedRunsTheSameEachTime() {
-    int first = Integer.getInteger("quorate.determinism.first", 7);
-    for (int i = 0; i < Integer.getInteger("quorate.determinism.seeds", 1); i++) {
-      Cluster one = new Cluster(first + i, Mutation.NONE, false);
-      Cluster other = new Cluster(first + i, Mutation.NONE, false);
-      assertThat(one.run().operations).as("seed %d", first + i).isEqualTo(other.run().operations);
-      assertThat(one.traceHash).as("seed %d", first + i).isEqualTo(other.traceHash);
+    for (int seed : RepeatedSeeds.or(7)) {
+      Cluster one = new Cluster(seed, Mutation.NONE, false);
+      Cluster other = new Cluster(seed, Mutation.NONE, false);
+      assertThat(one.run().operations).as("seed %d", seed).isEqualTo(other.run().operations);
+      assertThat(one.traceHash).as("seed %d", seed).isEqualTo(other.traceHash);
     }
   }
 }
