@@ -134,7 +134,10 @@ public final class RabbitMq implements AutoCloseable {
   }
 
   /** Ends the broker with SIGKILL, and starts it with the same data and ports. */
-  void killAndRestart() throws IOException {
+  void killAndRestart() throws IOException, InterruptedException {
+    // RabbitMQ writes the name of a new quorum queue up to a second late. A kill before that loses
+    // the queue's messages, and can leave it without a leader (rabbitmq-server, issue 15725).
+    evaluate("ok = dets:sync(ra_directory_reverse), ok = dets:sync(ra_log_meta).");
     Process server = processes.pop();
     List<ProcessHandle> all =
         Stream.concat(Stream.of(server.toHandle()), server.descendants()).toList();
