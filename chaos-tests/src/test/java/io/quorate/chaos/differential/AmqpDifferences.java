@@ -125,6 +125,15 @@ final class AmqpDifferences {
                   m -> m.is("body", "later", "behind"))
               .endingCase(),
           new Difference(
+                  "The declaration of an empty stream now and then reports one message.",
+                  "It reports none.",
+                  "The count is exact, and not a sample.",
+                  m ->
+                      m.is("messageCount", "1", "0")
+                          && m.follows("x-queue-type='stream'")
+                          && !m.follows("publish"))
+              .rare(),
+          new Difference(
               "A stream loses tables and arrays in headers, and adds a `delivery-mode`.",
               "Messages arrive as they were published.",
               "A stream does not convert what it stores.",

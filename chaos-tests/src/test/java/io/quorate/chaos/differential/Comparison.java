@@ -88,17 +88,6 @@ final class Comparison {
     }
   }
 
-  /**
-   * RabbitMQ samples the offsets of its streams every few seconds, and now and then counts one
-   * message in a new, empty stream. Quorate must still count none. No case can cause that, so it is
-   * no listed difference.
-   */
-  private static boolean isWrongSample(Mismatch mismatch) {
-    return mismatch.is("messageCount", "1", "0")
-        && mismatch.follows("x-queue-type='stream'")
-        && !mismatch.follows("publish");
-  }
-
   /** Returns whether the case can go on. */
   private boolean compare(
       Case running, List<String> texts, Map<String, String> theirs, Map<String, String> ours) {
@@ -110,7 +99,7 @@ final class Comparison {
     }
     for (String field : fields) {
       Mismatch mismatch = new Mismatch(running, texts, field, theirs, ours);
-      if (!mismatch.rabbitMq().equals(mismatch.quorate()) && !isWrongSample(mismatch)) {
+      if (!mismatch.rabbitMq().equals(mismatch.quorate())) {
         Optional<Difference> listed =
             differences.stream().filter(one -> one.rule().test(mismatch)).findFirst();
         if (listed.isEmpty()) {

@@ -32,7 +32,12 @@ import org.junit.jupiter.api.io.TempDir;
 class DifferentialIT {
 
   private static final long SEED = Long.getLong("differential.seed", 1);
-  private static final int PERCENT = Integer.getInteger("differential.percent", 100);
+
+  /** With seed 1 these show each listed difference. {@code chaos-tests/prove} runs all cases. */
+  private static final int USUAL_PERCENT = 35;
+
+  private static final int FEWEST_OF_KIND = 100;
+  private static final int PERCENT = Integer.getInteger("differential.percent", USUAL_PERCENT);
   private static final String CASES = System.getProperty("differential.cases", ".*");
 
   @TempDir Path directory;
@@ -73,7 +78,7 @@ class DifferentialIT {
       for (Difference difference : subject.differences()) {
         int count = comparison.occurrences.getOrDefault(difference, 0);
         System.out.printf("%6d %s%n", count, difference.inRabbitMq());
-        if (count == 0) {
+        if (count == 0 && !difference.isRare()) {
           unseen.add(difference.row());
         }
       }
@@ -81,7 +86,7 @@ class DifferentialIT {
     assertThat(unlisted.stream().limit(5).toList())
         .as("the shortest of %d unlisted differences; all are in %s", unlisted.size(), report)
         .isEmpty();
-    if (PERCENT >= 100 && CASES.equals(".*")) {
+    if (PERCENT >= USUAL_PERCENT && CASES.equals(".*")) {
       assertThat(unseen).as("listed differences that no case shows").isEmpty();
     }
   }
@@ -89,7 +94,8 @@ class DifferentialIT {
   private static List<Case> cases(Subject subject) {
     List<Case> cases = new ArrayList<>();
     for (Kind kind : subject.kinds()) {
-      for (int number = 0; number * 100 < kind.count() * PERCENT; number++) {
+      int count = Math.max(kind.count() * PERCENT / 100, Math.min(kind.count(), FEWEST_OF_KIND));
+      for (int number = 0; number < count; number++) {
         if ((kind.name() + " " + number).matches(CASES)) {
           cases.add(new Case(SEED, kind, number));
         }
