@@ -81,6 +81,8 @@
     <!-- A JUnit tag names the part of .ci/run that runs a test. "mvn verify" runs the tests without a tag. -->
     <test.groups>none()</test.groups>
     <it.groups>${test.groups}</it.groups>
+    <!-- Runs of end-to-end tests in one checkout can overlap if their names differ. -->
+    <it.run>all</it.run>
   </properties>
 
   <dependencyManagement>
@@ -428,6 +430,10 @@
             <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <groups>${it.groups}</groups>
             <forkCount>${it.forks}</forkCount>
+            <!-- The classes share a cluster, so each machine runs them in the same order. -->
+            <runOrder>alphabetical</runOrder>
+            <tempDir>failsafe-${it.run}</tempDir>
+            <summaryFile>${project.build.directory}/failsafe-reports/summary-${it.run}.xml</summaryFile>
           </configuration>
           <executions>
             <execution>

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the scripts in .ci share. Sourced after script.sh with $root set to the checkout.
+# What the scripts in .ci share. Sourced after script.sh.
 
 # The programs that CI installs without Debian's packages stay here for the next run.
 tools=$HOME/.cache/quorate/tools
@@ -17,10 +17,10 @@ from_conda() {
   PATH=$PATH:$directory/bin
 }
 
-# in_system DIRECTORY COMMAND...: runs the command as root, on this machine's network. The checkout is at its own path, and /tmp is in memory, as on
-# Debian 13. All processes end with the command.
+# in_system DIRECTORY COMMAND...: runs the command as root, on this machine's network. /tmp is in memory, as on Debian 13.
+# All processes end with the command.
 in_system() {
   local directory=$1
   shift
-  systemd-nspawn --quiet --register=no --keep-unit --console=pipe --as-pid2 --tmpfs=/tmp:mode=1777,size=50% --bind="${root:?}" --directory="$directory" "$@"
+  systemd-nspawn --quiet --register=no --keep-unit --console=pipe --as-pid2 --tmpfs=/tmp:mode=1777,size=50% --directory="$directory" "$@"
 }

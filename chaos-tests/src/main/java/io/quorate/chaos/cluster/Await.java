@@ -6,7 +6,8 @@ import java.util.concurrent.Callable;
 /** Waits for conditions. */
 public final class Await {
 
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  private static final long MIN_PAUSE_MS = 20;
+  private static final long MAX_PAUSE_MS = 200;
 
   private Await() {}
 
@@ -18,7 +19,8 @@ public final class Await {
    */
   public static void until(
       String what, Duration limit, Callable<Boolean> condition, Callable<String> state) {
-    long deadline = System.nanoTime() + limit.toNanos();
+    long began = System.nanoTime();
+    long deadline = began + limit.toNanos();
     while (true) {
       Throwable last = null;
       try {
@@ -32,7 +34,9 @@ public final class Await {
         throw new AssertionError(
             "not within " + limit + ": " + what + "; " + describe(state), last);
       }
-      pause(PAUSE);
+      // Each question takes processor time from the nodes that are to change the answer.
+      long waitedMs = Duration.ofNanos(System.nanoTime() - began).toMillis();
+      pause(Duration.ofMillis(Math.max(MIN_PAUSE_MS, Math.min(MAX_PAUSE_MS, waitedMs / 20))));
     }
   }
 

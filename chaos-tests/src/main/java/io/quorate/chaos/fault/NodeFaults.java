@@ -10,7 +10,6 @@ import java.util.Set;
 /** Processes that freeze, die or are stopped, leaders that change, clocks that jump. */
 final class NodeFaults {
 
-  /** Of those that a cluster has; a transfer of others is refused. */
   private static final int MOST_SECONDS_OFF = 2 * 3600;
 
   private NodeFaults() {}

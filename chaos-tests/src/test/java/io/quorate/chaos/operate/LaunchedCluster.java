@@ -51,7 +51,7 @@ final class LaunchedCluster implements AutoCloseable {
   }
 
   int amqpPort(int node) {
-    return 5671 + node + portOffset;
+    return reserved.port(PortOffset.AMQP, node);
   }
 
   /** Makes the key of a cluster that is not up yet. Its nodes use it. */
@@ -65,11 +65,11 @@ final class LaunchedCluster implements AutoCloseable {
   }
 
   int raftPort(int node) {
-    return 6670 + node + portOffset;
+    return reserved.port(PortOffset.RAFT, node);
   }
 
   int adminPort(int node) {
-    return 7670 + node + portOffset;
+    return reserved.port(PortOffset.ADMIN, node);
   }
 
   Connection connect(int node) throws Exception {

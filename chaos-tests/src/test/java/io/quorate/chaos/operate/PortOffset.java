@@ -16,8 +16,12 @@ import java.util.stream.IntStream;
  */
 record PortOffset(int value, ServerSocket claim) implements AutoCloseable {
 
+  static final int AMQP = 5671;
+  static final int RAFT = 6670;
+  static final int ADMIN = 7670;
+
   /** To these the launcher adds the offset and the number of the node. */
-  private static final List<Integer> BASES = List.of(5660, 5671, 6670, 7670, 15671, 15691);
+  private static final List<Integer> BASES = List.of(5660, AMQP, RAFT, ADMIN, 15671, 15691);
 
   private static final int MAX_NODES = 9;
   private static final int FIRST = 3_000;
@@ -53,9 +57,13 @@ record PortOffset(int value, ServerSocket claim) implements AutoCloseable {
     return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
   }
 
+  int port(int base, int node) {
+    return base + node + value;
+  }
+
   List<Integer> ports() {
     return BASES.stream()
-        .flatMap(base -> IntStream.rangeClosed(1, MAX_NODES).mapToObj(node -> base + node + value))
+        .flatMap(base -> IntStream.rangeClosed(1, MAX_NODES).mapToObj(node -> port(base, node)))
         .toList();
   }
 

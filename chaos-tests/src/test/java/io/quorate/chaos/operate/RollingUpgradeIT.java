@@ -60,7 +60,7 @@ class RollingUpgradeIT {
   @Test
   void nodesChangeToTheNextReleaseAndBackUntilTheLevelRises() throws Exception {
     try (cluster) {
-      Path old = EarlierRelease.archive();
+      Path old = firstRelease();
       Path next = Repository.distribution();
       cluster.runSuccessfully("up", "--nodes", "" + NODES, "--dist", old.toString());
       declareAfterRefusals("before", 1);
@@ -97,6 +97,11 @@ class RollingUpgradeIT {
       assertThat(received).containsAll(IntStream.range(0, count).boxed().toList());
       assertEachQueueHasItsMessage();
     }
+  }
+
+  private static Path firstRelease() {
+    Command build = Command.of(Repository.module().resolve("build-release").toString(), "0.1.0");
+    return Path.of(build.withTimeout(Duration.ofMinutes(10)).runSuccessfully().out().strip());
   }
 
   /** A node that accepted the refused declaration would give the next queue another id. */

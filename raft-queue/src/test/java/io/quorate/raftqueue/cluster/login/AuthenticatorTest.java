@@ -40,10 +40,12 @@ class AuthenticatorTest {
 
   @Test
   void aClientThatGuessesPasswordsDelaysOnlyItself() {
+    // A thousand guesses still wait at the end. With all iterations they would run for minutes.
+    PasswordHash guessed = new PasswordHash(Algorithm.PBKDF2, HASH.salt(), 2_500, HASH.hash());
     AtomicInteger guesses = new AtomicInteger();
     for (int i = 0; i < 2_000; i++) {
       authenticator
-          .check(HASH, "guess " + i, "flood")
+          .check(guessed, "guess " + i, "flood")
           .whenComplete((isRight, refusal) -> guesses.incrementAndGet());
     }
     assertThat(authenticator.check(HASH, "right", "other").join()).isTrue();
