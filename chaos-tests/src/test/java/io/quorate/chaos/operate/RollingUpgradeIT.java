@@ -79,14 +79,14 @@ class RollingUpgradeIT {
       assertThat(setLookAheadPolicy().exitCode()).isZero();
       try (Connection connection = connect(2)) {
         declareStream(connection.createChannel());
-        declareWithMessage(connection, "at level 2");
+        declareWithMessage(connection, "at the new level");
       }
 
       cluster.runSuccessfully("down", "3");
       Command.Result refused = cluster.run("start", "3", "--dist", old.toString());
       assertThat(refused.exitCode()).isNotZero();
       assertThat(refused.output())
-          .contains("expected support of level 2")
+          .contains("expected support of level 3")
           .contains("Start release");
       cluster.runSuccessfully("start", "3", "--dist", next.toString());
 

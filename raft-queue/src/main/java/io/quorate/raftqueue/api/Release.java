@@ -25,6 +25,9 @@ public record Release(String version, int minLevel, int maxLevel) {
   /** The level of all stored forms and link messages that release 0.1.0 cannot read. */
   public static final int LEVEL_2 = 2;
 
+  /** The same for release 0.2.0. */
+  public static final int LEVEL_3 = 3;
+
   /** The release of RabbitMQ that clients and tools choose their behaviour by. */
   public static final String RABBITMQ_VERSION = "4.2.0";
 
