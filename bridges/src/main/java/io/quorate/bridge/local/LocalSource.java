@@ -40,14 +40,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Consumes a queue or a stream of this cluster, or a transit queue. */
 public final class LocalSource implements Source {
 
   /** A bridge keeps its messages for as long as its destination is full. */
-  private static final long TIMEOUT_MS = TimeUnit.DAYS.toMillis(365);
+  private static final long TIMEOUT_MS = ConsumerOptions.NO_TIMEOUT;
 
   private final Context context;
   private final Broker broker;

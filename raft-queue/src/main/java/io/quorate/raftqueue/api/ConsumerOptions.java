@@ -27,13 +27,18 @@ public record ConsumerOptions(
   public static final String TIMEOUT_ARGUMENT = "x-consumer-timeout";
 
   /**
+   * The timeout of the broker's own consumers. No policy shortens it, and no client can have it.
+   */
+  public static final long NO_TIMEOUT = Long.MAX_VALUE;
+
+  /**
    * Reads a consumer's {@code x-consumer-timeout}: 0 unless it is a positive integer. RabbitMQ
    * refuses no value.
    */
   public static long timeoutMs(Map<String, ? extends @Nullable Object> arguments) {
     Object timeout = arguments.get(TIMEOUT_ARGUMENT);
     return FieldValues.isInteger(timeout) && timeout instanceof Number number
-        ? Math.max(0, number.longValue())
+        ? Math.max(0, Math.min(NO_TIMEOUT - 1, number.longValue()))
         : 0;
   }
 

@@ -140,6 +140,9 @@ public record QueueSettings(
 
   /** How long a consumer may keep a message; {@code ownMs} is 0 unless it has a timeout itself. */
   public long timeoutOfConsumer(long ownMs) {
+    if (ownMs == ConsumerOptions.NO_TIMEOUT) {
+      return UNLIMITED;
+    }
     return ownMs > 0 ? Math.min(ownMs, maxConsumerTimeout) : consumerTimeout;
   }
 

@@ -21,6 +21,7 @@ import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.queue.Outbox;
@@ -156,6 +157,9 @@ final class ShardScript {
       case "max-length" -> shard.limitLength(Long.parseLong(first));
       case "drop-head" -> shard.dropBeyond(Long.parseLong(first));
       case "expires" -> shard.expire(Long.parseLong(first));
+      case "policy" ->
+          shard.useSettings(
+              QueueSettings.of(Map.of(), Map.of(first, Long.valueOf(words.get(1))), Map.of()));
       case "dead-letters" -> shard.keepDeadLetters();
       case "orphans" -> shard.setOrphans(words);
       case "bounds" ->
