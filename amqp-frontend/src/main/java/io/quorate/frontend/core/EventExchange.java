@@ -140,9 +140,9 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
             new BasicPublish(EXCHANGE, message.getRoutingKey(), false, false),
             ContentHeader.of(0, message.getProperties().toByteArray()),
             ByteString.EMPTY);
-    List<QueueRef> queues =
-        broker.catalog().route(vhost, EXCHANGE, message.getRoutingKey(), routed);
-    if (queues == null || queues.isEmpty()) {
+    List<QueueRef> bound = broker.catalog().route(vhost, EXCHANGE, message.getRoutingKey(), routed);
+    List<QueueRef> queues = bound == null ? List.of() : broker.withoutLost(bound);
+    if (queues.isEmpty()) {
       room.release();
     } else if (!broker.isWritable(queues) && !message.getRoutingKey().startsWith("alarm.")) {
       onAnswered(Outcome.REJECTED); // clients that only connect must not fill the last of a disk

@@ -143,7 +143,7 @@ final class Router {
         keys.size() == 1
             ? broker.catalog().route(vhost, message.routingExchange(), keys.get(0), message)
             : broker.catalog().route(vhost, message.routingExchange(), keys, message);
-    return queues == null ? null : withoutLost(queues);
+    return queues == null ? null : broker.withoutLost(queues);
   }
 
   PublishOptions options(Publication message) {
@@ -180,24 +180,8 @@ final class Router {
   /** Those of the queues of a message that still exist when its transaction is committed. */
   List<QueueRef> existing(List<QueueRef> queues) {
     Catalog catalog = broker.catalog();
-    return withoutLost(queues.stream().filter(queue -> catalog.queue(queue.id()) != null).toList());
-  }
-
-  /**
-   * Removes queues that were lost with their node. They must not turn the confirm of a message that
-   * other queues accepted into a nack. Without any other queue the message is unroutable.
-   */
-  private List<QueueRef> withoutLost(List<QueueRef> queues) {
-    for (int i = 0; i < queues.size(); i++) {
-      if (isLost(queues.get(i))) {
-        return queues.stream().filter(queue -> !isLost(queue)).toList();
-      }
-    }
-    return queues;
-  }
-
-  private boolean isLost(QueueRef queue) {
-    return !queue.replicated() && broker.isLost(queue);
+    return broker.withoutLost(
+        queues.stream().filter(queue -> catalog.queue(queue.id()) != null).toList());
   }
 
   /** This node may not know a new queue or binding yet: the catalog is refreshed now and then. */

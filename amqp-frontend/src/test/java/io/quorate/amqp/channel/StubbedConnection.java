@@ -99,7 +99,8 @@ final class StubbedConnection {
                   case "clusterName" -> "test";
                   case "catalog" -> catalog;
                   case "messageCounts" -> new MessageCounts(catalog);
-                  case "find" -> InvocationHandler.invokeDefault(proxy, method, arguments);
+                  case "find", "withoutLost" ->
+                      InvocationHandler.invokeDefault(proxy, method, arguments);
                   case "newPublisherBudget" -> budget;
                   case "authenticate" ->
                       CompletableFuture.completedFuture(new Login(USER, Login.NEVER));

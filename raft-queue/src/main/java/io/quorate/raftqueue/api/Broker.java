@@ -250,6 +250,19 @@ public interface Broker {
   /** Whether the queue was in the memory of a node that has been unreachable for 3 s. */
   boolean isLost(QueueRef queue);
 
+  /**
+   * Removes the queues that were lost with their node from a route. They must not turn the confirm
+   * of a message that other queues accepted into a nack, or hold back dead letters.
+   */
+  default List<QueueRef> withoutLost(List<QueueRef> queues) {
+    for (int i = 0; i < queues.size(); i++) {
+      if (!queues.get(i).replicated() && isLost(queues.get(i))) {
+        return queues.stream().filter(queue -> queue.replicated() || !isLost(queue)).toList();
+      }
+    }
+    return queues;
+  }
+
   /** What only streams can do. */
   default Streams streams() {
     throw new RefusedException(

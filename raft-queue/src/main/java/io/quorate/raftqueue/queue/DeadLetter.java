@@ -1,7 +1,10 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.LetterRoute;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.QueueSettings;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message that its queue did not keep, for the dead-letter exchange. Forwarding it again has no
@@ -10,9 +13,15 @@ import io.quorate.message.v1.Message;
  * @param queueId the queue that it was in
  * @param number rises in that queue
  * @param floor all dead letters of the queue below this number were forwarded
+ * @param lastRoute see {@link QueueState#letterRoute}
  */
 public record DeadLetter(
-    long queueId, long number, long floor, Drop.Reason reason, Message message) {
+    long queueId,
+    long number,
+    long floor,
+    Drop.Reason reason,
+    Message message,
+    @Nullable LetterRoute lastRoute) {
 
   /** What has become of a dead letter that was forwarded. */
   public enum Fate {
@@ -41,6 +50,25 @@ public record DeadLetter(
 
   /** Before the number of the queue; the names of other producers do not begin with it. */
   private static final String PRODUCER = "#";
+
+  /** Null if the settings name no dead-letter exchange. */
+  public static @Nullable LetterRoute routeOf(QueueSettings settings) {
+    String exchange = settings.deadLetterExchange();
+    String key = settings.deadLetterRoutingKey();
+    if (exchange == null) {
+      return null;
+    }
+    LetterRoute.Builder route =
+        LetterRoute.newBuilder()
+            .setExchange(exchange)
+            .setIsAtLeastOnce(settings.keepsDeadLetters());
+    return (key == null ? route : route.setRoutingKey(key)).build();
+  }
+
+  /** The present settings come first, so that an operator can correct a wrong exchange. */
+  public @Nullable LetterRoute route(QueueSettings present) {
+    return present.deadLetterExchange() == null ? lastRoute : routeOf(present);
+  }
 
   /** The producer that numbers the dead letters of this queue. */
   public String producer() {

@@ -92,6 +92,9 @@ final class MessageApplier {
           }
           long position = append(queue, content);
           if (!isSetAside) {
+            if (placement.hasRoute()) {
+              queue.setLetterRoute(placement.getRoute());
+            }
             queue.makeLetter(position, Drop.Reason.LENGTH, state.lettersAbove());
             listener.of(queue).onLetterAdded(queue, position);
           }
@@ -298,6 +301,9 @@ final class MessageApplier {
     QueueState queue = reachMessages(drop.getQueueId());
     if (queue == null) {
       return;
+    }
+    if (drop.hasRoute()) {
+      queue.setLetterRoute(drop.getRoute());
     }
     Removal removal = Removal.of(drop);
     for (long position : drop.getPositionsList()) {

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.KeyRule;
+import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Annotation;
@@ -12,6 +13,7 @@ import io.quorate.raftqueue.queue.storage.Digest;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,8 @@ public final class QueueState {
 
   /** In the digest it follows all columns that a message will ever have. */
   static final int PAUSED_COLUMN = 200;
+
+  static final int ROUTE_COLUMN = 201;
 
   private final long id;
   private final QueueMessages messages;
@@ -42,6 +46,7 @@ public final class QueueState {
   private @Nullable Cancellations cancellations;
 
   private long lastLetter;
+  private @Nullable LetterRoute letterRoute;
 
   /** How many numbers up to {@link #lastLetter} belong to no new dead letter. */
   private long skippedLetters;
@@ -75,6 +80,7 @@ public final class QueueState {
       dropped[i] = record.getDropped(i);
     }
     this.lastLetter = record.getLastLetter();
+    this.letterRoute = record.hasLetterRoute() ? record.getLetterRoute() : null;
     this.skippedLetters = record.getSkippedLetters();
     this.annotations = new Annotations(id, record.getAnnotatedList(), annotated, digest);
     this.producers = new Producers(id, record.getProducersList(), digest);
@@ -113,6 +119,9 @@ public final class QueueState {
     if (cancellations != null) {
       cancellations.addTo(record);
     }
+    if (letterRoute != null) {
+      record.setLetterRoute(letterRoute);
+    }
     if (!arrivals.isEmpty()) {
       record.setArrivals(arrivals.toRecord());
     }
@@ -121,7 +130,10 @@ public final class QueueState {
 
   private long hash() {
     return Digest.queue(id, deliveryWatermark, hadConsumer, closed)
-        + (isPaused ? Digest.value(id, 0, PAUSED_COLUMN, 1) : 0);
+        + (isPaused ? Digest.value(id, 0, PAUSED_COLUMN, 1) : 0)
+        + (letterRoute == null
+            ? 0
+            : Digest.value(id, 0, ROUTE_COLUMN, Arrays.hashCode(letterRoute.toByteArray())));
   }
 
   public long id() {
@@ -274,6 +286,19 @@ public final class QueueState {
     }
     Drop.Reason stored = isHistory ? Drop.Reason.EXPIRED : reason;
     messages.setValue(Column.DEAD_LETTER, position, DeadLetter.value(lastLetter, stored));
+  }
+
+  /** Where its latest dead letter was to go; null if it has had none since level 3. */
+  public @Nullable LetterRoute letterRoute() {
+    return letterRoute;
+  }
+
+  void setLetterRoute(LetterRoute route) {
+    if (!route.equals(letterRoute)) {
+      digest.add(-hash());
+      letterRoute = route;
+      digest.add(hash());
+    }
   }
 
   /** Why the message at a position is a letter. */

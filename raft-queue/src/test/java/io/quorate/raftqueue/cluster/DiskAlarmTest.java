@@ -196,9 +196,9 @@ class DiskAlarmTest {
       Thread.sleep(500); // for a dead letter that must not come
       assertThat(broker.stats(needy).get(20, TimeUnit.SECONDS).ready()).isZero();
 
-      // This dead letter cannot wait: it would expire with its queue.
+      // A queue that expires waits for its dead letter.
       assertThat(publish(cluster, 2, brief, 1)).isEqualTo(Outcome.ACCEPTED);
-      TestCluster.await(() -> broker.stats(needy).join().ready() == 1);
+      TestCluster.await(() -> broker.stats(brief).join().deadLetters() == 1);
 
       cluster.freeSpace(1).set(2 * LIMIT);
       TestCluster.await(() -> broker.stats(needy).join().ready() == 2);

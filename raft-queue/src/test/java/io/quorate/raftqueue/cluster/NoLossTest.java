@@ -11,12 +11,14 @@ import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.cluster.ClusterMemberTest.Collector;
 import io.quorate.raftqueue.thread.Activity;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +26,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Confirmed messages arrive at the real bounds of links and queues, and after a recovery. */
 @Tag("replication")
@@ -131,6 +135,94 @@ class NoLossTest {
       TestCluster.await(() -> await(broker.stats(source)).deadLetters() == 0);
       assertThat(await(broker.stats(source)).dropped().deadLettered()).isEqualTo(5_002);
       awaitReady(broker, alive, 2_500);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"drop-head", "reject-publish-dlx"})
+  void deadLettersOutliveTheirPolicyAndARestart(String overflow) throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      Broker broker = cluster.broker(1);
+      Map<String, Object> keys =
+          Map.of(
+              "max-length",
+              0L,
+              "overflow",
+              overflow,
+              "dead-letter-exchange",
+              "",
+              "dead-letter-routing-key",
+              "target",
+              "dead-letter-strategy",
+              "at-least-once");
+      await(
+          broker.changeCatalog(
+              new CatalogChange.PutPolicy(
+                  new PolicyDefinition("/", "move", false, "source", "queues", 0, keys))));
+      QueueRef source = declare(broker, "source", 0, Map.of());
+      for (int i = 0; i < 300; i++) {
+        broker.publish(message("other", 1), PublishOptions.NONE, List.of(source), outcome -> {});
+      }
+      TestCluster.await(() -> await(broker.stats(source)).deadLetters() == 300);
+      await(broker.changeCatalog(new CatalogChange.DeletePolicy("/", "move", false)));
+      cluster.stop(1);
+      cluster.start(1);
+      cluster.awaitReady();
+
+      awaitReady(cluster.broker(1), declare(cluster.broker(1), "target", 1, Map.of()), 300);
+    }
+  }
+
+  @Test
+  void aQueueExpiresAfterItHasForwardedWhatExpiredBefore() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      Broker broker = cluster.broker(1);
+      QueueRef source = declare(broker, "source", 0, FORWARDS_ALL);
+      declare(broker, "source-without-letters", 0, Map.of());
+      publish(broker, message("target", 1), List.of(source), 2_500);
+      await(
+          broker.changeCatalog(
+              new CatalogChange.PutPolicy(
+                  new PolicyDefinition(
+                      "/", "brief", false, "source", "queues", 0, Map.of("expires", 1L)))));
+      TestCluster.await(() -> broker.catalog().queue("/", "source-without-letters") == null);
+
+      awaitReady(broker, declare(broker, "target", 1, Map.of()), 2_500);
+      TestCluster.await(() -> broker.catalog().queue("/", "source") == null);
+    }
+  }
+
+  @Test
+  void aQueueThatIsLostWithItsNodeHoldsBackNoDeadLetters() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      Broker broker = cluster.broker(1);
+      Map<String, Object> fansOut = new HashMap<>(FORWARDS_ALL);
+      fansOut.put("x-dead-letter-exchange", "amq.fanout");
+      QueueRef source = declare(broker, "source", 0, fansOut);
+      QueueRef target = declare(broker, "target", 0, Map.of());
+      await(
+          cluster
+              .broker(3)
+              .changeCatalog(
+                  new CatalogChange.DeclareQueue(
+                      "/",
+                      "monitor",
+                      false,
+                      false,
+                      false,
+                      null,
+                      QueueRef.localShard(3),
+                      Map.of())));
+      for (String queue : List.of("target", "monitor")) {
+        await(
+            broker.changeCatalog(
+                new CatalogChange.BindQueue("/", "amq.fanout", queue, "", Map.of())));
+      }
+      cluster.stop(3);
+      publish(broker, message("", 1), List.of(source), 2_500);
+
+      TestCluster.await(() -> await(broker.stats(source)).deadLetters() == 0);
+      awaitReady(broker, target, 2_500);
     }
   }
 

@@ -15,6 +15,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.OpenSession;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
@@ -303,7 +304,7 @@ final class BatchMaker {
                   .setOutgoing(outgoing(position)));
       case DROP ->
           operation.setDrop(
-              Drop.newBuilder()
+              dropWithRoute(position)
                   .setQueueId(queue)
                   .addAllPositions(positions)
                   .setReason(Drop.Reason.forNumber((int) position % 5))
@@ -463,5 +464,19 @@ final class BatchMaker {
         .setProperties(ByteString.copyFrom(new byte[] {0, 0}))
         .setBody(ByteString.copyFromUtf8("body " + number))
         .build();
+  }
+
+  /** Some have none, as below level 3. */
+  private static Drop.Builder dropWithRoute(long position) {
+    LetterRoute.Builder route =
+        LetterRoute.newBuilder()
+            .setExchange("x" + position % 4)
+            .setIsAtLeastOnce(position % 2 == 0);
+    if (position % 5 == 0) {
+      route.setRoutingKey("");
+    }
+    return position % 3 == 0 && position % 9 != 0
+        ? Drop.newBuilder().setRoute(route)
+        : Drop.newBuilder();
   }
 }

@@ -10,6 +10,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.KeyRule;
+import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
 import io.quorate.log.v1.ParkLetters;
@@ -32,6 +33,7 @@ import io.quorate.raftqueue.stream.MemorySegments;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -109,6 +111,7 @@ final class ShardModel {
     boolean hadConsumer;
     boolean closed;
     boolean paused;
+    @Nullable LetterRoute route;
     long letters;
     @Nullable StreamModel stream;
 
@@ -462,6 +465,9 @@ final class ShardModel {
       case DROP -> {
         Queue queue = queues.get(operation.getDrop().getQueueId());
         Drop drop = operation.getDrop();
+        if (queue != null && drop.hasRoute()) {
+          queue.route = drop.getRoute();
+        }
         for (long position : queue == null ? List.<Long>of() : drop.getPositionsList()) {
           QueuedMessage message =
               queue.messages.stream().filter(m -> m.position == position).findFirst().orElse(null);
@@ -763,6 +769,10 @@ final class ShardModel {
       long bytes = 0;
       digest += Digest.queue(entry.getKey(), queue.watermark, queue.hadConsumer, queue.closed);
       digest += queue.paused ? Digest.value(entry.getKey(), 0, QueueState.PAUSED_COLUMN, 1) : 0;
+      if (queue.route != null) {
+        int route = Arrays.hashCode(queue.route.toByteArray());
+        digest += Digest.value(entry.getKey(), 0, QueueState.ROUTE_COLUMN, route);
+      }
       digest += queue.next * Digest.position(entry.getKey());
       for (Map.Entry<String, Set<Long>> producer : queue.taken.entrySet()) {
         if (!producer.getKey().isEmpty() && !producer.getValue().isEmpty()) {

@@ -258,6 +258,10 @@ final class Oracle implements ApplyListener, QueueListener {
   /** Each dropped message has a reason that the settings of its queue give. */
   @Override
   public void onDropped(QueueState queue, long position, Removal reason) {
+    sim.check(
+        queue.letterRoute() == null || sim.features().level() >= Release.LEVEL_3,
+        "",
+        "a field of a higher level");
     TrackedMessage message = messages.find(queue.id(), position);
     if (reason == Removal.ACKED && sim.queueSettings(queue.id()).historyStream() != null) {
       onAcked(queue, position);

@@ -155,7 +155,12 @@ final class SimOperator {
         transaction.getOutgoingCount() > 0
             ? Outbox.operation(
                     new DeadLetter(
-                        0, 0, 0, Drop.Reason.REJECTED, transaction.getOutgoing(0).getMessage()))
+                        0,
+                        0,
+                        0,
+                        Drop.Reason.REJECTED,
+                        transaction.getOutgoing(0).getMessage(),
+                        null))
                 .getEnqueue()
                 .getQueueIds(0)
             : transaction.getOperationsCount() > 1

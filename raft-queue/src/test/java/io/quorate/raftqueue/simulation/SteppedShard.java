@@ -493,7 +493,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   /** All queues have a dead-letter exchange. */
   void keepDeadLetters() {
-    settings = Simulation.withDeadLetters(QueueSettings.NONE, null);
+    settings = Simulation.withDeadLetters(settings, null);
   }
 
   /** All queues have these arguments. */

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.LetterRoute;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
@@ -99,13 +100,13 @@ public final class DeadLetterForwarder {
    */
   private void forward(DeadLetter letter, Consumer<Fate> done, boolean refreshed) {
     QueueDefinition source = catalog.queue(letter.queueId());
-    QueueSettings settings = source == null ? QueueSettings.NONE : catalog.settings(source);
-    String exchange = settings.deadLetterExchange();
-    if (source == null || exchange == null) {
-      done.accept(
-          Fate.UNSETTLED); // until a policy names an exchange again, or the queue is deleted
+    LetterRoute route = source == null ? null : letter.route(catalog.settings(source));
+    if (source == null || route == null) {
+      // A dead letter from before level 3 waits until a policy names an exchange again.
+      done.accept(Fate.UNSETTLED);
       return;
     }
+    String exchange = route.getExchange();
     DeadLetterFormat.Letter formatted =
         format.format(
             letter.message(),
@@ -114,33 +115,33 @@ public final class DeadLetterForwarder {
                 reason(letter.reason()),
                 clock.millis(),
                 exchange,
-                settings.deadLetterRoutingKey(),
+                route.hasRoutingKey() ? route.getRoutingKey() : null,
                 letter.number()));
-    List<QueueRef> queues =
+    List<QueueRef> bound =
         catalog.route(source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
-    List<QueueRef> targets =
-        queues == null ? List.of() : queues.stream().filter(to -> !isCycle(to, formatted)).toList();
+    List<QueueRef> queues = bound == null ? List.of() : broker.get().withoutLost(bound);
+    List<QueueRef> targets = queues.stream().filter(to -> !isCycle(to, formatted)).toList();
     if (targets.isEmpty() && !refreshed) {
       afterRefresh(() -> forward(letter, done, true), done);
       return;
     }
     if (targets.isEmpty()) {
-      if (queues != null && !queues.isEmpty()) {
+      if (!queues.isEmpty()) {
         done.accept(lost(source, exchange, Fate.CYCLE, "it would go round in a cycle"));
-      } else if (settings.keepsDeadLetters()) {
+      } else if (route.getIsAtLeastOnce()) {
         done.accept(Fate.UNWANTED);
       } else {
         done.accept(lost(source, exchange, Fate.UNROUTABLE, "no queue is bound"));
       }
       return;
     }
-    if (waitsForDisk(source, settings, targets)) {
+    if (waitsForDisk(source, targets)) {
       done.accept(Fate.UNSETTLED);
       return;
     }
     if (targets.size() > 1 && !source.isInternal() && isFarBeyondQuota(source.vhost())) {
       done.accept(
-          settings.keepsDeadLetters()
+          route.getIsAtLeastOnce()
               ? Fate.UNSETTLED
               : lost(source, exchange, Fate.REFUSED, "its virtual host has twice its quota"));
       return;
@@ -171,7 +172,7 @@ public final class DeadLetterForwarder {
                 sendLateCopy(source.vhost(), formatted, targets, done);
               } else if (outcome == Outcome.ACCEPTED) {
                 done.accept(Fate.TAKEN);
-              } else if (settings.keepsDeadLetters()) {
+              } else if (route.getIsAtLeastOnce()) {
                 done.accept(hasNone(targets, outcome) ? Fate.UNWANTED : Fate.UNSETTLED);
               } else {
                 done.accept(
@@ -199,7 +200,7 @@ public final class DeadLetterForwarder {
       return;
     }
     List<QueueRef> targets = List.of(stream.ref());
-    if (waitsForDisk(source, settings, targets)) {
+    if (waitsForDisk(source, targets)) {
       done.accept(Fate.UNSETTLED);
       return;
     }
@@ -259,13 +260,8 @@ public final class DeadLetterForwarder {
   }
 
   /** Whether the source's publishers, who go on, would otherwise fill a low disk. */
-  private boolean waitsForDisk(
-      QueueDefinition source, QueueSettings settings, List<QueueRef> targets) {
-    // A queue that deletes itself would take its waiting dead letters with it.
-    boolean canWait = !source.autoDelete() && settings.expires() == QueueSettings.UNLIMITED;
-    return canWait
-        && !broker.get().isWritable(targets)
-        && broker.get().isWritable(List.of(source.ref()));
+  private boolean waitsForDisk(QueueDefinition source, List<QueueRef> targets) {
+    return !broker.get().isWritable(targets) && broker.get().isWritable(List.of(source.ref()));
   }
 
   /** A session that has subscribed since the will was routed may not have found it retained. */

@@ -297,6 +297,11 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   }
 
   @Override
+  public Debt debt() {
+    return new OwedLetters(this);
+  }
+
+  @Override
   public boolean delayDeletion() {
     return deadLetters.delayDeletion();
   }

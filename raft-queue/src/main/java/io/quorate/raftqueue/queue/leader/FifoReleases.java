@@ -36,10 +36,9 @@ final class FifoReleases implements QueueLeader.Releases {
     if (messages.getRejected() && queue.settings().deadLetterExchange() != null) {
       return operation.toBuilder()
           .setDrop(
-              Removal.REJECTED
-                  .toDrop(queue.id())
-                  .addAllPositions(valid)
-                  .setDeadLetter(true)
+              queue
+                  .deadLetters
+                  .drop(Removal.REJECTED, valid)
                   .setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED))
           .build();
     }

@@ -5,6 +5,7 @@ import io.quorate.log.v1.DeliveredMessages.Cause;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
@@ -84,6 +85,9 @@ abstract class Forwarder {
 
   /** Whether the next parked ones have their turn. */
   private boolean isResumeDue;
+
+  /** Whether a parked letter has got a new number since there were no letters. */
+  private boolean mayHaveResumed;
 
   /** All letters in the queue, and their bytes. */
   private long count;
@@ -186,6 +190,7 @@ abstract class Forwarder {
   }
 
   void add(QueueMessages messages, long position) {
+    mayHaveResumed &= count > 0;
     listLast(messages, position, false);
     count++;
     bytes += messages.payload(position);
@@ -219,6 +224,7 @@ abstract class Forwarder {
       unlist(position);
       parked.add(1);
     } else {
+      mayHaveResumed = true;
       listLast(messages, position, true);
       parked.add(-1);
       queue.touch();
@@ -288,14 +294,15 @@ abstract class Forwarder {
       unwanted.remove(key);
       inFlight.put(key, letter);
       setBytesInFlight(bytesInFlight + letter.bytes());
+      QueueState state = Objects.requireNonNull(queue.state());
       DeadLetter forwarded =
           new DeadLetter(
               queue.id(),
               DeadLetter.number(key),
               DeadLetter.number(listed.firstKey()),
-              Objects.requireNonNull(queue.state()).letterReason(letter.position()),
-              Objects.requireNonNull(queue.state())
-                  .withFeedback(letter.position(), message.message()));
+              state.letterReason(letter.position()),
+              state.withFeedback(letter.position(), message.message()),
+              state.letterRoute());
       send(forwarded, fate -> onForwarded(key, fate));
     }
   }
@@ -340,6 +347,11 @@ abstract class Forwarder {
       awaited.remove();
       next.task().run();
     }
+  }
+
+  /** A letter that was parked comes back under a higher number, so then no letter may be left. */
+  boolean hasForwardedAllUpTo(long number) {
+    return mayHaveResumed || parked.count() > 0 ? count == 0 : isForwarded(number);
   }
 
   private boolean isForwarded(long number) {

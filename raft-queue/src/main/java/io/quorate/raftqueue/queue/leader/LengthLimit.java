@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
@@ -38,12 +37,6 @@ final class LengthLimit {
   void onApplied(long bytes) {
     proposed--;
     proposedBytes -= bytes;
-  }
-
-  static Placement refusal(QueueSettings rules) {
-    boolean isDeadLetter =
-        rules.overflow() == Overflow.REJECT_PUBLISH_DLX && rules.deadLetterExchange() != null;
-    return Placement.newBuilder().setRefused(true).setDeadLetter(isDeadLetter).build();
   }
 
   /** Whether no limit refuses messages that are published now. */

@@ -38,6 +38,11 @@ final class QueueDeletion {
   /** How often the queue has lost its last consumer. */
   private long removals;
 
+  /** What an auto-delete queue owed without its last consumer; null until that is asked. */
+  private QueueLeader.@Nullable Debt debt;
+
+  private boolean isDebtWatched;
+
   QueueDeletion(QueueLeader queue, LeaderContext context, QueueLeaders leaders) {
     this.queue = queue;
     this.context = context;
@@ -106,6 +111,10 @@ final class QueueDeletion {
     if (delete.getIfEmpty() && queue.releases().anyRequeuing()) {
       return false;
     }
+    if (!closing && delete.getIfHadConsumer() && !isDebtPaid()) {
+      // After a refusal, closeIfAbandoned deletes the queue.
+      return !queue.delayDeletion() && refuse(frontend, request, "dead letters wait");
+    }
     if (!closing && !queue.delayDeletion()) {
       // Messages in flight are not counted yet: one that is applied first makes the operation void.
       QueueState state = queue.state();
@@ -150,6 +159,7 @@ final class QueueDeletion {
    * can time out, and it makes none for a consumer that it has given up. So the leader checks too.
    */
   void onConsumerRemoved() {
+    debt = null;
     if (hadConsumer() || proposed != Proposed.NONE) {
       leaders.mayBeAbandoned(queue);
     }
@@ -175,7 +185,33 @@ final class QueueDeletion {
         && queue.consumers().count() == 0
         && !closing
         && proposed != Proposed.HAD_NONE) {
-      close(null, CloseQueue.newBuilder());
+      if (isDebtPaid()) {
+        close(null, CloseQueue.newBuilder());
+      } else {
+        watchDebt();
+      }
+    }
+  }
+
+  private boolean isDebtPaid() {
+    if (debt == null) {
+      debt = queue.debt();
+    }
+    return debt.isPaid();
+  }
+
+  private void watchDebt() {
+    if (!isDebtWatched) {
+      isDebtWatched = true;
+      context.schedule(
+          () -> {
+            isDebtWatched = false;
+            // Without a debt a consumer has come and gone, and has its own time to return.
+            if (debt != null && leaders.awake(queue.id()) == queue) {
+              leaders.closeIfAbandoned(queue);
+            }
+          },
+          QueueLeader.Debt.CHECK_MS);
     }
   }
 

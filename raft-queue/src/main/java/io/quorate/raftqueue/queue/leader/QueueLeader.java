@@ -82,6 +82,14 @@ interface QueueLeader extends QueueListener {
     default void requeueAll(Predicate<Consumer> gone) {}
   }
 
+  /** What a queue has to pass on before the broker deletes it. */
+  interface Debt {
+    /** Pause after which a deletion that waits asks again. */
+    long CHECK_MS = 200;
+
+    boolean isPaid();
+  }
+
   interface Statistics {
 
     StatsReply ofQueue();
@@ -168,7 +176,12 @@ interface QueueLeader extends QueueListener {
   /** Checks later whether the queue is used, if its settings ask for that. */
   default void scheduleLease() {}
 
-  /** Whether the deletion of the queue has to wait a moment, for messages that are leaving it. */
+  /** What the queue owes now. */
+  default Debt debt() {
+    return () -> true;
+  }
+
+  /** Whether a requested deletion has to wait for messages that are leaving the queue. */
   default boolean delayDeletion() {
     return false;
   }

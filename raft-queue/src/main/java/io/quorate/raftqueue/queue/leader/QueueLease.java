@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.api.QueueSettings;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Deletes a queue that was not used for some time ({@code x-expires}). */
 final class QueueLease {
@@ -13,6 +14,9 @@ final class QueueLease {
   /** When it is checked next whether the queue is used; valid if that is scheduled. */
   private long leaseCheckNanos;
 
+  /** Null until the lease has ended. */
+  private QueueLeader.@Nullable Debt debt;
+
   QueueLease(FifoLeader queue) {
     this.queue = queue;
     this.lastUsedNanos = queue.context.nanoTime();
@@ -20,6 +24,7 @@ final class QueueLease {
 
   /** The queue is in use: it was declared again, read, or has lost a consumer. */
   void renew() {
+    debt = null;
     lastUsedNanos = queue.context.nanoTime();
     schedule();
   }
@@ -31,7 +36,10 @@ final class QueueLease {
       return;
     }
     long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.context.nanoTime() - lastUsedNanos);
-    long delay = Math.max(1, Math.min(QueueRules.MAX_DELAY_MS, expires - unusedMs));
+    long delay =
+        Math.max(
+            debt == null ? 1 : QueueLeader.Debt.CHECK_MS,
+            Math.min(QueueRules.MAX_DELAY_MS, expires - unusedMs));
     long check = queue.context.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delay);
     if (!leaseScheduled || check - leaseCheckNanos < 0) { // it may expire sooner than before
       leaseScheduled = true;
@@ -45,6 +53,8 @@ final class QueueLease {
       return; // an earlier check has replaced it
     }
     leaseScheduled = false;
+    QueueLeader.Debt earlier = debt;
+    debt = null;
     if (queue.isDeleted() || queue.settings().expires() == QueueSettings.UNLIMITED) {
       return;
     }
@@ -53,9 +63,12 @@ final class QueueLease {
     }
     long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.context.nanoTime() - lastUsedNanos);
     if (unusedMs >= queue.settings().expires()) {
-      queue.deletion().closeUnused();
-    } else {
-      schedule();
+      debt = earlier == null ? queue.debt() : earlier;
+      if (debt.isPaid()) {
+        queue.deletion().closeUnused();
+        return;
+      }
     }
+    schedule();
   }
 }

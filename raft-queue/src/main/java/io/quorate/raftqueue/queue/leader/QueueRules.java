@@ -53,6 +53,10 @@ final class QueueRules {
     this.consumerTimeout = new ConsumerTimeout(queue);
   }
 
+  long nextExpiryMs() {
+    return expiry.nextMs();
+  }
+
   /** The leadership begins with these messages. */
   void begin(QueueMessages messages) {
     expiry.watchAll(messages);
@@ -86,7 +90,7 @@ final class QueueRules {
   private @Nullable Placement place(
       Enqueue enqueue, QueueSettings settings, long bytes, boolean isKnown) {
     if (!isKnown && !enqueue.hasForwarder() && !length.hasRoom(settings, 1, bytes)) {
-      return LengthLimit.refusal(settings);
+      return queue.deadLetters.refusal(settings);
     }
     length.onProposed(bytes);
     long ttl = Math.min(Expiry.ttl(settings, enqueue), LastValues.ttl(settings, enqueue));
@@ -171,13 +175,7 @@ final class QueueRules {
       int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
       List<Long> some = positions.subList(from, to);
       some.forEach(queue::leave);
-      queue.context.append(
-          Operation.newBuilder()
-              .setDrop(
-                  removal
-                      .toDrop(queue.id())
-                      .addAllPositions(some)
-                      .setDeadLetter(queue.settings().deadLetterExchange() != null)));
+      queue.context.append(Operation.newBuilder().setDrop(queue.deadLetters.drop(removal, some)));
     }
   }
 
