@@ -146,6 +146,15 @@ public record QueueSettings(
     return ownMs > 0 ? Math.min(ownMs, maxConsumerTimeout) : consumerTimeout;
   }
 
+  /** Whether they can give a new message a time to live, take it for a duplicate, or refuse it. */
+  public boolean judgesArrivals() {
+    return messageTtl != UNLIMITED
+        || deduplicationHeader != null
+        || cacheSize != 0
+        || cacheTtl != 0
+        || refusesWhenFull();
+  }
+
   public boolean refusesWhenFull() {
     return limitsLength() && overflow != Overflow.DROP_HEAD;
   }

@@ -283,6 +283,12 @@ public final class ClusterMember implements AutoCloseable {
         Session.newBuilder().setNode(config.nodeId()).setIncarnation(incarnation).build();
     createClients();
     leaders.addListener(catalogMessenger);
+    leaders.addListener(
+        (group, leader) -> {
+          if (leader != null) {
+            readBarrier.onNewLeader(group);
+          }
+        });
     leaders.addListener(new ShardRouter(config.nodeId(), links, replicas, clients));
 
     this.identity = new LinkIdentity(config.cluster(), config.nodeId(), incarnation);

@@ -172,6 +172,7 @@ final class ShardScript {
       case "lose-nodes" -> shard.loseNodes();
       case "show-ledger" -> events.add(shard.ledger().toString());
       case "message-groups" -> shard.useMessageGroups();
+      case "lag-catalog" -> shard.lagCatalog();
       case "forget-catalog" -> shard.forgetCatalog();
       case "refresh-catalog" -> shard.refresh();
       case "nodes" -> start(words);

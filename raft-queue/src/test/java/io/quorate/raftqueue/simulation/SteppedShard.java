@@ -456,6 +456,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   void forgetCatalog() {
     queues.clear();
     lastQueueId = 0;
+    lagCatalog();
+  }
+
+  /** The next leader does not know whether its catalog is current. */
+  void lagCatalog() {
     refreshed = new CompletableFuture<>();
   }
 

@@ -1,8 +1,10 @@
 package io.quorate.raftqueue.catalog.replica;
 
 import io.quorate.raftqueue.raft.RaftGroup;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -22,6 +24,9 @@ public final class ReadBarrier {
   private final Map<Integer, RaftGroup> groups;
   private final ScheduledExecutorService background;
   private final BooleanSupplier closed;
+
+  /** With the group of each. */
+  private final Map<CompletableFuture<Void>, Integer> waiting = new ConcurrentHashMap<>();
 
   /**
    * @param groups by number; contains the catalog group once it has started
@@ -43,8 +48,25 @@ public final class ReadBarrier {
    */
   public CompletableFuture<Void> await(int group) {
     CompletableFuture<Void> done = new CompletableFuture<>();
+    waiting.put(done, group);
+    done.whenComplete((ok, failure) -> waiting.remove(done));
     attempt(group, done, FIRST_RETRY_MS);
     return done;
+  }
+
+  /** Asks the new leader at once: a question to a frozen one fails only after seconds. */
+  public void onNewLeader(int group) {
+    RaftGroup replica = groups.get(group);
+    List<CompletableFuture<Void>> earlier =
+        waiting.entrySet().stream()
+            .filter(one -> one.getValue() == group)
+            .map(Map.Entry::getKey)
+            .toList();
+    if (replica != null && !earlier.isEmpty() && !closed.getAsBoolean()) {
+      CompletableFuture.supplyAsync(replica::readBarrier, background)
+          .thenCompose(barrier -> barrier)
+          .thenRun(() -> earlier.forEach(done -> done.complete(null)));
+    }
   }
 
   private void attempt(int group, CompletableFuture<Void> done, long retryMs) {

@@ -58,7 +58,7 @@ final class Decisions {
     }
   }
 
-  /** Appends an operation; false if it names a queue that this node's catalog does not know yet. */
+  /** Appends an operation; false if it has to wait for this node's catalog. */
   boolean decide(FrontendSession frontend, Operation operation) {
     if (operation.getSequence() != frontend.lastReceived + 1) {
       return true; // received before
@@ -96,7 +96,7 @@ final class Decisions {
         }
       }
       case ACK, REQUEUE -> {
-        if (!queues.knows(released(operation).getQueueId())) {
+        if (!mayRelease(released(operation))) {
           return false;
         }
         decided = decideRelease(frontend, operation, meant(frontend, operation));
@@ -197,7 +197,7 @@ final class Decisions {
           switch (operation.getKindCase()) {
             case ENQUEUE -> createMissingQueues(operation.getEnqueue());
             case STORE_OFFSET -> createIfMissing(streamId(operation));
-            default -> queues.knows(released(operation).getQueueId());
+            default -> mayRelease(released(operation));
           };
       if (!known) {
         return false;
@@ -236,9 +236,13 @@ final class Decisions {
     return placed == null ? operation : operation.toBuilder().setEnqueue(placed).build();
   }
 
+  private boolean mayRelease(DeliveredMessages messages) {
+    return messages.getRejected() ? queues.mayRemove() : queues.knows(messages.getQueueId());
+  }
+
   private boolean createMissingQueues(Enqueue enqueue) {
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
-      if (!createIfMissing(enqueue.getQueueIds(i))) {
+      if (!queues.mayPlace(enqueue.getQueueIds(i)) || !createIfMissing(enqueue.getQueueIds(i))) {
         return false;
       }
     }

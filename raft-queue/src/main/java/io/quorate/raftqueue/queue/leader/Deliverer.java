@@ -8,12 +8,14 @@ import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.PendingGet;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +93,12 @@ final class Deliverer {
         return true;
       }
       steps++;
-      if (queue.rules.dropsInsteadOfDelivering(messages, position)) {
+      Removal removal = queue.rules.removalOf(messages, position);
+      if (removal != null) {
+        if (!queue.leaders.mayRemove()) {
+          return true;
+        }
+        queue.rules.drop(List.of(position), removal);
         continue;
       }
       QueuedMessage message = messages.get(position);

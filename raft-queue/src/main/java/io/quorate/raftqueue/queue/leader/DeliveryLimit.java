@@ -26,7 +26,12 @@ final class DeliveryLimit {
     }
   }
 
-  List<Long> takeExceeded() {
-    return queue.takeReady(exhausted);
+  /** The limit may have changed since their requeue. */
+  List<Long> takeExceeded(QueueMessages messages) {
+    return exhausted.isEmpty()
+        ? List.of()
+        : queue.takeReady(exhausted).stream()
+            .filter(position -> isExceeded(messages.deliveryCount(position)))
+            .toList();
   }
 }

@@ -342,7 +342,9 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
       return released;
     }
     rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps));
-    deadLetters.forward(state.messages());
+    if (leaders.mayRemove()) {
+      deadLetters.forward(state.messages());
+    }
     return released + deliverer.steps();
   }
 

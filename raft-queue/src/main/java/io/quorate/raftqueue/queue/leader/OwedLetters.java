@@ -25,6 +25,9 @@ final class OwedLetters implements QueueLeader.Debt {
 
   @Override
   public boolean isPaid() {
+    if (!queue.leaders.mayRemove()) {
+      return false;
+    }
     QueueState state = queue.state();
     if (state == null) {
       return true;

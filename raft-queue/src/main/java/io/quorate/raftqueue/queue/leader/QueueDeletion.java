@@ -94,7 +94,7 @@ final class QueueDeletion {
     if (delete.getIfHadConsumer() && !hadConsumer()) {
       return refuse(frontend, request, "declared again"); // and it has had no consumer since
     }
-    if (delete.getIfHadConsumer() && proposed == Proposed.HAD_NONE) {
+    if (delete.getIfHadConsumer() && (proposed == Proposed.HAD_NONE || !leaders.mayRemove())) {
       return false;
     }
     if (delete.getIfUnused() && queue.consumers().count() > 0) {

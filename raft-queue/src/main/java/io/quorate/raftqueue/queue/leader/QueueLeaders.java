@@ -302,6 +302,20 @@ final class QueueLeaders {
     return catalogRefreshed || context.definitions().exists(queueId);
   }
 
+  /**
+   * Whether the settings may remove a message or a queue. A replica can begin to lead while its
+   * catalog still has deleted policies, or lacks a dead-letter exchange. Deliveries and acks go on
+   * meanwhile, so that a failover of the catalog does not delay them.
+   */
+  boolean mayRemove() {
+    return catalogRefreshed;
+  }
+
+  /** Whether it can be decided what becomes of a new message; see {@link #mayRemove}. */
+  boolean mayPlace(long queueId) {
+    return mayRemove() || !context.definitions().settings(queueId).judgesArrivals();
+  }
+
   void consumerAttached(QueueLeader queue) {
     unrecorded.add(queue);
   }

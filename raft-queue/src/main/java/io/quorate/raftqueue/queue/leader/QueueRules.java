@@ -137,21 +137,15 @@ final class QueueRules {
     lastValues.onReady(messages, position);
   }
 
-  /** Drops a message that must not be delivered any more; false if it may be delivered. */
-  boolean dropsInsteadOfDelivering(QueueMessages messages, long position) {
+  /** Why a message must not be delivered any more; null if it may be delivered. */
+  @Nullable Removal removalOf(QueueMessages messages, long position) {
     int deliveryCount = messages.deliveryCount(position);
-    Removal removal;
     if (expiry.isExpired(messages, position, deliveryCount)) {
-      removal = Removal.EXPIRED;
+      return Removal.EXPIRED;
     } else if (deliveryLimit.isExceeded(deliveryCount)) {
-      removal = Removal.DELIVERY_LIMIT;
-    } else if (lastValues.isReplaced(messages, position)) {
-      removal = Removal.REPLACED;
-    } else {
-      return false;
+      return Removal.DELIVERY_LIMIT;
     }
-    drop(List.of(position), removal);
-    return true;
+    return lastValues.isReplaced(messages, position) ? Removal.REPLACED : null;
   }
 
   /**
@@ -160,8 +154,12 @@ final class QueueRules {
    * @param waiting whether a consumer still waits for a message that is ready
    */
   void afterDelivery(QueueMessages messages, boolean waiting) {
+    if (!queue.leaders.mayRemove()) {
+      wakeAt(delays.nextMs());
+      return;
+    }
     drop(lastValues.takeReplaced(messages), Removal.REPLACED);
-    drop(deliveryLimit.takeExceeded(), Removal.DELIVERY_LIMIT);
+    drop(deliveryLimit.takeExceeded(messages), Removal.DELIVERY_LIMIT);
     if (!waiting) {
       drop(expiry.takeExpired(messages), Removal.EXPIRED);
       drop(length.takeExcess(messages), Removal.OVER_LENGTH);
@@ -170,7 +168,7 @@ final class QueueRules {
     consumerTimeout.schedule();
   }
 
-  private void drop(List<Long> positions, Removal removal) {
+  void drop(List<Long> positions, Removal removal) {
     for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
       int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
       List<Long> some = positions.subList(from, to);

@@ -43,11 +43,8 @@ final class Retention {
 
   void check() {
     StreamState stream = leader.stream();
-    // An old catalog can have limits that were raised since.
-    if (stream == null
-        || isProposed
-        || leader.isSetAside()
-        || !leader.leaders.isCatalogRefreshed()) {
+
+    if (stream == null || isProposed || leader.isSetAside() || !leader.leaders.mayRemove()) {
       return;
     }
     QueueSettings limits = leader.settings();
