@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -256,8 +257,9 @@ class FramingErrorsTest {
   }
 
   @RepeatedTest(20)
-  void garbage_after_the_handshake_ends_in_an_error_or_the_end() throws Exception {
-    long seed = new Random().nextLong();
+  void garbage_after_the_handshake_ends_in_an_error_or_the_end(RepetitionInfo round)
+      throws Exception {
+    long seed = round.getCurrentRepetition();
     byte[] garbage = new byte[2000];
     new Random(seed).nextBytes(garbage);
     try (RawClient client = RawClient.open(broker.port()).openChannel(1)) {

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,11 @@ class FaultsTakeEffectIT {
     cluster =
         Cluster.start(
             ClusterOptions.named("effects").withCapabilities(CAPABILITIES).withProvider(provider));
+  }
+
+  @AfterEach
+  void endWhatAFailureHasLeft() {
+    cluster.heal();
   }
 
   @AfterAll
@@ -213,7 +219,8 @@ class FaultsTakeEffectIT {
 
   private static boolean canWrite(Path disk) {
     try {
-      Files.writeString(disk.resolve("probe"), "x");
+      // An earlier probe would give its block to this one.
+      Files.writeString(Files.createTempFile(disk, "probe", ""), "x");
       return true;
     } catch (java.io.IOException e) {
       return false;

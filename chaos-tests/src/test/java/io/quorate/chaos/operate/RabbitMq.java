@@ -41,6 +41,7 @@ public final class RabbitMq implements AutoCloseable {
 
   private RabbitMq(Path home) {
     this.home = home;
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close)); // Ctrl-C does not reach it
   }
 
   public static Optional<String> obstacle() {
@@ -152,8 +153,9 @@ public final class RabbitMq implements AutoCloseable {
   }
 
   private void run(String... command) throws IOException {
+    // Linux may divide the processors between sessions first, and each node of Quorate has its own.
     ProcessBuilder builder =
-        new ProcessBuilder(command)
+        new ProcessBuilder(Stream.concat(Stream.of("setsid"), Stream.of(command)).toList())
             .directory(home.toFile())
             .redirectErrorStream(true)
             .redirectOutput(
@@ -204,7 +206,7 @@ public final class RabbitMq implements AutoCloseable {
 
   @Override
   public void close() {
-    for (Process process : processes) {
+    for (Process process = processes.poll(); process != null; process = processes.poll()) {
       List<ProcessHandle> children = process.descendants().toList();
       process.destroy();
       children.forEach(ProcessHandle::destroy);

@@ -47,9 +47,9 @@ class RollingUpgradeIT {
   /** How docs/operations.md names the archive of the next release. */
   private static final String ARCHIVE = "quorate-0.2.0.tar.gz";
 
-  /** The nodes share this machine, and would make a cache for the old release during the test. */
+  /** The nodes share this machine. */
   private final LaunchedCluster cluster =
-      new LaunchedCluster("upgrade", Map.of("QUORATE_HEAP", "384m", "QUORATE_AOT_CACHE", "off"));
+      new LaunchedCluster("upgrade", Map.of("QUORATE_HEAP", "384m"));
 
   /** The queues that were declared after a refused one. Each has its own name as its message. */
   private final List<String> declared = new ArrayList<>();
@@ -62,6 +62,7 @@ class RollingUpgradeIT {
     try (cluster) {
       Path old = firstRelease();
       Path next = Repository.distribution();
+      chooseCache(old);
       cluster.runSuccessfully("up", "--nodes", "" + NODES, "--dist", old.toString());
       declareAfterRefusals("before", 1);
       CompletableFuture<Integer> publisher = CompletableFuture.supplyAsync(this::publish);
@@ -96,6 +97,15 @@ class RollingUpgradeIT {
       assertThat(count).isPositive();
       assertThat(received).containsAll(IntStream.range(0, count).boxed().toList());
       assertEachQueueHasItsMessage();
+    }
+  }
+
+  /** This build has its AOT cache from other tests. The old release would make one meanwhile. */
+  private void chooseCache(Path release) {
+    if (release.equals(Repository.distribution())) {
+      cluster.environment().remove("QUORATE_AOT_CACHE");
+    } else {
+      cluster.environment().put("QUORATE_AOT_CACHE", "off");
     }
   }
 
@@ -171,6 +181,7 @@ class RollingUpgradeIT {
 
   /** Does what docs/operations.md says for node 2 with some nodes, one after the other. */
   private void change(Path release, int... nodes) throws IOException {
+    chooseCache(release);
     for (int node : nodes) {
       new Operator(cluster, Map.of("2", "" + node, ARCHIVE, release.toString()), 9)
           .follow("Rolling upgrade");
