@@ -215,9 +215,9 @@ public final class LocalCatalog implements Catalog {
     return results;
   }
 
-  /** A snapshot of the current state. Fast; on the thread that applies. */
+  /** A snapshot of the current state. It is fast, and any thread can take it. */
   public CatalogSnapshot capture() {
-    return CatalogSnapshot.of(state);
+    return read(CatalogSnapshot::of);
   }
 
   /**

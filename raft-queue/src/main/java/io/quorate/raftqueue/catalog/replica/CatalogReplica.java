@@ -314,6 +314,11 @@ public final class CatalogReplica implements ReplicatedState {
     return written;
   }
 
+  /** Writes a snapshot for a new cluster, in which no request of this cluster can be repeated. */
+  public static void writeForBackup(CatalogSnapshot snapshot, Path file) throws IOException {
+    write(AppliedRequests.getDefaultInstance(), snapshot, file);
+  }
+
   private static void write(AppliedRequests requests, CatalogSnapshot snapshot, Path file)
       throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
