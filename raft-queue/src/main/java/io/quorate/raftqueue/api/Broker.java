@@ -57,10 +57,7 @@ public interface Broker {
   /** This node's copy of the catalog. */
   Catalog catalog();
 
-  /**
-   * Completes when every connected node has applied the change, or has been behind for {@code
-   * catalog.propagation-timeout}.
-   */
+  /** Completes when every {@link CurrentCatalog} of any node will have the change. */
   CompletableFuture<CatalogResult> changeCatalog(CatalogChange change);
 
   /**
@@ -76,6 +73,19 @@ public interface Broker {
    * linearizable read, for names that were not found.
    */
   CompletableFuture<Void> refreshCatalog();
+
+  /**
+   * Whether {@link #catalog} is known to have every change that was answered before the call, on
+   * any node. Waits for nothing. Callers use {@link CurrentCatalog}.
+   */
+  default boolean isCatalogCurrent() {
+    return true;
+  }
+
+  /** Completes when {@link #catalog} has every change that was answered before the call. */
+  default CompletableFuture<Void> awaitCurrentCatalog() {
+    return refreshCatalog();
+  }
 
   /**
    * Looks for a definition, and once more in the latest catalog if it is not there.

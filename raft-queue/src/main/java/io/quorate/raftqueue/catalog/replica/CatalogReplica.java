@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.catalog.CatalogSnapshot;
@@ -46,8 +47,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The node sends a request to the leader, and again after a change of the leader.
  *   <li>The leader proposes an entry, which can have several requests.
  *   <li>Every replica applies the entry. The requesting node gets the result from its own replica.
- *   <li>The leader replies when all reachable nodes have applied the entry. Then the change is
- *       complete: clients of all these nodes see it.
+ *   <li>The leader replies when all reachable nodes have applied the entry, and all nodes with a
+ *       {@link CatalogLease}. Then the change is complete: it holds for the clients of all nodes.
  * </ol>
  *
  * <p>A declaration of what this replica has already needs no entry. The node only asks the leader
@@ -90,6 +91,11 @@ public final class CatalogReplica implements ReplicatedState {
 
   private final ProposalFilter filter = new ProposalFilter();
   private final ProposalBatcher batcher;
+  private final CatalogLease lease;
+
+  /** As {@link LocalCatalog#appliedIndex}, for readers that must not wait for its lock. */
+  private volatile long lastChangeIndex = -1;
+
   private volatile @Nullable RaftGroup group;
   private volatile @Nullable BrokerObserver observer;
   private volatile boolean leading;
@@ -118,6 +124,7 @@ public final class CatalogReplica implements ReplicatedState {
     this.snapshotBytes = snapshotBytes;
     this.pending = new PendingRequests(node, incarnation);
     this.batcher = new ProposalBatcher(() -> catalog.membership().level(), background);
+    this.lease = new CatalogLease(propagation.timer(), this::askForLease);
   }
 
   public void join(RaftGroup group) {
@@ -126,6 +133,11 @@ public final class CatalogReplica implements ReplicatedState {
 
   public LocalCatalog catalog() {
     return catalog;
+  }
+
+  /** Tells whether {@link #catalog} is current. */
+  public CatalogLease lease() {
+    return lease;
   }
 
   public void observe(BrokerObserver given) {
@@ -185,11 +197,47 @@ public final class CatalogReplica implements ReplicatedState {
 
   /** Handles the leader's reply to a request of this node. */
   public void handleReply(CatalogReply reply) {
-    if (reply.hasIsLatest()) {
+    if (reply.hasLeaseIndex()) {
+      lease.onGranted(reply.getId(), reply.getLeaseIndex());
+    } else if (reply.hasIsLatest()) {
       questions.onAnswer(reply.getId(), reply.getIsLatest());
     } else if (reply.getFailure().isEmpty()) {
       pending.onPropagated(reply.getId());
     } // Otherwise the request is sent again.
+  }
+
+  private void askForLease(long nowNanos) {
+    CatalogRequest question =
+        CatalogRequest.newBuilder().setId(nowNanos).setLeaseForNode(node).build();
+    if (leading) {
+      grantLease(question, this::handleReply);
+    } else if (hasLeases()) {
+      callbacks.sendToLeader(question);
+    } else {
+      propagation.timer().schedule(() -> catchUpWithoutLease(nowNanos), 0);
+    }
+  }
+
+  private boolean hasLeases() {
+    return catalog.membership().level() >= Release.LEVEL_3;
+  }
+
+  /**
+   * The leader may run a release without leases. Then this node can only make sure that its copy is
+   * not older than the term of a lease.
+   */
+  private void catchUpWithoutLease(long askedNanos) {
+    RaftGroup current = group;
+    if (current != null) {
+      current
+          .readBarrier()
+          .thenRun(
+              () -> {
+                if (!hasLeases()) {
+                  lease.onGranted(askedNanos, -1);
+                }
+              });
+    }
   }
 
   // ---- requests of all nodes, at the leader
@@ -201,6 +249,10 @@ public final class CatalogReplica implements ReplicatedState {
    * @param reply called once, when the change is complete or has failed
    */
   public void handleRequest(CatalogRequest request, Consumer<CatalogReply> reply) {
+    if (request.hasLeaseForNode()) {
+      grantLease(request, reply);
+      return;
+    }
     RaftGroup current = group;
     if (request.hasIsLatestIndex()) {
       CatalogReply.Builder answer = CatalogReply.newBuilder().setId(request.getId());
@@ -214,6 +266,27 @@ public final class CatalogReplica implements ReplicatedState {
       return;
     }
     batcher.propose(current, request, reply);
+  }
+
+  /** Raft's lease shows that no later leader had begun when the question was sent. */
+  private void grantLease(CatalogRequest question, Consumer<CatalogReply> reply) {
+    RaftGroup current = group;
+    if (current != null) {
+      current
+          .awaken()
+          .thenRun(
+              () -> {
+                if (current.leaseValid() && leading) {
+                  long index =
+                      propagation.grantLease(question.getLeaseForNode(), () -> lastChangeIndex);
+                  reply.accept(
+                      CatalogReply.newBuilder()
+                          .setId(question.getId())
+                          .setLeaseIndex(index)
+                          .build());
+                }
+              });
+    }
   }
 
   /**
@@ -240,11 +313,13 @@ public final class CatalogReplica implements ReplicatedState {
   public CompletableFuture<Void> apply(
       long entryTerm, long index, ByteBuffer entry, @Nullable Object context) {
     apply(index, CatalogCodec.decodeEntry(entry));
+    lastChangeIndex = catalog.appliedIndex();
     if (context instanceof Runnable onPropagated) {
       propagation.await(index, onPropagated);
     }
     propagation.setApplied(node, index);
     callbacks.onApplied(index);
+    lease.onApplied(index);
     RaftGroup current = group;
     if (current != null && current.bytesSinceSnapshot() > snapshotBytes) {
       current.takeSnapshot();
@@ -282,6 +357,12 @@ public final class CatalogReplica implements ReplicatedState {
   @Override
   public synchronized void onLeaderReady(long term) {
     epoch = Epochs.next(term, epoch);
+    // Any other node may hold a lease of an earlier leader.
+    for (Membership.Node other : catalog.membership().present()) {
+      if (other.id() != node && hasLeases()) {
+        propagation.grantLease(other.id(), () -> -1);
+      }
+    }
     leading = true;
     callbacks.onLeading(epoch);
   }
@@ -369,9 +450,11 @@ public final class CatalogReplica implements ReplicatedState {
     } else {
       filter.restore(read(file, catalog));
     }
+    lastChangeIndex = catalog.appliedIndex();
     pending.failApplied(filter);
     callbacks.onApplied(index);
     callbacks.onRestored();
+    lease.onApplied(index);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog.replica;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,21 +11,35 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Tracks at the leader which nodes have applied which entries. The leader replies to a request when
  * all reachable nodes have applied it. A node that is too slow delays replies up to a timeout; then
- * it is ignored until it has caught up. Thread-safe.
+ * it is ignored until it has caught up.
+ *
+ * <p>Invariant: no request is answered while a node that lacks it may hold a {@link CatalogLease},
+ * whether that node is reachable or not. Thread-safe.
  */
 public final class PropagationTracker {
 
+  /**
+   * Until its end, the node relies on having every answered change. It has those up to the index.
+   */
+  private record Lease(int node, long index, long endNanos) {}
+
   private final Supplier<Set<Integer>> reachableNodes;
-  private final ScheduledExecutorService timer;
+  private final CatalogLease.Timer timer;
   private final long timeoutMs;
   private final Map<Integer, Long> appliedIndexes = new HashMap<>();
   private final TreeMap<Long, List<Runnable>> waiting = new TreeMap<>();
   private final Set<Integer> laggingNodes = new HashSet<>();
+
+  /** In the order of their ends. */
+  private final ArrayDeque<Lease> leases = new ArrayDeque<>();
+
+  private boolean awaitsEndOfLease;
 
   /** Nodes that hold back the first waiting entry. Reports before the last of them need no scan. */
   private final Set<Integer> awaitedNodes = new HashSet<>();
@@ -34,6 +49,11 @@ public final class PropagationTracker {
    */
   public PropagationTracker(
       Supplier<Set<Integer>> reachableNodes, ScheduledExecutorService timer, long timeoutMs) {
+    this(reachableNodes, CatalogLease.Timer.of(timer), timeoutMs);
+  }
+
+  PropagationTracker(
+      Supplier<Set<Integer>> reachableNodes, CatalogLease.Timer timer, long timeoutMs) {
     this.reachableNodes = reachableNodes;
     this.timer = timer;
     this.timeoutMs = timeoutMs;
@@ -44,7 +64,55 @@ public final class PropagationTracker {
     synchronized (this) {
       waiting.computeIfAbsent(index, key -> new ArrayList<>(1)).add(action);
     }
-    timer.schedule(() -> ignoreLaggingNodes(index), timeoutMs, TimeUnit.MILLISECONDS);
+    timer.schedule(() -> ignoreLaggingNodes(index), timeoutMs);
+  }
+
+  CatalogLease.Timer timer() {
+    return timer;
+  }
+
+  /**
+   * Grants a lease, and returns the index that the node must reach before it uses the lease.
+   *
+   * @param lastIndex is read under the lock, so that no later entry is answered before the grant
+   */
+  synchronized long grantLease(int node, LongSupplier lastIndex) {
+    forgetEndedLeases();
+    long index = lastIndex.getAsLong();
+    leases.add(
+        new Lease(
+            node, index, timer.nanos() + TimeUnit.MILLISECONDS.toNanos(CatalogLease.TERM_MS)));
+    return index;
+  }
+
+  private void forgetEndedLeases() {
+    long now = timer.nanos();
+    while (!leases.isEmpty() && leases.getFirst().endNanos() - now <= 0) {
+      leases.removeFirst();
+    }
+  }
+
+  private long knownIndex(Lease lease) {
+    return Math.max(lease.index(), appliedIndex(lease.node()));
+  }
+
+  /** Nothing else tells of the end of a lease that holds back the entry at {@code index}. */
+  private void awaitEndOfLease(long index) {
+    for (Lease lease : leases) {
+      if (!awaitsEndOfLease && knownIndex(lease) < index) {
+        awaitsEndOfLease = true;
+        timer.schedule(
+            this::onEndOfLease,
+            TimeUnit.NANOSECONDS.toMillis(lease.endNanos() - timer.nanos()) + 1);
+      }
+    }
+  }
+
+  private void onEndOfLease() {
+    synchronized (this) {
+      awaitsEndOfLease = false;
+    }
+    runReady();
   }
 
   /** A node has applied all entries up to {@code index}. */
@@ -93,9 +161,15 @@ public final class PropagationTracker {
     return appliedIndexes.getOrDefault(node, -1L);
   }
 
-  /** The last index that all reachable nodes have applied, but for those that are ignored. */
+  /**
+   * The last index that all holders of leases have, and all reachable nodes that are not ignored.
+   */
   synchronized long appliedByAll() {
     long applied = Long.MAX_VALUE;
+    forgetEndedLeases();
+    for (Lease lease : leases) {
+      applied = Math.min(applied, knownIndex(lease));
+    }
     for (int node : reachableNodes.get()) {
       if (!laggingNodes.contains(node)) {
         applied = Math.min(applied, appliedIndex(node));
@@ -115,6 +189,7 @@ public final class PropagationTracker {
       propagated.clear();
       awaitedNodes.clear();
       if (!waiting.isEmpty()) {
+        awaitEndOfLease(waiting.firstKey());
         for (int node : reachableNodes.get()) {
           if (!laggingNodes.contains(node) && appliedIndex(node) < waiting.firstKey()) {
             awaitedNodes.add(node);

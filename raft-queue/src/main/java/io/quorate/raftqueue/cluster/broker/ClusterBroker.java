@@ -182,6 +182,16 @@ public final class ClusterBroker implements Broker {
   }
 
   @Override
+  public boolean isCatalogCurrent() {
+    return catalog.lease().isHeld();
+  }
+
+  @Override
+  public CompletableFuture<Void> awaitCurrentCatalog() {
+    return withTimeout(catalog.lease().await());
+  }
+
+  @Override
   public void publish(
       Message message, PublishOptions options, List<QueueRef> queues, Completion completion) {
     Activity.PROCESS.record(); // also on a node without a replica of these queues

@@ -44,6 +44,7 @@ public final class CatalogMessenger implements LeaderDirectory.Listener {
     if (group == RaftGroup.CATALOG && leader != null) {
       reportApplied();
       catalog.resendRequests();
+      catalog.lease().onNewLeader();
     }
   }
 

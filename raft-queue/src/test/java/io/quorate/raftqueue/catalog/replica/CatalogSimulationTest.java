@@ -14,14 +14,13 @@ import io.quorate.raftqueue.raft.RaftGroup;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,13 +35,6 @@ class CatalogSimulationTest {
   private static final int STEPS = 600;
   private static final String QUEUE = "q";
 
-  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-
-  @AfterEach
-  void stopTimer() {
-    timer.shutdownNow();
-  }
-
   @Test
   void noDeclarationIsAnsweredFromAStaleCatalog() {
     int withoutEntry = 0;
@@ -53,6 +45,65 @@ class CatalogSimulationTest {
       withoutEntry += cluster.withoutEntry;
     }
     assertThat(withoutEntry).as("declarations without an entry").isGreaterThan(SEEDS);
+  }
+
+  @Test
+  void aNodeWithALeaseHasEveryAnsweredChange() {
+    int reliedOn = 0;
+    int answeredWithoutANode = 0;
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Cluster cluster = new Cluster(seed, true);
+      cluster.run();
+      assertThat(cluster.violations).as("seed %d", seed).isEmpty();
+      reliedOn += cluster.reliedOn;
+      answeredWithoutANode += cluster.answeredWithoutANode;
+    }
+    assertThat(reliedOn).isGreaterThan(SEEDS);
+    assertThat(answeredWithoutANode).isGreaterThan(SEEDS);
+  }
+
+  @Test
+  void aLeaseInUseNeverEndsAndAnUnusedOneCostsNothing() {
+    Cluster cluster = new Cluster(0, true);
+    cluster.isHealed = true;
+    CatalogLease lease = cluster.nodes.get(1).replica.lease();
+    assertThat(lease.isHeld()).isFalse();
+
+    for (int use = 0; use < 10; use++) {
+      cluster.settleFor(3_000);
+      assertThat(lease.isHeld()).isTrue();
+    }
+    assertThat(cluster.requests).as("questions in 30 seconds").isLessThan(160);
+
+    cluster.settleFor(6_000);
+    assertThat(cluster.timers).isEmpty();
+  }
+
+  @Test
+  void aNodeThatAppliesNothingDelaysChangesForOneLeaseOnly() {
+    Cluster cluster = new Cluster(0, true);
+    cluster.isHealed = true;
+    Node hanging = cluster.nodes.get(2);
+    hanging.replica.lease().isHeld();
+    cluster.settleFor(2_000);
+    hanging.isHanging = true;
+
+    cluster.declare(cluster.leader);
+    cluster.settleFor(700);
+    assertThat(cluster.unanswered).isOne();
+    cluster.settleFor(320);
+    assertThat(cluster.unanswered).isZero();
+
+    CompletableFuture<Void> current = hanging.replica.lease().await();
+    cluster.settleFor(500);
+    var deleted = cluster.leader.replica.changeCatalog(new CatalogChange.DeleteQueue(1));
+    cluster.settle();
+    assertThat(deleted).isCompleted();
+    assertThat(current).isNotDone();
+
+    hanging.isHanging = false;
+    cluster.settleFor(100);
+    assertThat(current).isCompleted();
   }
 
   @ParameterizedTest
@@ -77,7 +128,10 @@ class CatalogSimulationTest {
   private record Entry(
       byte[] bytes, Node proposer, long term, Object context, CompletableFuture<Void> applied) {}
 
-  private final class Cluster {
+  private record Due(long nanos, Runnable task) {}
+
+  private final class Cluster implements CatalogLease.Timer {
+    final PriorityQueue<Due> timers = new PriorityQueue<>(Comparator.comparingLong(Due::nanos));
     final Random random;
     final List<Node> nodes = new ArrayList<>();
     final List<Entry> log = new ArrayList<>();
@@ -85,7 +139,16 @@ class CatalogSimulationTest {
     final List<String> violations = new ArrayList<>();
 
     /** Applies each entry when it is committed. */
-    final Node committed = new Node(this, 0);
+    final Node committed;
+
+    /** Whether time passes, and nodes hang or are cut off. */
+    final boolean hasLeases;
+
+    long nanos;
+    long answeredQueueId;
+    int requests;
+    int reliedOn;
+    int answeredWithoutANode;
 
     Node leader;
     long term;
@@ -96,6 +159,12 @@ class CatalogSimulationTest {
     int withoutEntry;
 
     Cluster(int seed) {
+      this(seed, false);
+    }
+
+    Cluster(int seed, boolean hasLeases) {
+      this.hasLeases = hasLeases;
+      committed = new Node(this, 0);
       random = new Random(seed);
       for (int id = 1; id <= 3; id++) {
         nodes.add(new Node(this, id));
@@ -104,11 +173,61 @@ class CatalogSimulationTest {
       nodes.forEach(Node::findLeader);
     }
 
+    @Override
+    public long nanos() {
+      return nanos;
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayMs) {
+      timers.add(new Due(nanos + delayMs * 1_000_000, task));
+    }
+
+    void pass(long ms) {
+      nanos += ms * 1_000_000;
+      while (!timers.isEmpty() && timers.peek().nanos() <= nanos) {
+        events.add(timers.remove().task());
+      }
+    }
+
+    void settleFor(long ms) {
+      for (long passed = 0; passed < ms; passed += 10) {
+        pass(10);
+        settle();
+      }
+    }
+
+    void stepOfLeases(Node node, int choice) {
+      if (choice < 2) {
+        node.isCut = !node.isCut && node != leader;
+      } else if (choice < 4) {
+        node.isHanging = !node.isHanging && node != leader;
+      } else if (choice < 30) {
+        pass(random.nextInt(120));
+      } else if (choice < 50) {
+        long answered = answeredQueueId;
+        node.replica
+            .lease()
+            .whenHeld(
+                () -> {
+                  reliedOn++;
+                  check(
+                      node.catalog.lastQueueId() >= answered, "a lease without queue " + answered);
+                });
+      } else if (choice < 65) {
+        settle();
+      }
+    }
+
     void run() {
       for (int step = 0; step < STEPS; step++) {
         step(nodes.get(random.nextInt(nodes.size())), random.nextInt(100));
+        if (hasLeases) {
+          stepOfLeases(nodes.get(random.nextInt(nodes.size())), random.nextInt(100));
+        }
       }
       isHealed = true;
+      nodes.forEach(Node::recover);
       for (int round = 0; round < 100 && unanswered > 0; round++) {
         nodes.forEach(Node::findLeader);
         settle();
@@ -118,7 +237,7 @@ class CatalogSimulationTest {
     }
 
     void settle() {
-      while (!events.isEmpty() || nodes.stream().anyMatch(node -> node.applied < log.size())) {
+      while (!events.isEmpty() || nodes.stream().anyMatch(Node::canApply)) {
         nodes.forEach(Node::applyNext);
         runEvent();
       }
@@ -156,9 +275,11 @@ class CatalogSimulationTest {
                 CatalogResult.Queue declared = (CatalogResult.Queue) result;
                 long id = declared.queue().ref().id();
                 check(id >= oldest, "queue " + id + " was deleted before its declaration");
-                check(
-                    nodes.stream().allMatch(each -> each.catalog.lastQueueId() >= id),
-                    "a node does not know queue " + id);
+                boolean isKnownToAll =
+                    nodes.stream().allMatch(each -> each.catalog.lastQueueId() >= id);
+                check(isKnownToAll || hasLeases, "a node does not know queue " + id);
+                answeredWithoutANode += isKnownToAll ? 0 : 1;
+                answeredQueueId = Math.max(answeredQueueId, id);
                 created += declared.created() ? 1 : 0;
                 withoutEntry += log.size() == entries ? 1 : 0;
                 unanswered--;
@@ -167,6 +288,7 @@ class CatalogSimulationTest {
 
     /** The earlier leader only loses its lease. */
     void elect(Node node) {
+      node.recover();
       node.replica.onLeadershipLost();
       term++;
       while (node.applied < log.size()) {
@@ -201,17 +323,26 @@ class CatalogSimulationTest {
     final Cluster cluster;
     final int id;
     final LocalCatalog catalog = new LocalCatalog(queue -> {});
-    final PropagationTracker propagation =
-        new PropagationTracker(() -> Set.of(1, 2, 3), timer, Integer.MAX_VALUE);
+    final PropagationTracker propagation;
     final CatalogReplica replica;
     Node knownLeader;
     int applied;
+    boolean isCut;
+    boolean isHanging;
 
     Node(Cluster cluster, int id) {
       this.cluster = cluster;
       this.id = id;
-      catalog.apply(
-          0, List.of(new CatalogChange.PutMembership(Membership.NONE.withLevel(Release.LEVEL_2))));
+      propagation = new PropagationTracker(() -> Set.of(1, 2, 3), cluster, 100);
+      Membership members =
+          Membership.NONE.withLevel(cluster.hasLeases ? Release.LEVEL_3 : Release.LEVEL_2);
+      List<CatalogChange> founding =
+          new ArrayList<>(List.of(new CatalogChange.PutMembership(members)));
+      for (int member = 1; member <= 3; member++) {
+        members = members.with(new Membership.Node(member, "host", member, ""));
+        founding.add(new CatalogChange.PutMembership(members));
+      }
+      catalog.apply(0, founding);
       replica =
           new CatalogReplica(
               catalog, id, 1, this, propagation, task -> cluster.events.add(task), Long.MAX_VALUE);
@@ -246,8 +377,17 @@ class CatalogSimulationTest {
           RaftGroup.CATALOG, id, "LEADER", 1, commit, applied, List.of());
     }
 
+    void recover() {
+      isCut = false;
+      isHanging = false;
+    }
+
+    boolean canApply() {
+      return applied < cluster.log.size() && !isCut && !isHanging;
+    }
+
     void applyNext() {
-      if (applied < cluster.log.size()) {
+      if (canApply()) {
         Entry entry = cluster.log.get(applied);
         boolean isOwn = entry.proposer() == this && entry.term() == cluster.term;
         replica.apply(
@@ -273,6 +413,10 @@ class CatalogSimulationTest {
 
     @Override
     public void sendToLeader(CatalogRequest request) {
+      if (isCut) {
+        return;
+      }
+      cluster.requests++;
       Node to = knownLeader;
       cluster.send(
           () ->

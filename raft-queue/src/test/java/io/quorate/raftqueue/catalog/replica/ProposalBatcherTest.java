@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
@@ -79,7 +80,15 @@ class ProposalBatcherTest {
   @Test
   void aNodeRefusesAChangeThatFitsIntoNoEntry() {
     LocalCatalog catalog = new LocalCatalog(queue -> {});
-    CatalogReplica replica = new CatalogReplica(catalog, 1, 1, null, null, Runnable::run, 1);
+    CatalogReplica replica =
+        new CatalogReplica(
+            catalog,
+            1,
+            1,
+            null,
+            new PropagationTracker(Set::of, CatalogLease.Timer.of(null), 1),
+            Runnable::run,
+            1);
     CatalogChange large =
         new CatalogChange.DeclareExchange(
             new ExchangeDefinition(
