@@ -3,16 +3,22 @@ package io.quorate.amqp10;
 import io.quorate.amqp10.protocol.Begin;
 import io.quorate.amqp10.protocol.Close;
 import io.quorate.amqp10.protocol.Condition;
+import io.quorate.amqp10.protocol.Detach;
+import io.quorate.amqp10.protocol.Disposition;
+import io.quorate.amqp10.protocol.End;
 import io.quorate.amqp10.protocol.EndpointError;
 import io.quorate.amqp10.protocol.EndpointException;
+import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.FrameReader;
 import io.quorate.amqp10.protocol.Frames;
 import io.quorate.amqp10.protocol.Open;
 import io.quorate.amqp10.protocol.Performative;
 import io.quorate.amqp10.protocol.Sasl;
 import io.quorate.amqp10.protocol.Symbol;
+import io.quorate.amqp10.protocol.Transfer;
 import io.quorate.amqp10.protocol.ValueReader;
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.CatalogGate.Need;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientLogin;
 import io.quorate.frontend.core.ClientSocket;
@@ -169,13 +175,19 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
       if (!body.hasRemaining()) { // specification 5.3.1
         throw EndpointException.connection(Condition.FRAMING_ERROR, "an empty SASL frame");
       }
+      int start = body.position();
       ValueReader in = new ValueReader(body);
       boolean isLogin = type == Frames.TYPE_SASL;
       if (handshake == Handshake.LOGIN && isLogin) {
-        Sasl.Init init = Sasl.readInit(in);
-        endpoint.login().start(init.mechanism(), init.response(), this::onLogin);
+        if (admits(Need.REQUEST, type, channel, body, start)) {
+          Sasl.Init init = Sasl.readInit(in);
+          endpoint.login().start(init.mechanism(), init.response(), this::onLogin);
+        }
       } else if (handshake == Handshake.OPENING && !isLogin) {
-        onPerformative(channel, Performative.read(in), body);
+        Performative performative = Performative.read(in);
+        if (admits(needOf(performative), type, channel, body, start)) {
+          onPerformative(channel, performative, body);
+        }
       } else {
         throw EndpointException.connection(
             Condition.FRAMING_ERROR,
@@ -186,6 +198,29 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
     } catch (RuntimeException e) {
       onFailure(e);
     }
+  }
+
+  private static Need needOf(Performative frame) {
+    if (frame instanceof Transfer) {
+      return Need.PUBLISH;
+    }
+    return frame instanceof Flow
+            || frame instanceof Disposition
+            || frame instanceof Begin
+            || frame instanceof Detach
+            || frame instanceof End
+            || frame instanceof Close
+        ? Need.NOTHING
+        : Need.REQUEST;
+  }
+
+  /** If this returns false, the frame is read again from {@code start} when the gate opens. */
+  private boolean admits(Need need, int type, int channel, ByteBuffer body, int start) {
+    if (endpoint.gate().admits(need)) {
+      return true;
+    }
+    endpoint.gate().hold(need, body.position(start), held -> onFrame(type, channel, held));
+    return false;
   }
 
   private void onPerformative(int channel, Performative performative, ByteBuffer payload) {

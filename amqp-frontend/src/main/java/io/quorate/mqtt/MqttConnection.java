@@ -2,6 +2,7 @@ package io.quorate.mqtt;
 
 import com.google.protobuf.ByteString;
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.CatalogGate.Need;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientLogin;
 import io.quorate.frontend.core.ClientSocket;
@@ -187,6 +188,11 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     if (!endpoint.isReceiving()) {
       return;
     }
+    Need need = needOf(type);
+    if (!endpoint.gate().admits(need)) {
+      endpoint.gate().hold(need, body, held -> onPacket(type, flags, held));
+      return;
+    }
     try {
       FieldReader in = new FieldReader(body);
       if (endpoint.isOpen()) {
@@ -223,6 +229,14 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
           throw new MqttException(
               ReasonCode.PROTOCOL_ERROR, "%s is not expected on an open connection", type);
     }
+  }
+
+  private static Need needOf(PacketType type) {
+    return switch (type) {
+      case PUBLISH -> Need.PUBLISH;
+      case PUBACK, PUBREC, PUBREL, PUBCOMP, PINGREQ, DISCONNECT -> Need.NOTHING;
+      default -> Need.REQUEST;
+    };
   }
 
   @Override

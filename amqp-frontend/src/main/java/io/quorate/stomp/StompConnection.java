@@ -2,6 +2,7 @@ package io.quorate.stomp;
 
 import com.google.protobuf.ByteString;
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.CatalogGate.Need;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientSocket;
 import io.quorate.frontend.core.FrontendContext;
@@ -152,7 +153,20 @@ public final class StompConnection implements ClientEndpoint.Protocol {
     }
   }
 
+  private static Need needOf(Frame frame) {
+    return switch (frame.command()) {
+      case "SEND", "COMMIT" -> Need.PUBLISH;
+      case "ACK", "NACK", "BEGIN", "ABORT", "DISCONNECT" -> Need.NOTHING;
+      default -> Need.REQUEST;
+    };
+  }
+
   private void onFrame(Frame frame) {
+    Need need = needOf(frame);
+    if (!endpoint.gate().admits(need)) {
+      endpoint.gate().hold(need, () -> attempt(() -> onFrame(frame)));
+      return;
+    }
     Parts open = parts;
     if (open == null) {
       connect(frame);

@@ -1,5 +1,6 @@
 package io.quorate.streams;
 
+import io.quorate.frontend.core.CatalogGate.Need;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientSocket;
 import io.quorate.frontend.core.FrontendContext;
@@ -52,6 +53,9 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
   private @Nullable StreamTraffic traffic;
 
   private boolean isTicking;
+
+  /** The version of the rights against which the publishers were last checked. */
+  private long checkedAccessVersion = -1;
 
   /**
    * @param reader is fed with the client's octets, and passes frames to this connection
@@ -177,9 +181,28 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
     return command == Command.TUNE || command == Command.CONSUMER_UPDATE;
   }
 
+  private static Need needOf(Command command) {
+    return switch (command) {
+      case PUBLISH, STORE_OFFSET -> Need.PUBLISH;
+      case HEARTBEAT, CREDIT, CONSUMER_UPDATE, UNSUBSCRIBE, DELETE_PUBLISHER, CLOSE -> Need.NOTHING;
+      default -> Need.REQUEST;
+    };
+  }
+
   private void dispatch(Command command, int version, FieldReader in) {
     if (!endpoint.isOpen() && !handshake.allows(command)) {
       throw FrameException.unknown("%s is not expected at this step of the handshake", command);
+    }
+    Need need = needOf(command);
+    if (!endpoint.gate().admits(need)) {
+      endpoint
+          .gate()
+          .hold(need, in.rest(), held -> dispatch(command, version, new FieldReader(held)));
+      return;
+    }
+    if (need == Need.PUBLISH
+        && context().broker().catalog().accessVersion() != checkedAccessVersion) {
+      onAccessChanged(); // The notice of the change may be behind this frame.
     }
     if (command != Command.PUBLISH && command != Command.CREDIT) {
       publishers.flush();
@@ -273,6 +296,7 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
 
   @Override
   public void onAccessChanged() {
+    checkedAccessVersion = context().broker().catalog().accessVersion();
     for (QueueDefinition stream : publishers.streams()) {
       if (!owner().access().mayWriteStream(stream.name())) {
         drop(stream);

@@ -116,13 +116,18 @@ final class Authorization implements ServerInterceptor {
           || !(name.startsWith("Get") || name.startsWith("List") || name.startsWith("Peek"));
     }
 
-    /** The others must work without a leader of the catalog. */
-    boolean isOfCatalog() {
-      return method.startsWith("AccessService/")
-          || method.startsWith("PolicyService/")
-          || method.startsWith("BridgeService/")
-          || method.startsWith("MigrationService/")
-          || method.startsWith("DefinitionsService/");
+    /**
+     * Whether the user's rights must be current. The calls that repair a cluster need no majority.
+     */
+    boolean isStrict() {
+      if (method.startsWith("MessageService/") || method.equals("ClusterService/Backup")) {
+        return true;
+      }
+      return isChange()
+          && !method.startsWith("ClusterService/")
+          && !method.startsWith("ShardService/")
+          && !method.startsWith("ClientService/")
+          && !method.equals("QueueService/QuarantineQueue");
     }
   }
 
@@ -260,11 +265,11 @@ final class Authorization implements ServerInterceptor {
    */
   private CompletableFuture<UserDefinition> require(Caller caller) {
     Right right = RIGHTS.get(caller.method());
-    boolean isStrict = caller.isChange() && caller.isOfCatalog();
+
     return right == null
         ? RefusedException.future(
             RefusedException.Reason.ACCESS_REFUSED, "unknown method " + caller.method())
-        : services.login().authorize(caller.client(), caller.method(), right, isStrict);
+        : services.login().authorize(caller.client(), caller.method(), right, caller.isStrict());
   }
 
   /** Notes the outcome of the current call, if it is a change. */

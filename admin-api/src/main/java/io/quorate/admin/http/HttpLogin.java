@@ -70,7 +70,11 @@ final class HttpLogin {
 
   /** Connections have to be closed without a leader of the catalog, too. */
   private static boolean isStrict(Endpoint endpoint) {
-    return endpoint.isChange()
+    boolean showsContent =
+        endpoint.isFile()
+            || endpoint.path().endsWith("/messages")
+            || endpoint.path().endsWith("/transform");
+    return (endpoint.isChange() || showsContent)
         && !endpoint.path().startsWith("/connections")
         && !endpoint.path().endsWith("/session");
   }

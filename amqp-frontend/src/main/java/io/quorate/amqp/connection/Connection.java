@@ -16,6 +16,7 @@ import io.quorate.amqp.protocol.method.ConnectionCloseOk;
 import io.quorate.amqp.protocol.method.ConnectionUnblocked;
 import io.quorate.amqp.protocol.method.ConnectionUpdateSecret;
 import io.quorate.amqp.protocol.method.ConnectionUpdateSecretOk;
+import io.quorate.frontend.core.CatalogGate.Need;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.Peer;
@@ -169,7 +170,32 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
 
   // ---- methods
 
+  private static Need needOf(Method method) {
+    return switch (method.methodType()) {
+      case BASIC_PUBLISH, TX_COMMIT -> Need.PUBLISH;
+      case BASIC_ACK,
+          BASIC_NACK,
+          BASIC_REJECT,
+          BASIC_CANCEL,
+          BASIC_QOS,
+          CONFIRM_SELECT,
+          TX_SELECT,
+          TX_ROLLBACK,
+          CHANNEL_OPEN,
+          CHANNEL_CLOSE,
+          CHANNEL_CLOSE_OK,
+          CONNECTION_CLOSE ->
+          Need.NOTHING;
+      default -> Need.REQUEST;
+    };
+  }
+
   private void onMethod(int number, Method method, int frameBytes) {
+    Need need = needOf(method);
+    if (!endpoint.gate().admits(need)) {
+      endpoint.gate().hold(need, () -> onMethod(number, method, frameBytes));
+      return;
+    }
     switch (endpoint.state()) {
       case HANDSHAKE -> {
         if (number != 0) {

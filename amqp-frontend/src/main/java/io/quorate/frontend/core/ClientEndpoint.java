@@ -1,5 +1,6 @@
 package io.quorate.frontend.core;
 
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
@@ -111,6 +112,7 @@ public final class ClientEndpoint {
   private final ConnectionQueues queues;
   private final ConnectionUser owner;
   private final ClientLogin login;
+  private final CatalogGate gate = new CatalogGate(this);
   private final @Nullable ClientEvents reports;
   private final List<Runnable> flushRequests = new ArrayList<>();
   private State state = State.HANDSHAKE;
@@ -151,6 +153,10 @@ public final class ClientEndpoint {
 
   public ClientLogin login() {
     return login;
+  }
+
+  public CatalogGate gate() {
+    return gate;
   }
 
   public State state() {
@@ -198,7 +204,13 @@ public final class ClientEndpoint {
   }
 
   private void onHandshakeTimeout() {
-    if (state == State.HANDSHAKE) {
+    if (state == State.HANDSHAKE && gate.isHolding()) {
+      protocol.onFailure(
+          new RefusedException(
+              RefusedException.Reason.UNAVAILABLE,
+              "cannot check the login: this node does not reach a majority of the cluster"));
+      endBurst();
+    } else if (state == State.HANDSHAKE) {
       log.warn("connection {}: not open in time, closing it", protocol);
       drop();
     }
@@ -235,6 +247,9 @@ public final class ClientEndpoint {
           awaited--;
           if (isReceiving()) {
             then.accept(value, error);
+          }
+          if (awaited == 0 && isReceiving()) {
+            gate.resume();
           }
           if (awaited == 0 && isReceiving()) {
             flowControl.resume(InboundFlowControl.Reason.AWAITED_ANSWER);

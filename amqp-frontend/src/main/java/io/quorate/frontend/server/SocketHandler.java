@@ -146,6 +146,7 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
         }
         ClientProtocol spoken = protocol;
         if (spoken != null) {
+          spoken.endpoint().gate().onRead();
           spoken.onInput(octets);
         }
       }

@@ -28,6 +28,11 @@ public final class FieldReader {
     return in.remaining();
   }
 
+  /** The bytes that are not read yet, without a copy. */
+  public ByteBuffer rest() {
+    return in.slice();
+  }
+
   private void require(long octets) {
     if (octets > in.remaining()) {
       throw FrameException.unknown("expected %d more octets, got %d", octets, in.remaining());
