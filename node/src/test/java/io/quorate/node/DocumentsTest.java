@@ -50,6 +50,8 @@ class DocumentsTest {
   private static final Pattern CLASS =
       Pattern.compile("((?:[A-Z][a-z0-9]+){2,}[A-Z]*|[A-Z][a-z0-9]+IT)(?:[#.](\\w+)(?:\\(\\))?)?");
 
+  private static final Pattern DECISION = Pattern.compile("decisions?[\\s*]+(\\d{4})");
+
   private static final Pattern WORD = Pattern.compile("(?:'[^']*'|\"[^\"]*\"|[^\\s'\"])+");
 
   private static final Map<Path, String> DOCUMENTS = new TreeMap<>();
@@ -96,10 +98,10 @@ class DocumentsTest {
     return files;
   }
 
-  /** Decisions and changes name what there was at their time. */
+  /** The changelog names what there was at the time of each release. */
   private static Map<Path, String> currentDocuments() {
     Map<Path, String> current = new TreeMap<>(DOCUMENTS);
-    current.keySet().removeIf(page -> page.startsWith("docs/decisions"));
+
     current.remove(Path.of("CHANGELOG.md"));
     return current;
   }
@@ -132,14 +134,30 @@ class DocumentsTest {
   }
 
   @Test
-  void theIndexHasEveryDecision() {
-    Path index = Path.of("docs/decisions/README.md");
-    assertThat(DOCUMENTS.get(index))
-        .contains(
-            DOCUMENTS.keySet().stream()
-                .filter(page -> page.startsWith(index.getParent()) && !page.equals(index))
-                .map(page -> "(" + page.getFileName() + ")")
-                .toList());
+  void theArchitectureLeadsToEveryDesignPage() {
+    assertThat(DOCUMENTS.get(Path.of("ARCHITECTURE.md")))
+        .contains(designPages().map(page -> "(" + page + ")").toList());
+  }
+
+  @Test
+  void eachDecisionThatACommentCitesIsInATitle() {
+    String titles =
+        designPages()
+            .flatMap(page -> TITLE.matcher(DOCUMENTS.getOrDefault(page, "")).results())
+            .map(MatchResult::group)
+            .collect(Collectors.joining("\n"));
+    List<String> cited =
+        CLASSES.values().stream()
+            .flatMap(text -> DECISION.matcher(text).results())
+            .map(citation -> citation.group(1))
+            .distinct()
+            .toList();
+    assertThat(cited).isNotEmpty();
+    assertThat(titles).contains(cited);
+  }
+
+  private static Stream<Path> designPages() {
+    return DOCUMENTS.keySet().stream().filter(page -> page.startsWith("docs/design"));
   }
 
   @Test

@@ -144,7 +144,7 @@ class ArchitectureTest {
           .because("Raft's library and the transport must be replaceable in one place");
 
   /**
-   * Each package uses those that the table of ARCHITECTURE.md allows, and all that it lists.
+   * Each package uses those that the table of packages.md allows, and all that it lists.
    *
    * @param classes of this module
    */
@@ -166,7 +166,7 @@ class ArchitectureTest {
   /** Rows such as: | `queue` | what it is | `queue.storage` |. */
   private static Map<String, Set<String>> tableOfPackages() throws IOException {
     Map<String, Set<String>> table = new TreeMap<>();
-    for (String line : Files.readAllLines(Path.of("../ARCHITECTURE.md"))) {
+    for (String line : Files.readAllLines(Path.of("../docs/contributing/packages.md"))) {
       String[] cells = line.split("\\|", -1);
       if (cells.length == 5 && cells[1].strip().matches("`[a-z.]+`")) {
         table.put(packages(cells[1]).first(), packages(cells[3]));
