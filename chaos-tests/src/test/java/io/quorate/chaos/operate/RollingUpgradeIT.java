@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -19,7 +20,7 @@ import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,10 +34,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Release 0.1.0 and this build side by side under load, with the commands of docs/operations.md.
+ * The last release and this build side by side under load, with the commands of docs/operations.md.
+ * {@code -Dupgrade.from=VERSION} chooses an earlier release.
  */
 @Tag("operations")
 class RollingUpgradeIT {
+
+  private static final String OLD_RELEASE = System.getProperty("upgrade.from", "0.2.0");
+  private static final boolean BEGINS_AT_LEVEL_1 = OLD_RELEASE.equals("0.1.0");
 
   private static final int NODES = 3;
   private static final String QUEUE = "numbers";
@@ -51,8 +56,8 @@ class RollingUpgradeIT {
   private final LaunchedCluster cluster =
       new LaunchedCluster("upgrade", Map.of("QUORATE_HEAP", "384m"));
 
-  /** The queues that were declared after a refused one. Each has its own name as its message. */
-  private final List<String> declared = new ArrayList<>();
+  /** The queues that have one message, which is their own name. */
+  private final Set<String> declared = new LinkedHashSet<>();
 
   private final AtomicBoolean published = new AtomicBoolean();
   private final Set<Integer> received = ConcurrentHashMap.newKeySet();
@@ -60,7 +65,7 @@ class RollingUpgradeIT {
   @Test
   void nodesChangeToTheNextReleaseAndBackUntilTheLevelRises() throws Exception {
     try (cluster) {
-      Path old = firstRelease();
+      Path old = oldRelease();
       Path next = Repository.distribution();
       chooseCache(old);
       cluster.runSuccessfully("up", "--nodes", "" + NODES, "--dist", old.toString());
@@ -71,7 +76,10 @@ class RollingUpgradeIT {
       change(next, 1, 2);
       declareAfterRefusals("at the new release", 1);
       declareAfterRefusals("at the old release", 3);
-      assertThat(setLookAheadPolicy().err()).contains("needs feature level 2");
+      if (BEGINS_AT_LEVEL_1) {
+        assertThat(setLookAheadPolicy().err()).contains("needs feature level 2");
+      }
+      publishWithRules();
       assertThat(cluster.commandLine().run("cluster", "upgrade").err())
           .contains("node 3 runs release");
       change(old, 2);
@@ -79,7 +87,10 @@ class RollingUpgradeIT {
       new Operator(cluster, Map.of(), 9).follow("Raise the feature level");
       assertThat(setLookAheadPolicy().exitCode()).isZero();
       try (Connection connection = connect(2)) {
-        declareStream(connection.createChannel());
+        declareOfType(connection.createChannel(), "stream");
+        if (!BEGINS_AT_LEVEL_1) {
+          publishWithRules();
+        }
         declareWithMessage(connection, "at the new level");
       }
 
@@ -109,8 +120,9 @@ class RollingUpgradeIT {
     }
   }
 
-  private static Path firstRelease() {
-    Command build = Command.of(Repository.module().resolve("build-release").toString(), "0.1.0");
+  private static Path oldRelease() {
+    Command build =
+        Command.of(Repository.module().resolve("build-release").toString(), OLD_RELEASE);
     return Path.of(build.withTimeout(Duration.ofMinutes(10)).runSuccessfully().out().strip());
   }
 
@@ -118,22 +130,48 @@ class RollingUpgradeIT {
   private void declareAfterRefusals(String queue, int node) throws Exception {
     try (Connection connection = connect(node)) {
       Channel refused = connection.createChannel();
-      assertThatThrownBy(() -> declareStream(refused))
+      String type = BEGINS_AT_LEVEL_1 ? "stream" : "unknown";
+      assertThatThrownBy(() -> declareOfType(refused, type))
           .hasStackTraceContaining("PRECONDITION_FAILED");
       declareWithMessage(connection, queue);
     }
   }
 
-  /** Refused before feature level 2. */
-  private static void declareStream(Channel channel) throws Exception {
-    channel.queueDeclare("stream", true, false, false, Map.of("x-queue-type", "stream"));
+  /** A stream is refused before feature level 2. */
+  private static void declareOfType(Channel channel, String type) throws Exception {
+    channel.queueDeclare(type, true, false, false, Map.of("x-queue-type", type));
+  }
+
+  /**
+   * Level 3 stores keys and times to live in another form. A repetition is a duplicate from level 2
+   * on, so each queue keeps one message.
+   */
+  private void publishWithRules() throws Exception {
+    Map<String, Object> rules =
+        Map.of("x-message-deduplication", true, "x-cache-size", 5, "x-message-ttl", 3_600_000);
+    AMQP.BasicProperties keyed =
+        new AMQP.BasicProperties.Builder().headers(Map.of("x-deduplication-header", "k")).build();
+    for (int node = 1; node <= NODES; node++) {
+      try (Connection connection = connect(node)) {
+        declareWithMessage(connection, "with rules " + node, rules, keyed);
+      }
+    }
   }
 
   private void declareWithMessage(Connection connection, String queue) throws Exception {
+    declareWithMessage(connection, queue, Map.of(), MessageProperties.PERSISTENT_BASIC);
+  }
+
+  private void declareWithMessage(
+      Connection connection,
+      String queue,
+      Map<String, Object> arguments,
+      AMQP.BasicProperties properties)
+      throws Exception {
     Channel channel = connection.createChannel();
-    channel.queueDeclare(queue, true, false, false, Map.of());
+    channel.queueDeclare(queue, true, false, false, arguments);
     channel.confirmSelect();
-    channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, queue.getBytes(UTF_8));
+    channel.basicPublish("", queue, properties, queue.getBytes(UTF_8));
     channel.waitForConfirmsOrDie(60_000);
     declared.add(queue);
   }
