@@ -193,7 +193,12 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
   private void onMethod(int number, Method method, int frameBytes) {
     Need need = needOf(method);
     if (!endpoint.gate().admits(need)) {
-      endpoint.gate().hold(need, () -> onMethod(number, method, frameBytes));
+      endpoint
+          .gate()
+          .hold(
+              need,
+              () -> onMethod(number, method, frameBytes),
+              refusal -> Errors.fromBroker(refusal).at(method.methodType()));
       return;
     }
     switch (endpoint.state()) {

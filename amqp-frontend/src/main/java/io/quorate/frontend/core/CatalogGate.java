@@ -1,9 +1,13 @@
 package io.quorate.frontend.core;
 
 import io.quorate.raftqueue.api.CurrentCatalog;
+import io.quorate.raftqueue.api.RefusedException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +26,9 @@ public final class CatalogGate {
     /** The connection fails if the catalog has no leader in time. */
     REQUEST
   }
+
+  /** Longer than an election. Clients wait five seconds or more, and so learn the reason. */
+  private static final long LOGIN_WAIT_MS = 4_000;
 
   private final ClientEndpoint endpoint;
   private @Nullable CurrentCatalog catalog;
@@ -65,22 +72,29 @@ public final class CatalogGate {
    * @param again handles the frame from the start, and so asks {@link #admits} once more
    */
   public void hold(Need need, Runnable again) {
+    hold(need, again, refusal -> refusal);
+  }
+
+  /** As {@link #hold(Need, Runnable)}, for a protocol whose errors name the frame. */
+  public void hold(Need need, Runnable again, UnaryOperator<RuntimeException> toError) {
     long read = reads;
     heldFrame = again;
+    CompletableFuture<CurrentCatalog> proof = CurrentCatalog.await(endpoint.context().broker());
+    boolean isLogin = !endpoint.isOpen();
     endpoint.awaitOutcome(
-        CurrentCatalog.await(endpoint.context().broker()),
+        isLogin ? proof.orTimeout(LOGIN_WAIT_MS, TimeUnit.MILLISECONDS) : proof,
         (current, error) -> {
           if (current != null) {
             catalog = current;
             coveredRead = read;
+          } else if (isLogin) {
+            throw new RefusedException(
+                RefusedException.Reason.UNAVAILABLE,
+                "cannot check the login: this node does not reach a majority of the cluster");
           } else if (need == Need.REQUEST) {
-            throw Refusals.of(error);
+            throw toError.apply(Refusals.of(error));
           }
         });
-  }
-
-  boolean isHolding() {
-    return heldFrame != null;
   }
 
   /** The connection waits for nothing any more: the held frame comes before all later input. */

@@ -1,6 +1,5 @@
 package io.quorate.frontend.core;
 
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
@@ -204,13 +203,7 @@ public final class ClientEndpoint {
   }
 
   private void onHandshakeTimeout() {
-    if (state == State.HANDSHAKE && gate.isHolding()) {
-      protocol.onFailure(
-          new RefusedException(
-              RefusedException.Reason.UNAVAILABLE,
-              "cannot check the login: this node does not reach a majority of the cluster"));
-      endBurst();
-    } else if (state == State.HANDSHAKE) {
+    if (state == State.HANDSHAKE) {
       log.warn("connection {}: not open in time, closing it", protocol);
       drop();
     }

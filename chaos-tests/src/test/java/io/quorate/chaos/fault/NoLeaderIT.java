@@ -38,8 +38,7 @@ class NoLeaderIT {
   private static final String REPLICATED = "no-leader-replicated";
   private static final String NODE_IS_DOWN =
       "NOT_FOUND - the home node of this queue, which is not replicated, is down or inaccessible";
-  private static final String NO_MAJORITY =
-      "INTERNAL_ERROR - no leader of the queue's shard answered in time; it may have no majority";
+
   private static final String NO_METADATA =
       "INTERNAL_ERROR - no leader of the catalog answered in time";
 
@@ -78,17 +77,22 @@ class NoLeaderIT {
         }
         assertThat(staying.createChannel().queueDeclarePassive(REPLICATED)).isNotNull();
       }
+      List<Connection> connections = new ArrayList<>();
+      for (int i = 0; i <= QUESTIONS.size(); i++) {
+        connections.add(Amqp.connect(cluster, 1));
+      }
       cluster.kill(2);
       // takes until a leader on the node that is left is certain to have stepped down
-      assertConnectionError(cluster, DECLARE, "no-leader-another", NO_METADATA);
+      assertConnectionError(connections.remove(0), DECLARE, "no-leader-another");
       ExecutorService asking = Executors.newCachedThreadPool();
       try {
         List<Future<?>> answers = new ArrayList<>();
         for (Question question : QUESTIONS) {
-          answers.add(
-              asking.submit(
-                  () -> assertConnectionError(cluster, question, REPLICATED, NO_MAJORITY)));
+          Connection connection = connections.remove(0);
+          answers.add(asking.submit(() -> assertConnectionError(connection, question, REPLICATED)));
         }
+        assertThat(catchThrowable(() -> Amqp.connect(cluster, 1)))
+            .hasStackTraceContaining("cannot check the login: this node does not reach a majority");
         for (Future<?> answer : answers) {
           answer.get();
         }
@@ -172,13 +176,12 @@ class NoLeaderIT {
   }
 
   private static @Nullable Void assertConnectionError(
-      Cluster cluster, Question question, String queue, String text) throws Exception {
-    Connection connection = Amqp.connect(cluster, 1);
+      Connection connection, Question question, String queue) throws Exception {
     ShutdownSignalException told = closeReason(connection.createChannel(), question, queue);
     assertThat(told.getReason()).as(question.name()).isInstanceOf(AMQP.Connection.Close.class);
     AMQP.Connection.Close close = (AMQP.Connection.Close) told.getReason();
     assertThat(close.getReplyCode()).as(question.name()).isEqualTo(541);
-    assertThat(close.getReplyText()).as(question.name()).startsWith(text);
+    assertThat(close.getReplyText()).as(question.name()).startsWith(NO_METADATA);
     assertThat(close.getClassId()).as(question.name()).isEqualTo(question.classId());
     assertThat(close.getMethodId()).as(question.name()).isEqualTo(question.methodId());
     return null;

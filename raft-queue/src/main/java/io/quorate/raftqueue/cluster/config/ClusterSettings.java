@@ -211,7 +211,7 @@ public final class ClusterSettings {
           "1s",
           "A client gets the reply to a declaration or a binding when all connected nodes"
               + " know of the change. If a node lags behind, the reply waits for it for at most"
-              + " this time.");
+              + " this time, or until the node's lease of one second has ended.");
 
   public static final Setting<Duration> REQUEST_TIMEOUT =
       GROUP.declare(
