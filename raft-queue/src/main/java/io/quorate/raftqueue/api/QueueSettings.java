@@ -152,11 +152,17 @@ public record QueueSettings(
         || deduplicationHeader != null
         || cacheSize != 0
         || cacheTtl != 0
+        || lastValue
         || refusesWhenFull();
   }
 
   public boolean refusesWhenFull() {
     return limitsLength() && overflow != Overflow.DROP_HEAD;
+  }
+
+  /** Whether a message that a length limit refuses becomes a dead letter. */
+  public boolean deadLettersRefused() {
+    return overflow == Overflow.REJECT_PUBLISH_DLX && deadLetterExchange != null;
   }
 
   public boolean limitsLength() {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param queueId the queue that it was in
  * @param number rises in that queue
  * @param floor all dead letters of the queue below this number were forwarded
- * @param lastRoute see {@link QueueState#letterRoute}
+ * @param route that of the queue's settings, else {@link QueueState#letterRoute}
  */
 public record DeadLetter(
     long queueId,
@@ -21,7 +21,7 @@ public record DeadLetter(
     long floor,
     Drop.Reason reason,
     Message message,
-    @Nullable LetterRoute lastRoute) {
+    @Nullable LetterRoute route) {
 
   /** What has become of a dead letter that was forwarded. */
   public enum Fate {
@@ -65,9 +65,10 @@ public record DeadLetter(
     return (key == null ? route : route.setRoutingKey(key)).build();
   }
 
-  /** The present settings come first, so that an operator can correct a wrong exchange. */
-  public @Nullable LetterRoute route(QueueSettings present) {
-    return present.deadLetterExchange() == null ? lastRoute : routeOf(present);
+  public DeadLetter withRoute(LetterRoute other) {
+    return other.equals(route)
+        ? this
+        : new DeadLetter(queueId, number, floor, reason, message, other);
   }
 
   /** The producer that numbers the dead letters of this queue. */

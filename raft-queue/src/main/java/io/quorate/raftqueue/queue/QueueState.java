@@ -47,6 +47,7 @@ public final class QueueState {
 
   private long lastLetter;
   private @Nullable LetterRoute letterRoute;
+  private long routeHash;
 
   /** How many numbers up to {@link #lastLetter} belong to no new dead letter. */
   private long skippedLetters;
@@ -81,6 +82,7 @@ public final class QueueState {
     }
     this.lastLetter = record.getLastLetter();
     this.letterRoute = record.hasLetterRoute() ? record.getLetterRoute() : null;
+    this.routeHash = record.hasLetterRoute() ? hash(record.getLetterRoute()) : 0;
     this.skippedLetters = record.getSkippedLetters();
     this.annotations = new Annotations(id, record.getAnnotatedList(), annotated, digest);
     this.producers = new Producers(id, record.getProducersList(), digest);
@@ -131,9 +133,11 @@ public final class QueueState {
   private long hash() {
     return Digest.queue(id, deliveryWatermark, hadConsumer, closed)
         + (isPaused ? Digest.value(id, 0, PAUSED_COLUMN, 1) : 0)
-        + (letterRoute == null
-            ? 0
-            : Digest.value(id, 0, ROUTE_COLUMN, Arrays.hashCode(letterRoute.toByteArray())));
+        + routeHash;
+  }
+
+  private long hash(LetterRoute route) {
+    return Digest.value(id, 0, ROUTE_COLUMN, Arrays.hashCode(route.toByteArray()));
   }
 
   public long id() {
@@ -297,6 +301,7 @@ public final class QueueState {
     if (!route.equals(letterRoute)) {
       digest.add(-hash());
       letterRoute = route;
+      routeHash = hash(route);
       digest.add(hash());
     }
   }

@@ -6,6 +6,7 @@ import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.Agenda;
+import io.quorate.raftqueue.queue.leader.CatalogProof;
 import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
@@ -169,6 +170,11 @@ final class LeadingReplica implements LeaderContext {
   }
 
   @Override
+  public void whenCatalogIsCurrent(Runnable task) {
+    definitions().whenCurrent(() -> executeWhileLeading(task));
+  }
+
+  @Override
   public Agenda agenda() {
     return agenda;
   }
@@ -253,7 +259,7 @@ final class LeadingReplica implements LeaderContext {
   }
 
   @Override
-  public void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done) {
+  public void forward(DeadLetter letter, CatalogProof current, Consumer<DeadLetter.Fate> done) {
     services.forward(letter, whileLeading(done));
   }
 

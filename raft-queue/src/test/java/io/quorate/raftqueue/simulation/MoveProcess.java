@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.simulation;
 
+import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
 import io.quorate.message.v1.Message;
@@ -229,6 +230,17 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
   }
 
   @Override
+  public boolean isCurrent() {
+    // In the other runs a leader goes on with an old catalog, which is harder on a move.
+    return !sim.isImpatient || applied >= sim.catalogLog.size();
+  }
+
+  @Override
+  public void whenCurrent(Runnable task) {
+    refreshCatalog().thenRun(task);
+  }
+
+  @Override
   public boolean canPoliciesActOnIdleQueues() {
     return !catalog.policies().isEmpty();
   }
@@ -322,6 +334,10 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
 
   @Override
   public void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done) {
+    if (letter.reason() == Drop.Reason.ACKED) {
+      done.accept(DeadLetter.Fate.UNROUTABLE); // no queue has a history
+      return;
+    }
     PublishOptions.Number number =
         new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor());
     publish(

@@ -263,7 +263,9 @@ final class Oracle implements ApplyListener, QueueListener {
         "",
         "a field of a higher level");
     TrackedMessage message = messages.find(queue.id(), position);
-    if (reason == Removal.ACKED && sim.queueSettings(queue.id()).historyStream() != null) {
+    // A fault can keep a leader from learning that the queue has no history.
+    if (reason == Removal.ACKED
+        && (sim.queueSettings(queue.id()).historyStream() != null || !sim.isCalm())) {
       onAcked(queue, position);
       message.exit = null;
       message.isHistory = true;

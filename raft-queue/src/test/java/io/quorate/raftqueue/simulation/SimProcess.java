@@ -69,6 +69,10 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   private final AtomicLong ids = new AtomicLong();
   private long lastQueueId;
   private int catalog;
+
+  /** Nothing renews the lease on the catalog in advance, so leaders often have to wait for it. */
+  private long leaseEndUs;
+
   private @Nullable Long ledEpoch;
   private long inFlightBytes;
   private long transactions;
@@ -534,6 +538,21 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   }
 
   @Override
+  public boolean isCurrent() {
+    return catalog == sim.catalog().size() && time.now() < leaseEndUs;
+  }
+
+  @Override
+  public void whenCurrent(Runnable task) {
+    later(
+        time.between(100, 2_000),
+        () ->
+            refreshCatalog()
+                .thenRun(() -> leaseEndUs = time.now() + time.between(10_000, 1_000_000))
+                .thenRun(task));
+  }
+
+  @Override
   public boolean canPoliciesActOnIdleQueues() {
     return false;
   }
@@ -574,6 +593,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   /** Publishes it to queue {@link Simulation#DEAD_LETTERS}, under a name of its own. */
   @Override
   public void forward(DeadLetter letter, Consumer<Fate> done) {
+
     if (sim.isOrphan(SimMessages.name(letter.message()))) {
       Fate fate = sim.isMutated(Mutation.ORPHANS_NOT_PARKED) ? Fate.UNSETTLED : Fate.UNWANTED;
       later(time.between(10, 2_000), () -> done.accept(fate));

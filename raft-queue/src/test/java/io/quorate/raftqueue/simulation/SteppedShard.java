@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
@@ -282,6 +283,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   @Override
   public void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done) {
     String body = letter.message().getBody().toStringUtf8();
+    if (letter.reason() == Drop.Reason.ACKED) {
+      events.accept(body + " is offered to the history");
+      tasks.add(() -> done.accept(DeadLetter.Fate.TAKEN));
+      return;
+    }
     boolean isOrphan = orphans.contains(body);
     DeadLetter.Fate orphanFate =
         orphans.contains("unsettled") ? DeadLetter.Fate.UNSETTLED : DeadLetter.Fate.UNWANTED;
@@ -459,7 +465,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     lagCatalog();
   }
 
-  /** The next leader does not know whether its catalog is current. */
+  /** The leader does not know whether its catalog is current. */
   void lagCatalog() {
     refreshed = new CompletableFuture<>();
   }
@@ -547,6 +553,16 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   public Object settingsVersion() {
     onQuestion.run();
     return settings;
+  }
+
+  @Override
+  public boolean isCurrent() {
+    return refreshed.isDone();
+  }
+
+  @Override
+  public void whenCurrent(Runnable task) {
+    refreshed.thenRun(task);
   }
 
   @Override

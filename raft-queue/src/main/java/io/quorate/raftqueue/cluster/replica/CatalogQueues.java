@@ -50,6 +50,12 @@ public final class CatalogQueues implements QueueDefinitions {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // the catalog replaces a definition that changes
+  public boolean has(QueueDefinition queue) {
+    return catalog.queue(queue.vhost(), queue.name()) == queue; // by name it takes no lock
+  }
+
+  @Override
   public QueueSettings settings(long queueId) {
     QueueDefinition queue = catalog.queue(queueId);
     return queue == null ? QueueSettings.NONE : catalog.settings(queue);
@@ -58,6 +64,16 @@ public final class CatalogQueues implements QueueDefinitions {
   @Override
   public Object settingsVersion() {
     return catalog.settingsVersion();
+  }
+
+  @Override
+  public boolean isCurrent() {
+    return replica.lease().isHeld();
+  }
+
+  @Override
+  public void whenCurrent(Runnable task) {
+    replica.lease().whenHeld(task);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.quorate.log.v1.LetterRoute;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.KeyHeaders;
@@ -13,8 +14,8 @@ import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.QueueSettings.Overflow;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
@@ -23,6 +24,7 @@ import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -56,15 +58,25 @@ public final class DeadLetterForwarder {
 
   /** As {@link io.quorate.raftqueue.shard.ReplicaServices#forward}. */
   void forward(DeadLetter letter, Consumer<Fate> done) {
+    after(CurrentCatalog.await(broker.get()), current -> forward(letter, current, done), done);
+  }
+
+  private void forward(DeadLetter letter, CurrentCatalog current, Consumer<Fate> done) {
+    boolean refreshed = hasLevel3(); // an earlier release answers changes without regard to leases
+
     if (letter.reason() == Drop.Reason.ACKED) {
-      forwardToHistory(letter, done, false);
+      forwardToHistory(letter, done, refreshed);
       return;
     }
     QueueDefinition source = catalog.queue(letter.queueId());
     if (source == null || !isRetainedWill(source)) {
       Completion watcher =
           source == null ? null : format.watch(source, letter.message(), reason(letter.reason()));
-      forward(letter, watcher == null ? done : done.andThen(fate -> tell(watcher, fate)), false);
+      forward(
+          letter,
+          current,
+          watcher == null ? done : done.andThen(fate -> tell(watcher, fate)),
+          refreshed);
       return;
     }
     // The node of the will's client may be gone, so only this node can declare what was deleted.
@@ -74,7 +86,7 @@ public final class DeadLetterForwarder {
               if (RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE)) {
                 done.accept(Fate.UNSETTLED);
               } else {
-                forward(letter, done, false);
+                forward(letter, current, done, refreshed);
               }
             });
   }
@@ -98,9 +110,10 @@ public final class DeadLetterForwarder {
   /**
    * @param refreshed whether this node's catalog has all changes of other nodes
    */
-  private void forward(DeadLetter letter, Consumer<Fate> done, boolean refreshed) {
+  private void forward(
+      DeadLetter letter, CurrentCatalog current, Consumer<Fate> done, boolean refreshed) {
     QueueDefinition source = catalog.queue(letter.queueId());
-    LetterRoute route = source == null ? null : letter.route(catalog.settings(source));
+    LetterRoute route = letter.route();
     if (source == null || route == null) {
       // A dead letter from before level 3 waits until a policy names an exchange again.
       done.accept(Fate.UNSETTLED);
@@ -118,11 +131,11 @@ public final class DeadLetterForwarder {
                 route.hasRoutingKey() ? route.getRoutingKey() : null,
                 letter.number()));
     List<QueueRef> bound =
-        catalog.route(source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
-    List<QueueRef> queues = bound == null ? List.of() : broker.get().withoutLost(bound);
+        current.route(source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
+    List<QueueRef> queues = bound == null ? List.of() : bound;
     List<QueueRef> targets = queues.stream().filter(to -> !isCycle(to, formatted)).toList();
     if (targets.isEmpty() && !refreshed) {
-      afterRefresh(() -> forward(letter, done, true), done);
+      afterRefresh(() -> forward(letter, current, done, true), done);
       return;
     }
     if (targets.isEmpty()) {
@@ -235,18 +248,28 @@ public final class DeadLetterForwarder {
     return new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor());
   }
 
+  private boolean hasLevel3() {
+    return catalog.membership().level() >= Release.LEVEL_3;
+  }
+
   private void afterRefresh(Runnable again, Consumer<Fate> done) {
-    broker
-        .get()
-        .refreshCatalog()
-        .whenComplete(
-            (nothing, failure) -> {
-              if (failure == null) {
-                again.run();
-              } else {
-                done.accept(Fate.UNSETTLED);
-              }
-            });
+    after(broker.get().refreshCatalog(), nothing -> again.run(), done);
+  }
+
+  private static <T> void after(
+      CompletableFuture<T> awaited, Consumer<T> next, Consumer<Fate> done) {
+    if (awaited.isDone() && !awaited.isCompletedExceptionally()) {
+      next.accept(awaited.join()); // so that an exception reaches the leader
+      return;
+    }
+    awaited.whenComplete(
+        (value, failure) -> {
+          if (failure == null) {
+            next.accept(value);
+          } else {
+            done.accept(Fate.UNSETTLED);
+          }
+        });
   }
 
   /**
@@ -261,7 +284,10 @@ public final class DeadLetterForwarder {
 
   /** Whether the source's publishers, who go on, would otherwise fill a low disk. */
   private boolean waitsForDisk(QueueDefinition source, List<QueueRef> targets) {
-    return !broker.get().isWritable(targets) && broker.get().isWritable(List.of(source.ref()));
+    // An exclusive queue ends with its connection, whatever it owes.
+    return !source.exclusive()
+        && !broker.get().isWritable(targets)
+        && broker.get().isWritable(List.of(source.ref()));
   }
 
   /** A session that has subscribed since the will was routed may not have found it retained. */
@@ -299,11 +325,8 @@ public final class DeadLetterForwarder {
    */
   private boolean hasNone(List<QueueRef> targets, Outcome outcome) {
     QueueDefinition only = targets.size() == 1 ? catalog.queue(targets.get(0).id()) : null;
-    return outcome == Outcome.UNROUTED || (only != null && !keepsRefused(catalog.settings(only)));
-  }
-
-  private static boolean keepsRefused(QueueSettings target) {
-    return target.overflow() == Overflow.REJECT_PUBLISH_DLX && target.deadLetterExchange() != null;
+    return outcome == Outcome.UNROUTED
+        || (only != null && !catalog.settings(only).deadLettersRefused());
   }
 
   /** A dead letter is dropped: at most a line a minute. */

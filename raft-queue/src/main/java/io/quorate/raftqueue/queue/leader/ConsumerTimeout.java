@@ -6,6 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends consumers that keep a message for too long: {@code x-consumer-timeout} of the consumer, or
@@ -18,7 +20,8 @@ final class ConsumerTimeout {
 
   private static final long MIN_TIMEOUT_CHECK_MS = 10;
 
-  private final FifoLeader queue;
+  private final QueueContext queue;
+  private final BiConsumer<Set<Consumer>, List<Long>> end;
 
   /** At most the shortest timeout that a consumer has of its own. */
   private long shortestOwnMs = QueueSettings.UNLIMITED;
@@ -29,7 +32,11 @@ final class ConsumerTimeout {
   /** The number of the latest check. Earlier ones were scheduled for a longer timeout. */
   private long latestCheck;
 
-  ConsumerTimeout(FifoLeader queue) {
+  /**
+   * @param end receives the overdue consumers, and the positions of overdue gets
+   */
+  ConsumerTimeout(QueueContext queue, BiConsumer<Set<Consumer>, List<Long>> end) {
+    this.end = end;
     this.queue = queue;
   }
 
@@ -41,53 +48,50 @@ final class ConsumerTimeout {
 
   void schedule() {
     long timeout = Math.min(shortestOwnMs, queue.settings().consumerTimeout());
-    if (timeout < scheduledForMs && queue.unacked.count() > 0) {
+    if (timeout < scheduledForMs && queue.messages().unackedCount() > 0) {
       scheduledForMs = timeout;
       long check = ++latestCheck;
-      queue.leaders.schedule(
-          queue,
-          () -> checkTimeouts(check),
+      queue.schedule(
+          () -> checkTimeouts(check, null),
           Math.max(
               MIN_TIMEOUT_CHECK_MS, Math.min(QueueRules.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
     }
   }
 
-  private void checkTimeouts(long check) {
+  /** Also forgets the timeouts of consumers that are gone. */
+  private void checkTimeouts(long check, @Nullable CatalogProof current) {
     if (check != latestCheck) {
       return;
     }
-    scheduledForMs = QueueSettings.UNLIMITED;
-    if (!queue.isDeleted()) {
-      endOverdueConsumers();
-      schedule();
-    }
-  }
-
-  /** Also forgets the timeouts of consumers that are gone. */
-  private void endOverdueConsumers() {
-    long now = queue.context.nanoTime();
-    QueueSettings settings = queue.settings();
+    long now = queue.nanoTime();
+    QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
     shortestOwnMs = QueueSettings.UNLIMITED;
     queue.consumers().allActive().forEach(this::watch);
     Set<Consumer> overdue = new LinkedHashSet<>();
     List<Long> gotten = new ArrayList<>(); // the gets of a node are one consumer
-    queue.unacked.forEach(
-        (position, message) -> {
-          watch(message.consumer());
-          long own = message.consumer().timeoutMs();
-          long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(settings.timeoutOfConsumer(own));
-          if (message.autoAcked() == null && now - message.sinceNanos() > timeoutNanos) {
-            if (message.consumer().isForGets()) {
-              gotten.add(position);
-            } else {
-              overdue.add(message.consumer());
-            }
-          }
-        });
-    queue.releases().requeue(gotten);
-    queue.subscriptions().end(overdue);
-    if (queue.leaders.consumersKnown()) {
-      queue.deletion().closeIfAbandoned();
+    queue
+        .messages()
+        .forEachUnacked(
+            (position, message) -> {
+              watch(message.consumer());
+              long own = message.consumer().timeoutMs();
+              long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(settings.timeoutOfConsumer(own));
+              if (message.autoAcked() == null && now - message.sinceNanos() > timeoutNanos) {
+                if (message.consumer().isForGets()) {
+                  gotten.add(position);
+                } else {
+                  overdue.add(message.consumer());
+                }
+              }
+            });
+    if (!overdue.isEmpty() || !gotten.isEmpty()) {
+      if (current == null) { // a requeue counts against the delivery limit
+        queue.withCurrentCatalog(proof -> checkTimeouts(check, proof));
+        return;
+      }
+      end.accept(overdue, gotten);
     }
+    scheduledForMs = QueueSettings.UNLIMITED;
+    schedule();
   }
 }

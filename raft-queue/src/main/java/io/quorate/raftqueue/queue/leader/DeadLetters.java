@@ -6,14 +6,12 @@ import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.DeadLetter;
-import io.quorate.raftqueue.queue.DeadLetter.Fate;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The dead letters of a queue, on their way to its dead-letter exchange or its history. */
 final class DeadLetters extends Forwarder {
@@ -26,47 +24,47 @@ final class DeadLetters extends Forwarder {
     private long bytes;
   }
 
-  private static final long STANDSTILL_MS = 1_000;
-
   /** A history gets all messages, and has to keep up with the consumers. */
   private static final int HISTORY_WINDOWS = 6;
 
-  private final FifoLeader source;
   private final Budget budget;
 
-  private boolean isDeletionWaiting;
+  // The route of the latest settings, so that not each dead letter builds one.
+  private QueueSettings routeSource = QueueSettings.NONE;
+  private @Nullable LetterRoute presentRoute;
 
-  /** How many more letters extend that wait when they leave. */
-  private long leftToAwait;
+  private long departed;
 
-  /** When a letter has left last, or when the deletion was requested. */
-  private long progressNanos;
-
-  private boolean isTouchScheduled;
-
-  DeadLetters(FifoLeader queue) {
+  DeadLetters(ScheduledQueue queue) {
     super(queue);
-    this.source = queue;
+
     this.budget = queue.leaders.letterBudget;
   }
 
   /** The operation that drops messages, as dead letters if the queue has an exchange for them. */
-  Drop.Builder drop(Removal removal, List<Long> positions) {
+  Drop.Builder drop(Removal removal, List<Long> positions, CatalogProof current) {
     Drop.Builder drop = removal.toDrop(queue.id()).addAllPositions(positions);
-    LetterRoute route = DeadLetter.routeOf(source.settings());
+    LetterRoute route = routeOf(queue.settings(current));
     drop.setDeadLetter(route != null);
     return route != null && recordsRoutes() ? drop.setRoute(route) : drop;
   }
 
   /** For a message that a length limit refuses. */
-  Placement refusal(QueueSettings settings) {
-    LetterRoute route =
-        settings.overflow() == QueueSettings.Overflow.REJECT_PUBLISH_DLX
-            ? DeadLetter.routeOf(settings)
-            : null;
+  Placement refusal(CatalogProof current) {
+    QueueSettings settings = queue.settings(current);
+    LetterRoute route = settings.deadLettersRefused() ? routeOf(settings) : null;
     Placement.Builder refusal =
         Placement.newBuilder().setRefused(true).setDeadLetter(route != null);
     return (route != null && recordsRoutes() ? refusal.setRoute(route) : refusal).build();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // the queue keeps its settings until they may have changed
+  private @Nullable LetterRoute routeOf(QueueSettings settings) {
+    if (settings != routeSource) {
+      routeSource = settings;
+      presentRoute = DeadLetter.routeOf(settings);
+    }
+    return presentRoute;
   }
 
   private boolean recordsRoutes() {
@@ -75,7 +73,7 @@ final class DeadLetters extends Forwarder {
 
   @Override
   int windows() {
-    return source.keepsHistory() ? HISTORY_WINDOWS : 1;
+    return queue.settings().historyStream() != null ? HISTORY_WINDOWS : 1;
   }
 
   @Override
@@ -86,9 +84,17 @@ final class DeadLetters extends Forwarder {
     return budget.bytes < Budget.MAX_BYTES;
   }
 
-  @Override
-  void send(DeadLetter letter, Consumer<Fate> done) {
-    context.forward(letter, done);
+  /** An old catalog would route a letter past a queue that is bound, or drop it. */
+  void forward(QueueMessages messages) {
+    CatalogProof current = count() == 0 ? null : queue.currentCatalog();
+    if (current != null) {
+      // The present settings come first, so that an operator can correct a wrong exchange.
+      LetterRoute present = routeOf(queue.settings(current));
+      forward(
+          messages,
+          (letter, done) ->
+              context.forward(present == null ? letter : letter.withRoute(present), current, done));
+    }
   }
 
   @Override
@@ -103,32 +109,11 @@ final class DeadLetters extends Forwarder {
   @Override
   void onLeaving(QueueMessages messages, long position) {
     super.onLeaving(messages, position);
-    if (isDeletionWaiting && leftToAwait-- > 0) {
-      progressNanos = context.burstNanos();
-    }
+    departed++;
   }
 
-  /**
-   * Whether a requested deletion has to wait: until the letters from before the request have left,
-   * or none has left for a second.
-   */
-  boolean delayDeletion() {
-    long now = context.nanoTime();
-    if (!isDeletionWaiting) {
-      leftToAwait = count();
-      progressNanos = now;
-    }
-    isDeletionWaiting =
-        !isIdle() && now - progressNanos < TimeUnit.MILLISECONDS.toNanos(STANDSTILL_MS);
-    if (isDeletionWaiting && !isTouchScheduled) {
-      isTouchScheduled = true;
-      context.schedule(
-          () -> {
-            isTouchScheduled = false;
-            queue.touch();
-          },
-          STANDSTILL_MS);
-    }
-    return isDeletionWaiting;
+  /** How many letters have left the queue under this leader. */
+  long departed() {
+    return departed;
   }
 }

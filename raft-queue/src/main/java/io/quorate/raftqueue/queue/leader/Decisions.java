@@ -9,9 +9,11 @@ import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,20 +25,34 @@ final class Decisions {
 
   private static final Logger LOG = LoggerFactory.getLogger(ShardLeader.class);
 
+  /** How much an operation depends on a {@link CatalogProof}. */
+  private enum Need {
+    NONE,
+    /** It can keep its messages instead: see {@link FifoReleases#fateOfAcks}. */
+    WANTED,
+    REQUIRED
+  }
+
   private final LeaderContext context;
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
   private final Transactions transactions;
   private final ShardMoves moves;
   private final VhostQuota quota;
+  private final Runnable resume;
   private boolean hasLoggedOversized;
 
+  /**
+   * @param resume decides the operations that have waited for the catalog
+   */
   Decisions(
       LeaderContext context,
       QueueLeaders queues,
       Transactions transactions,
       VhostQuota quota,
-      ShardMoves moves) {
+      ShardMoves moves,
+      Runnable resume) {
+    this.resume = resume;
     this.quota = quota;
     this.context = context;
     this.definitions = context.definitions();
@@ -84,22 +100,34 @@ final class Decisions {
       append(frontend, operation);
       return true;
     }
+    // First, since another thread can add the definition whose arguments judge a message.
+    if (operation.hasEnqueue()
+        ? !createMissingQueues(operation.getEnqueue())
+        : (operation.hasTransaction() || operation.hasHold())
+            && !knowsQueues(Transactions.parts(operation))) {
+      return false;
+    }
+    Need need = needOf(operation);
+    CatalogProof current = need == Need.NONE ? null : queues.catalog.ask(resume);
+    if (current == null
+        && (need == Need.REQUIRED || (need == Need.WANTED && !queues.catalog.isOverdue()))) {
+      return false;
+    }
     Operation decided = operation;
     switch (operation.getKindCase()) {
       case ENQUEUE -> {
-        if (!createMissingQueues(operation.getEnqueue())) {
-          return false;
-        }
         if (operation.getSequence() > frontend.proposedBefore) { // else apply skips this copy
           decided =
-              isOverQuota(frontend, operation) ? refusal(operation) : decideEnqueue(operation);
+              isOverQuota(frontend, operation)
+                  ? refusal(operation)
+                  : decideEnqueue(operation, current);
         }
       }
       case ACK, REQUEUE -> {
-        if (!mayRelease(released(operation))) {
+        if (!queues.knows(released(operation).getQueueId())) {
           return false;
         }
-        decided = decideRelease(frontend, operation, meant(frontend, operation));
+        decided = decideRelease(frontend, operation, meant(frontend, operation), current);
       }
       case APPEND, STORE_OFFSET, RETAIN -> {
         if (!createIfMissing(streamId(operation))) {
@@ -119,15 +147,12 @@ final class Decisions {
         }
       }
       case TRANSACTION, HOLD -> {
-        if (!knowsQueues(Transactions.parts(operation))) {
-          return false;
-        }
         Predicate<Unacked> meant = meant(frontend, operation);
         decided =
             isOverQuota(frontend, operation)
                 ? refusal(operation)
                 : transactions.decide(
-                    frontend, operation, meant, part -> decide(frontend, part, meant));
+                    frontend, operation, meant, part -> decide(frontend, part, meant, current));
       }
       case MOVE_PART -> {
         if (operation.getMovePart().getQueueId() > definitions.lastQueueId()) {
@@ -197,7 +222,7 @@ final class Decisions {
           switch (operation.getKindCase()) {
             case ENQUEUE -> createMissingQueues(operation.getEnqueue());
             case STORE_OFFSET -> createIfMissing(streamId(operation));
-            default -> mayRelease(released(operation));
+            default -> queues.knows(released(operation).getQueueId());
           };
       if (!known) {
         return false;
@@ -208,21 +233,24 @@ final class Decisions {
 
   /** An operation of a transaction as the log has it. */
   private Operation decide(
-      FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+      FrontendSession frontend,
+      Operation operation,
+      Predicate<Unacked> meant,
+      @Nullable CatalogProof current) {
     return switch (operation.getKindCase()) {
-      case ENQUEUE -> decideEnqueue(operation);
+      case ENQUEUE -> decideEnqueue(operation, current);
       case STORE_OFFSET -> operation; // only apply knows what is stored by then
-      default -> decideRelease(frontend, operation, meant);
+      default -> decideRelease(frontend, operation, meant, current);
     };
   }
 
   /** An operation with what becomes of its message in each queue, if a queue has rules for it. */
-  private Operation decideEnqueue(Operation operation) {
+  private Operation decideEnqueue(Operation operation, @Nullable CatalogProof current) {
     Enqueue enqueue = operation.getEnqueue();
     Enqueue.Builder placed = null;
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
       QueueLeader queue = queues.find(enqueue.getQueueIds(i));
-      Placement placement = queue == null ? null : queue.place(enqueue);
+      Placement placement = queue == null ? null : queue.place(enqueue, current);
       if (placement != null && placed == null) {
         placed = enqueue.toBuilder().clearTtlMs();
         for (int before = 0; before < i; before++) {
@@ -236,13 +264,33 @@ final class Decisions {
     return placed == null ? operation : operation.toBuilder().setEnqueue(placed).build();
   }
 
-  private boolean mayRelease(DeliveredMessages messages) {
-    return messages.getRejected() ? queues.mayRemove() : queues.knows(messages.getQueueId());
+  private Need needOf(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case ENQUEUE -> isJudged(operation.getEnqueue()) ? Need.REQUIRED : Need.NONE;
+      case ACK -> operation.getAck().getRejected() ? Need.REQUIRED : Need.WANTED;
+      case TRANSACTION, HOLD ->
+          Transactions.parts(operation).stream()
+              .map(this::needOf)
+              .max(Comparator.naturalOrder())
+              .orElse(Need.NONE);
+      default -> Need.NONE;
+    };
+  }
+
+  /** A rule that an old catalog lacks only lets the message stay, so plain queues do not ask. */
+  private boolean isJudged(Enqueue enqueue) {
+    for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
+      QueueLeader queue = queues.awake(enqueue.getQueueIds(i));
+      if (queue != null && queue.settings().judgesArrivals()) {
+        return true;
+      }
+    }
+    return enqueue.hasKeys();
   }
 
   private boolean createMissingQueues(Enqueue enqueue) {
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
-      if (!queues.mayPlace(enqueue.getQueueIds(i)) || !createIfMissing(enqueue.getQueueIds(i))) {
+      if (!createIfMissing(enqueue.getQueueIds(i))) {
         return false;
       }
     }
@@ -293,11 +341,14 @@ final class Decisions {
   }
 
   private Operation decideRelease(
-      FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+      FrontendSession frontend,
+      Operation operation,
+      Predicate<Unacked> meant,
+      @Nullable CatalogProof current) {
     QueueLeader queue = queues.find(released(operation).getQueueId());
     return queue == null
         ? withPositions(operation, List.of(), List.of())
-        : queue.releases().decide(frontend, operation, meant);
+        : queue.releases().decide(frontend, operation, meant, current);
   }
 
   /** An ack or a requeue with its valid positions only, and the times of their retries. */

@@ -2,7 +2,6 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.KeyRule;
-import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -20,17 +19,18 @@ final class Deduplication {
   /** A key that has ended counts no more, so its memory can wait for others. */
   private static final long FORGET_AFTER_MS = 1_000;
 
-  private final FifoLeader queue;
+  private final QueueContext queue;
 
   /** Whether an operation that forgets keys is in the log and not applied. */
   private boolean isForgetting;
 
-  Deduplication(FifoLeader queue) {
+  Deduplication(QueueContext queue) {
     this.queue = queue;
   }
 
   /** Null if the queue does not look for duplicates of this message. */
-  @Nullable KeyRule rule(MessageKeys keys, QueueSettings settings) {
+  @Nullable KeyRule rule(MessageKeys keys, CatalogProof current) {
+    QueueSettings settings = queue.settings(current);
     MessageKeys.Window exchange = windowOfExchange(keys);
     MessageKeys.Key key = find(keys, settings.deduplicationHeader());
     if (key == null && exchange != null) {
@@ -41,7 +41,7 @@ final class Deduplication {
     }
     long size = firstSet(settings.cacheSize(), exchange == null ? 0 : exchange.getSize());
     long ttlMs = firstSet(settings.cacheTtl(), exchange == null ? 0 : exchange.getTtlMs());
-    long now = queue.context.clusterTimeMs();
+    long now = queue.clusterTimeMs();
     long untilMs = DeduplicationKeys.WHILE_QUEUED;
     if (size != 0 || ttlMs != 0) {
       ttlMs = firstSet(keys.getTtlMs(), ttlMs);
@@ -96,15 +96,12 @@ final class Deduplication {
     long size = firstSet(queue.settings().cacheSize(), KeyHeaders.MAX_KEYS);
     long end = keys.nextEndMs();
     long dueMs = end == Long.MAX_VALUE ? end : end + FORGET_AFTER_MS;
-    long now = queue.context.clusterTimeMs();
+    long now = queue.clusterTimeMs();
     if (dueMs > now && keys.windowSize() <= size) {
       return dueMs;
     }
     isForgetting = true;
-    queue.context.append(
-        Operation.newBuilder()
-            .setForgetKeys(
-                ForgetKeys.newBuilder().setQueueId(queue.id()).setUpToMs(now).setWindowSize(size)));
+    queue.propose(ForgetKeys.newBuilder().setUpToMs(now).setWindowSize(size));
     return Long.MAX_VALUE;
   }
 

@@ -6,16 +6,15 @@ import io.quorate.link.v1.Reply;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
-import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.PendingGet;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +39,9 @@ final class Deliverer {
   private boolean loading;
 
   private int steps;
+
+  /** What becomes of the messages that this turn sends without acks; null until one is sent. */
+  private FifoReleases.@Nullable AckFate ackFate;
 
   Deliverer(FifoLeader queue) {
     this.queue = queue;
@@ -74,8 +76,10 @@ final class Deliverer {
   /** True if a consumer or a get still waits for a message that is ready. */
   boolean deliverReady(QueueState state, int maxSteps) {
     steps = 0;
+    ackFate = null;
     Dispatch dispatch = queue.dispatch();
     QueueMessages messages = state.messages();
+    QueueSettings settings = queue.settings();
     while (dispatch.anyCanReceive(queue) || firstGet() != null) {
       long position = dispatch.first(queue, messages);
       if (position == MessageGroups.PAUSED) {
@@ -93,13 +97,14 @@ final class Deliverer {
         return true;
       }
       steps++;
-      Removal removal = queue.rules.removalOf(messages, position);
-      if (removal != null) {
-        if (!queue.leaders.mayRemove()) {
+      if (queue.rules.isUnfit(messages, position, settings)) {
+        CatalogProof current = queue.currentCatalog();
+        if (current == null) {
           return true;
         }
-        queue.rules.drop(List.of(position), removal);
-        continue;
+        if (queue.rules.dropIfUnfit(messages, position, current)) {
+          continue;
+        }
       }
       QueuedMessage message = messages.get(position);
       if (message == null) {
@@ -110,7 +115,7 @@ final class Deliverer {
         return true;
       }
       if (!deliver(dispatch, state, withFeedback(state, message))) {
-        return true; // until the watermark is raised
+        return true; // until the watermark is raised, or the catalog has answered
       }
       queue.context.state().store().readAhead(messages, position);
     }
@@ -127,7 +132,7 @@ final class Deliverer {
             stored.deliveryCount());
   }
 
-  /** False if the message has to wait for the watermark. */
+  /** False if the message has to wait for the watermark or the catalog. */
   private boolean deliver(Dispatch dispatch, QueueState state, QueuedMessage message) {
     long position = message.position();
     // A consumer would have had the message before the get came.
@@ -135,13 +140,20 @@ final class Deliverer {
     Consumer consumer;
     if (get == null) {
       consumer = dispatch.choose(queue, state.messages(), position);
-      if (consumer == null || !(consumer.autoAck() || queue.watermark.admits(state, position))) {
+      if (consumer == null) {
+        return false;
+      }
+      if (!mayDeliver(state, position, consumer.autoAck())) {
+        if (consumer
+            .autoAck()) { // rare messages wait each time, and would skip every other consumer
+          queue.consumers().keepTurn(consumer);
+        }
         return false;
       }
       consumer.credit--;
       consumer.inFlightBytes += MessageSize.payload(message.message());
     } else {
-      if (!get.autoAck() && !queue.watermark.admits(state, position)) {
+      if (!mayDeliver(state, position, get.autoAck())) {
         return false;
       }
       gets.remove(get);
@@ -150,14 +162,30 @@ final class Deliverer {
     boolean autoAck = get == null ? consumer.autoAck() : get.autoAck();
     long now = queue.context.nanoTime();
     long bytes = MessageStore.payload(message.message());
-    queue.unacked.add(
-        position, new Unacked(consumer, false, autoAck ? message : null, get, now, bytes));
-    dispatch.onDelivered(queue, state.messages(), position, consumer);
-    queue.ready.remove(position);
+    queue.states.deliver(
+        state.messages(),
+        position,
+        new Unacked(consumer, false, autoAck ? message : null, get, now, bytes),
+        dispatch.isByGroup());
+    dispatch.onDelivered(queue);
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more
-      queue.releases().autoAck(position);
+      queue.releases().autoAck(position, Objects.requireNonNull(ackFate));
     } else {
       send(message, consumer, get);
+    }
+    return true;
+  }
+
+  private boolean mayDeliver(QueueState state, long position, boolean isAutoAck) {
+    if (!isAutoAck) {
+      return queue.watermark.admits(state, position);
+    }
+    if (ackFate == null) {
+      CatalogProof current = queue.currentCatalog();
+      if (current == null && !queue.leaders.catalog.isOverdue()) {
+        return false;
+      }
+      ackFate = queue.releases().fateOfAcks(current);
     }
     return true;
   }
@@ -240,7 +268,7 @@ final class Deliverer {
   // ---- the last messages of a consumer
 
   void confirmWhenSent(Consumer consumer, long requestId) {
-    if (queue.unacked.anyAutoAcked(consumer)) {
+    if (queue.states.unacked().anyAutoAcked(consumer)) {
       cancels.add(new PendingCancel(consumer, requestId));
     } else {
       consumer.frontend().confirmLast(requestId);
@@ -261,7 +289,7 @@ final class Deliverer {
   }
 
   private void confirmCancels(Consumer consumer) {
-    if (!cancels.isEmpty() && !queue.unacked.anyAutoAcked(consumer)) {
+    if (!cancels.isEmpty() && !queue.states.unacked().anyAutoAcked(consumer)) {
       cancels.removeIf(
           cancel -> {
             boolean its = cancel.consumer() == consumer;
@@ -284,14 +312,14 @@ final class Deliverer {
   void onDeleted() {
     gets.forEach(Deliverer::refuse);
     gets.clear();
-    for (Unacked message : queue.unacked.all()) {
+    for (Unacked message : queue.states.unacked().all()) {
       PendingGet get = message.get();
       if (get != null && message.autoAcked() != null) {
         refuse(get);
       }
     }
     countUndelivered();
-    queue.unacked.clear();
+    queue.states.onDeleted();
     cancels.forEach(cancel -> cancel.consumer().frontend().confirmLast(cancel.requestId()));
     cancels.clear();
   }
@@ -301,7 +329,10 @@ final class Deliverer {
    */
   void countUndelivered() {
     int waiting =
-        (int) queue.unacked.all().stream().filter(message -> message.autoAcked() != null).count();
+        (int)
+            queue.states.unacked().all().stream()
+                .filter(message -> message.autoAcked() != null)
+                .count();
     if (waiting > 0) {
       queue.context.onUndelivered(waiting);
     }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,31 +8,33 @@ import java.util.List;
 /** How often a message may be requeued ({@code x-delivery-limit}). */
 final class DeliveryLimit {
 
-  private final FifoLeader queue;
+  private final QueueContext queue;
 
   /** Messages that were requeued too often. */
   private final List<Long> exhausted = new ArrayList<>();
 
-  DeliveryLimit(FifoLeader queue) {
+  DeliveryLimit(QueueContext queue) {
     this.queue = queue;
   }
 
-  boolean isExceeded(int deliveryCount) {
-    return deliveryCount > 0 && deliveryCount > queue.settings().deliveryLimit();
+  static boolean isExceeded(int deliveryCount, QueueSettings settings) {
+    return deliveryCount > 0 && deliveryCount > settings.deliveryLimit();
   }
 
   void onReady(QueueMessages messages, long position) {
-    if (isExceeded(messages.deliveryCount(position))) {
+    if (isExceeded(messages.deliveryCount(position), queue.settings())) {
       exhausted.add(position);
     }
   }
 
+  boolean anyExceeded() {
+    return !exhausted.isEmpty();
+  }
+
   /** The limit may have changed since their requeue. */
-  List<Long> takeExceeded(QueueMessages messages) {
-    return exhausted.isEmpty()
-        ? List.of()
-        : queue.takeReady(exhausted).stream()
-            .filter(position -> isExceeded(messages.deliveryCount(position)))
-            .toList();
+  List<Long> takeExceeded(QueueMessages messages, QueueSettings settings) {
+    return queue.messages().takeReady(exhausted).stream()
+        .filter(position -> isExceeded(messages.deliveryCount(position), settings))
+        .toList();
   }
 }

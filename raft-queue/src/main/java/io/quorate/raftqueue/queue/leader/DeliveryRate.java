@@ -15,8 +15,8 @@ final class DeliveryRate implements Dispatch {
   /** The bucket holds one token and those of this time, by which timers and acks can be late. */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private final FifoLeader queue;
-  private Dispatch limited = FifoLeader.ROUND_ROBIN;
+  private final QueueContext queue;
+  private Dispatch limited;
 
   /** Whether {@link #usedUpToNanos} is valid: an earlier leader or this one may have delivered. */
   private boolean isUsed;
@@ -27,11 +27,12 @@ final class DeliveryRate implements Dispatch {
   private boolean isWaiting;
   private long wakeNanos;
 
-  DeliveryRate(FifoLeader queue) {
+  DeliveryRate(QueueContext queue, Dispatch limited) {
+    this.limited = limited;
     this.queue = queue;
     // An earlier leader may have just delivered, so the bucket begins empty.
     this.isUsed = queue.state() != null;
-    this.usedUpToNanos = queue.context.nanoTime();
+    this.usedUpToNanos = queue.nanoTime();
   }
 
   /** The dispatch within the rate of the queue, if it has one. */
@@ -48,8 +49,8 @@ final class DeliveryRate implements Dispatch {
   }
 
   @Override
-  public long first(FifoLeader queue, QueueMessages messages) {
-    long now = queue.context.nanoTime();
+  public long first(QueueContext queue, QueueMessages messages) {
+    long now = queue.nanoTime();
     long waitNanos = nanosToNextToken(now);
     if (waitNanos <= 0) {
       return limited.first(queue, messages);
@@ -63,7 +64,7 @@ final class DeliveryRate implements Dispatch {
     if (!isWaiting || at - wakeNanos < 0) { // sooner, after a policy has raised the rate
       isWaiting = true;
       wakeNanos = at;
-      queue.context.schedule(
+      queue.schedule(
           () -> {
             isWaiting &= wakeNanos != at;
             queue.touch();
@@ -73,48 +74,46 @@ final class DeliveryRate implements Dispatch {
   }
 
   @Override
-  public void onDelivered(
-      FifoLeader queue, QueueMessages messages, long position, Consumer consumer) {
-    long earliest = queue.context.nanoTime() - SLACK_NANOS;
+  public void onDelivered(QueueContext queue) {
+    long earliest = queue.nanoTime() - SLACK_NANOS;
     long next = usedUpToNanos + queue.settings().deliveryIntervalNanos();
     usedUpToNanos = isUsed && next - earliest > 0 ? next : earliest;
     isUsed = true;
-    limited.onDelivered(queue, messages, position, consumer);
+  }
+
+  @Override
+  public boolean isByGroup() {
+    return limited.isByGroup();
   }
 
   /** No message is certain to leave at once, so the credit of consumers makes no room. */
   @Override
-  public long credit(FifoLeader queue) {
+  public long credit(QueueContext queue) {
     return 0;
   }
 
   @Override
-  public boolean anyCanReceive(FifoLeader queue) {
+  public boolean anyCanReceive(QueueContext queue) {
     return limited.anyCanReceive(queue);
   }
 
   @Override
-  public long oldest(FifoLeader queue, QueueMessages messages) {
-    return limited.oldest(queue, messages);
-  }
-
-  @Override
-  public @Nullable Consumer choose(FifoLeader queue, QueueMessages messages, long position) {
+  public @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position) {
     return limited.choose(queue, messages, position);
   }
 
   @Override
-  public boolean awaitsAcks(FifoLeader queue) {
+  public boolean awaitsAcks(QueueContext queue) {
     return limited.awaitsAcks(queue);
   }
 
   @Override
-  public boolean awaitsHandover(FifoLeader queue) {
+  public boolean awaitsHandover(QueueContext queue) {
     return limited.awaitsHandover(queue);
   }
 
   @Override
-  public void onAcked(FifoLeader queue) {
+  public void onAcked(QueueContext queue) {
     limited.onAcked(queue);
   }
 

@@ -10,34 +10,35 @@ import org.jspecify.annotations.Nullable;
 interface Dispatch {
 
   /** How many more messages are certain to be delivered at once. */
-  long credit(FifoLeader queue);
+  long credit(QueueContext queue);
 
-  boolean anyCanReceive(FifoLeader queue);
+  boolean anyCanReceive(QueueContext queue);
 
   /** The next message; -1 if there is none, or {@link MessageGroups#PAUSED}. */
-  long first(FifoLeader queue, QueueMessages messages);
-
-  /** The oldest ready message of the lowest priority, also if it has to wait; -1 without one. */
-  long oldest(FifoLeader queue, QueueMessages messages);
+  long first(QueueContext queue, QueueMessages messages);
 
   /** The consumer that receives the next message; null if none can. */
-  @Nullable Consumer choose(FifoLeader queue, QueueMessages messages, long position);
+  @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position);
 
-  default void onDelivered(
-      FifoLeader queue, QueueMessages messages, long position, Consumer consumer) {}
+  default void onDelivered(QueueContext queue) {}
+
+  /** Whether a delivery binds the group of its message to the consumer. */
+  default boolean isByGroup() {
+    return false;
+  }
 
   /** Whether a delivery may be waiting until the acks of consumers are applied. */
-  default boolean awaitsAcks(FifoLeader queue) {
+  default boolean awaitsAcks(QueueContext queue) {
     return false;
   }
 
   /** Whether ready messages are held back until a new leader knows all consumers. */
-  default boolean awaitsHandover(FifoLeader queue) {
+  default boolean awaitsHandover(QueueContext queue) {
     return false;
   }
 
   /** An ack was applied, for which another consumer may have waited. */
-  default void onAcked(FifoLeader queue) {}
+  default void onAcked(QueueContext queue) {}
 
   /** Whether a consumer can ask to be the only one. */
   default boolean allowsExclusive() {
@@ -48,27 +49,22 @@ interface Dispatch {
   class RoundRobin implements Dispatch {
 
     @Override
-    public long credit(FifoLeader queue) {
+    public long credit(QueueContext queue) {
       return queue.consumers().credit();
     }
 
     @Override
-    public boolean anyCanReceive(FifoLeader queue) {
+    public boolean anyCanReceive(QueueContext queue) {
       return queue.consumers().anyCanReceive();
     }
 
     @Override
-    public long first(FifoLeader queue, QueueMessages messages) {
-      return queue.ready.first(messages, queue.heldBack(messages));
+    public long first(QueueContext queue, QueueMessages messages) {
+      return queue.messages().firstReady(messages);
     }
 
     @Override
-    public long oldest(FifoLeader queue, QueueMessages messages) {
-      return queue.ready.firstOfLowestPriority(messages, queue.heldBack(messages));
-    }
-
-    @Override
-    public @Nullable Consumer choose(FifoLeader queue, QueueMessages messages, long position) {
+    public @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position) {
       return queue.consumers().next();
     }
   }
@@ -77,28 +73,28 @@ interface Dispatch {
   final class SingleActive extends RoundRobin {
 
     @Override
-    public long credit(FifoLeader queue) {
+    public long credit(QueueContext queue) {
       Consumer active = active(queue);
       return active != null && active.canReceive() ? active.credit : 0;
     }
 
     @Override
-    public boolean anyCanReceive(FifoLeader queue) {
+    public boolean anyCanReceive(QueueContext queue) {
       return credit(queue) > 0;
     }
 
     @Override
-    public @Nullable Consumer choose(FifoLeader queue, QueueMessages messages, long position) {
+    public @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position) {
       return active(queue);
     }
 
     @Override
-    public void onAcked(FifoLeader queue) {
+    public void onAcked(QueueContext queue) {
       queue.touch();
     }
 
     @Override
-    public boolean awaitsAcks(FifoLeader queue) {
+    public boolean awaitsAcks(QueueContext queue) {
       return active(queue) == null;
     }
 
@@ -111,12 +107,12 @@ interface Dispatch {
      * Null while another consumer has messages, also one that was cancelled. A new leader waits for
      * the consumer that may have been active before.
      */
-    private static @Nullable Consumer active(FifoLeader queue) {
+    private static @Nullable Consumer active(QueueContext queue) {
       Consumer active = queue.consumers().active();
-      if (active == null || queue.unacked.count() > active.unacked) {
+      if (active == null || queue.messages().unackedCount() > active.unacked) {
         return null;
       }
-      return active.unacked > 0 || !queue.watermark.anyMayBeUnacked() ? active : null;
+      return active.unacked > 0 || !queue.anyMayBeUnacked() ? active : null;
     }
   }
 
@@ -124,46 +120,38 @@ interface Dispatch {
   final class ByGroup extends RoundRobin {
 
     @Override
-    public long credit(FifoLeader queue) {
+    public long credit(QueueContext queue) {
       return 0; // the next message may have to wait for its group
     }
 
     @Override
-    public long first(FifoLeader queue, QueueMessages messages) {
-      return queue.groups().first(messages, queue.ready, queue.heldBack(messages));
+    public long first(QueueContext queue, QueueMessages messages) {
+      return queue.messages().firstOfGroups(messages);
     }
 
     @Override
-    public long oldest(FifoLeader queue, QueueMessages messages) {
-      long ready = super.oldest(queue, messages);
-      long waiting = queue.groups().firstWaiting(messages, false, queue.heldBack(messages));
-      return waiting >= 0 && (ready < 0 || waiting < ready) ? waiting : ready;
-    }
-
-    @Override
-    public @Nullable Consumer choose(FifoLeader queue, QueueMessages messages, long position) {
-      Consumer consumer = queue.groups().consumer(messages, position);
+    public @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position) {
+      Consumer consumer = queue.messages().consumerOfGroup(messages, position);
       return consumer == null ? super.choose(queue, messages, position) : consumer;
     }
 
     @Override
-    public void onDelivered(
-        FifoLeader queue, QueueMessages messages, long position, Consumer consumer) {
-      queue.groups().onDelivered(messages, position, consumer);
+    public boolean isByGroup() {
+      return true;
     }
 
     @Override
-    public boolean awaitsAcks(FifoLeader queue) {
+    public boolean awaitsAcks(QueueContext queue) {
       return true; // also if no message is listed as waiting: a search may not have reached it yet
     }
 
     @Override
-    public boolean awaitsHandover(FifoLeader queue) {
-      return queue.groups().awaitsHandover();
+    public boolean awaitsHandover(QueueContext queue) {
+      return queue.messages().anyGroupAwaitsHandover();
     }
 
     @Override
-    public void onAcked(FifoLeader queue) {
+    public void onAcked(QueueContext queue) {
       queue.touch();
     }
   }

@@ -16,7 +16,7 @@ import java.util.Set;
  */
 final class Expiry {
 
-  private final FifoLeader queue;
+  private final QueueContext queue;
   private final DueMessages expiring = new DueMessages(Column.EXPIRES_AT);
 
   /** Messages from here on have not had their chance to be delivered: they do not expire yet. */
@@ -25,7 +25,7 @@ final class Expiry {
   /** The same of messages whose delay has just passed. */
   private final Set<Long> released = new HashSet<>();
 
-  Expiry(FifoLeader queue) {
+  Expiry(QueueContext queue) {
     this.queue = queue;
   }
 
@@ -77,7 +77,7 @@ final class Expiry {
     long expiresAt = messages.value(Column.EXPIRES_AT, position);
     return expiresAt != 0
         && (deliveryCount > 0 || (position < fresh && !released.contains(position)))
-        && expiresAt <= queue.context.clusterTimeMs()
+        && expiresAt <= queue.clusterTimeMs()
         && !isOwed(deliveryCount);
   }
 
@@ -90,23 +90,25 @@ final class Expiry {
     return deliveryCount > 0
         && queue.settings().messageTtl() == QueueSettings.UNLIMITED
         && queue.settings().deadLetterExchange() == null
-        && RetainedExchange.isSession(queue.context.definitions().find(queue.id()));
+        && RetainedExchange.isSession(queue.definition());
   }
 
-  /** No consumer waits, so all messages have had their chance. Many take several bursts. */
-  List<Long> takeExpired(QueueMessages messages) {
+  /** No consumer waits, so all messages have had their chance. */
+  void endChances() {
     fresh = Long.MAX_VALUE;
     released.clear();
-    if (expiring.next() == Long.MAX_VALUE) {
-      return List.of();
-    }
-    long now = queue.context.clusterTimeMs();
-    return expiring.next() > now
-        ? List.of()
-        : expiring.take(
-            messages,
-            now,
-            position -> queue.isReady(position) && !isOwed(messages.deliveryCount(position)),
-            MessageSize.MAX_POSITIONS);
+  }
+
+  boolean anyDue() {
+    return expiring.next() != Long.MAX_VALUE && expiring.next() <= queue.clusterTimeMs();
+  }
+
+  /** After {@link #endChances}. Many take several bursts. */
+  List<Long> takeExpired(QueueMessages messages) {
+    return expiring.take(
+        messages,
+        queue.clusterTimeMs(),
+        position -> queue.messages().isReady(position) && !isOwed(messages.deliveryCount(position)),
+        MessageSize.MAX_POSITIONS);
   }
 }

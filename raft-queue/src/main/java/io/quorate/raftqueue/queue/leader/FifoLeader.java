@@ -1,39 +1,36 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.Request;
+import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.List;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A classic or quorum queue at its leader: which of its messages are ready, and how that changes
- * when operations are applied. {@link FifoRequests} and {@link FifoReleases} decide, {@link
- * QueueRules} has the features, and {@link Deliverer} sends ready messages.
- *
- * <p>Invariant: each message is either ready, unacknowledged, delayed, a dead letter, or about to
- * be removed.
+ * A classic or quorum queue at its leader: connects its parts, and tells them of applied
+ * operations. {@link MessageStates} has the state of each message, {@link FifoRequests} and {@link
+ * FifoReleases} decide, {@link QueueRules} has the features, and {@link Deliverer} sends ready
+ * messages.
  */
-final class FifoLeader extends ScheduledQueue implements QueueLeader {
+final class FifoLeader extends ScheduledQueue
+    implements QueueLeader, QueueContext, MessageStates.Source {
 
-  static final Dispatch ROUND_ROBIN = new Dispatch.RoundRobin();
+  private static final Dispatch ROUND_ROBIN = new Dispatch.RoundRobin();
   private static final Dispatch SINGLE = new Dispatch.SingleActive();
   private static final Dispatch BY_GROUP = new Dispatch.ByGroup();
 
-  final UnackedMessages unacked = new UnackedMessages(this::onReleased);
-  final ReadyMessages ready = new ReadyMessages();
+  final MessageStates states;
   final Watermark watermark;
   final Deliverer deliverer;
   final QueueRules rules;
@@ -45,12 +42,6 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   private final FifoSubscriptions subscriptions;
   private final QueueStatistics statistics;
   private final DeliveryRate rate;
-
-  /** Null until it is needed: most queues have no groups. */
-  private @Nullable MessageGroups groups;
-
-  private QueueSettings settings = QueueSettings.NONE;
-  private @Nullable Object settingsVersion;
 
   /**
    * Whether a purge is in the log and not applied. Meanwhile nothing is delivered: if the purge is
@@ -69,15 +60,15 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     this.releases = new FifoReleases(this);
     this.subscriptions = new FifoSubscriptions(this);
     this.statistics = new QueueStatistics(this, context);
-    this.rate = new DeliveryRate(this);
+    this.rate = new DeliveryRate(this, ROUND_ROBIN);
     this.rules = new QueueRules(this);
     this.deadLetters = new DeadLetters(this);
+    this.states = new MessageStates(this, rules.delays.passedUpToMs());
     QueueState state = state();
     if (state != null) {
       isPaused = state.isPaused();
       rules.begin(state.messages());
       deadLetters.list(state.messages());
-      ready.addPriorities(state.messages());
     }
   }
 
@@ -106,28 +97,16 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     return statistics;
   }
 
-  QueueSettings settings() {
-    Object version = context.definitions().settingsVersion();
-    if (version != settingsVersion && context.definitions().exists(id())) {
-      settings = context.definitions().settings(id());
-      settingsVersion = version;
-    }
-    return settings;
-  }
-
-  /** False for a queue that was deleted before this leader knew it: no rule may decide for it. */
-  private boolean hasSettings() {
-    return settingsVersion != null || context.definitions().exists(id());
-  }
-
   /** The queue was declared again, perhaps with other arguments. */
   void onRedeclared() {
-    settingsVersion = null;
-    rules.lease.renew();
+    readSettings();
+    renewLease();
   }
 
-  boolean keepsHistory() {
-    return settings().historyStream() != null && context.definitions().level() >= Release.LEVEL_2;
+  /** The queue is in use: it was declared again, read, or has lost a consumer. */
+  void renewLease() {
+    deletion.onUsed();
+    rules.lease.renew();
   }
 
   Dispatch dispatch() {
@@ -138,17 +117,57 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     return isPaused ? new Paused(limited) : limited;
   }
 
-  MessageGroups groups() {
-    if (groups == null) {
-      groups = new MessageGroups(watermark::mayBeUnacked);
-    }
-    return groups;
+  // ---- what the features and the states see
+
+  @Override
+  public MessageView messages() {
+    return states;
   }
 
-  private void onReleased(long position) {
-    if (groups != null) {
-      groups.onReleased(position);
-    }
+  @Override
+  public @Nullable QueueMessages stored() {
+    QueueState state = state();
+    return state == null ? null : state.messages();
+  }
+
+  @Override
+  public long letterCount() {
+    return deadLetters.count();
+  }
+
+  @Override
+  public long letterBytes() {
+    return deadLetters.bytes();
+  }
+
+  @Override
+  public boolean mayBeUnacked(long position) {
+    return watermark.mayBeUnacked(position);
+  }
+
+  @Override
+  public boolean anyMayBeUnacked() {
+    return watermark.anyMayBeUnacked();
+  }
+
+  @Override
+  public long nanoTime() {
+    return context.nanoTime();
+  }
+
+  @Override
+  public long clusterTimeMs() {
+    return context.clusterTimeMs();
+  }
+
+  @Override
+  public void propose(ForgetKeys.Builder forget) {
+    context.append(Operation.newBuilder().setForgetKeys(forget.setQueueId(id())));
+  }
+
+  @Override
+  public void propose(ContinueCancellations.Builder next) {
+    context.append(Operation.newBuilder().setContinueCancellations(next.setQueueId(id())));
   }
 
   // ---- rest
@@ -156,14 +175,15 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   @Override
   public boolean isIdle() {
     return !touched
+        && !awaitsCatalog()
         && !purging
         && !withdrawals.stopsDeliveries()
         && consumers.isEmpty()
-        && unacked.notReady() == 0
+        && states.unacked().notReady() == 0
         && rules.length.proposed() == 0
         && !rules.delays.isCancelling()
         && !rules.deduplication.isForgetting()
-        && settings.deliveryIntervalNanos() == 0 // a new leader begins without tokens
+        && settings().deliveryIntervalNanos() == 0 // a new leader begins without tokens
         && deliverer.isIdle()
         && deletion.isIdle()
         && watermark.isIdle();
@@ -194,13 +214,13 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     }
     long all = state.messages().count();
     long letters = deadLetters.count();
-    long delayed = rules.delays.count();
+    long delayed = states.delayedCount();
     long proposed = rules.length.proposed();
-    long count = all - unacked.notReady() - letters - delayed;
+    long count = states.readyCount();
     if (count < 0 || letters < 0 || delayed < 0 || proposed < 0) {
       context.onDefect(
           "queue %d has %d messages, but its leader counts %d with consumers, %d dead letters, %d delayed and %d proposed"
-              .formatted(id(), all, unacked.notReady(), letters, delayed, proposed));
+              .formatted(id(), all, states.unacked().notReady(), letters, delayed, proposed));
     }
     return count;
   }
@@ -208,60 +228,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   @Override
   public boolean isEmpty() {
     QueueState state = state();
-    return state == null || state.messages().count() == unacked.count();
-  }
-
-  /** Bytes of bodies and properties of the ready messages. */
-  long readyBytes() {
-    QueueState state = state();
-    return state == null
-        ? 0
-        : state.messages().payload() - deadLetters.bytes() - rules.delays.bytes() - unacked.bytes();
-  }
-
-  boolean isReady(long position) {
-    QueueState state = state();
-    return state != null
-        && state.messages().has(position)
-        && !isHeldBack(state.messages(), position);
-  }
-
-  /** Empties a list of positions, and returns those of ready messages. */
-  List<Long> takeReady(List<Long> positions) {
-    if (positions.isEmpty()) {
-      return List.of();
-    }
-    List<Long> taken = positions.stream().filter(this::isReady).toList();
-    positions.clear();
-    return taken;
-  }
-
-  /** Whether a message is with a consumer, about to be removed, a dead letter, or delayed. */
-  private boolean isHeldBack(QueueMessages messages, long position) {
-    return unacked.has(position)
-        || messages.isDeadLetter(position)
-        || rules.delays.isDelayed(messages, position);
-  }
-
-  LongPredicate heldBack(QueueMessages messages) {
-    return position -> isHeldBack(messages, position);
-  }
-
-  /** A ready message is going to be dropped. */
-  void leave(long position) {
-    QueueState state = state();
-    unacked.leave(position, state == null ? 0 : state.messages().payload(position));
-    ready.remove(position);
-  }
-
-  void makeReady(long position) {
-    unacked.remove(position);
-    QueueState state = state();
-    if (state != null && !state.messages().isDeadLetter(position)) {
-      ready.add(state.messages(), position);
-      rules.onReady(state.messages(), position);
-    }
-    touch();
+    return state == null || state.messages().count() == states.unacked().count();
   }
 
   // ---- decide
@@ -273,8 +240,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   }
 
   @Override
-  public @Nullable Placement place(Enqueue enqueue) {
-    return rules.place(enqueue);
+  public @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
+    return rules.place(enqueue, current);
   }
 
   @Override
@@ -302,8 +269,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   }
 
   @Override
-  public boolean delayDeletion() {
-    return deadLetters.delayDeletion();
+  public boolean hasExpired(CatalogProof current) {
+    return rules.lease.hasEnded(settings(current));
   }
 
   // ---- deliver
@@ -317,8 +284,11 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   public boolean deliverPending() {
     leaders.turns.deliverAllOf(this);
     boolean waitsForLease = touched && context.isWaking() && anyCanReceive();
+    // A request must not see messages that are gone after one round trip.
+    boolean waitsForCatalog = awaitsCatalog() && !leaders.catalog.isOverdue();
     return !purging
         && !withdrawals.anyProposed()
+        && !waitsForCatalog
         && !waitsForLease
         && !deliverer.waitsForWatermark();
   }
@@ -336,15 +306,13 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
     if (deletion.isPending() || purging || withdrawals.stopsDeliveries()) {
       return 0; // the operation in the log names the ready messages
     }
-    int released = rules.delays.release(state, maxSteps);
-    if (rules.delays.isReleasing()) { // messages that are due together are delivered in their order
+    int released = rules.releaseDelayed(state, maxSteps);
+    if (states.isReleasing()) { // messages that are due together are delivered in their order
       touch();
       return released;
     }
     rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps));
-    if (leaders.mayRemove()) {
-      deadLetters.forward(state.messages());
-    }
+    deadLetters.forward(state.messages());
     return released + deliverer.steps();
   }
 
@@ -354,8 +322,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   public void onEnqueued(QueueState state, long position) {
     statistics.onPublished();
     charge(CostMeter.MESSAGE + state.messages().payload(position));
+    states.onEnqueued(state.messages(), position);
     rules.onEnqueued(state.messages(), position);
-    ready.addPriority(state.messages().value(Column.PRIORITY, position), position);
     touch();
   }
 
@@ -366,9 +334,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
 
   @Override
   public void onCancelling(QueueState state, long position) {
-    rules.delays.onCancelling(state.messages(), position);
-    release(position); // a consumer has it only if an earlier leader's clock was ahead
-    ready.remove(position);
+    states.onCancelling(state.messages(), position);
+    onRemoved(position); // a consumer has it only if an earlier leader's clock was ahead
     watermark.onRemoved(position);
   }
 
@@ -380,11 +347,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   /** A client has acked a message, or the leader has for a consumer without acks. */
   @Override
   public void onAcked(QueueState state, long position) {
-    Unacked message = release(position);
-    ready.remove(position);
-    if (message == null && withdrawals.onApplied(position)) {
-      rules.delays.onRemoved(position);
-    } else {
+    Unacked message = onRemoved(position);
+    if (message != null || !withdrawals.onApplied(position)) {
       statistics.onAcked(state, position);
     }
     if (message != null) {
@@ -402,7 +366,7 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
       return;
     }
     statistics.onDropped(reason);
-    release(position);
+    onRemoved(position);
     if (state.messages().isDeadLetter(position)) {
       deadLetters.add(state.messages(), position);
     }
@@ -411,8 +375,8 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   }
 
   /** Takes a message from its consumer, if one has it: it was acked or rejected. */
-  private @Nullable Unacked release(long position) {
-    Unacked message = unacked.remove(position);
+  private @Nullable Unacked onRemoved(long position) {
+    Unacked message = states.onRemoved(position);
     if (message != null) {
       message.consumer().idleSinceNanos = context.burstNanos();
     }
@@ -422,21 +386,19 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   @Override
   public void onRequeued(QueueState state, long position, long readyAtMs) {
     statistics.onRequeued();
-    makeReadyAt(state, position, readyAtMs);
+    onReturned(state.messages(), position, readyAtMs);
   }
 
   @Override
   public void onWithdrawalUndone(QueueState state, long position) {
-    makeReadyAt(state, position, state.messages().value(Column.READY_AT, position));
+    onReturned(state.messages(), position, state.messages().value(Column.READY_AT, position));
   }
 
-  private void makeReadyAt(QueueState state, long position, long readyAtMs) {
-    if (rules.delays.delay(state.messages(), position, readyAtMs)) {
-      unacked.remove(position);
-      touch();
-    } else {
-      makeReady(position);
+  private void onReturned(QueueMessages messages, long position, long readyAtMs) {
+    if (states.onReturned(messages, position, readyAtMs)) {
+      rules.onReady(messages, position);
     }
+    touch();
   }
 
   @Override
@@ -459,12 +421,10 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   public void onPurged(QueueState state, long purged) {
     QueueMessages messages = state.messages();
     purging = false;
-    unacked.allPositions().toList().stream()
-        .filter(position -> !messages.has(position))
-        .forEach(unacked::remove);
+    states.onPurged(messages);
     watermark.onPurged(messages);
     deadLetters.list(messages);
-    rules.delays.recount(messages);
+
     touch();
   }
 
@@ -488,27 +448,22 @@ final class FifoLeader extends ScheduledQueue implements QueueLeader {
   /** No message is ready for consumers and gets. The rules go on dropping messages. */
   private record Paused(Dispatch usual) implements Dispatch {
     @Override
-    public long credit(FifoLeader queue) {
+    public long credit(QueueContext queue) {
       return 0;
     }
 
     @Override
-    public boolean anyCanReceive(FifoLeader queue) {
+    public boolean anyCanReceive(QueueContext queue) {
       return false;
     }
 
     @Override
-    public long first(FifoLeader queue, QueueMessages messages) {
+    public long first(QueueContext queue, QueueMessages messages) {
       return -1;
     }
 
     @Override
-    public long oldest(FifoLeader queue, QueueMessages messages) {
-      return usual.oldest(queue, messages);
-    }
-
-    @Override
-    public @Nullable Consumer choose(FifoLeader queue, QueueMessages messages, long position) {
+    public @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position) {
       return null;
     }
 

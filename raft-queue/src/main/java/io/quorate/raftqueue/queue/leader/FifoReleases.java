@@ -6,16 +6,25 @@ import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Decides the acks, rejections and requeues of one queue. */
 final class FifoReleases implements QueueLeader.Releases {
+
+  enum AckFate {
+    REMOVED,
+    /** The message stays as a letter, until the history has it or turns out not to exist. */
+    KEPT
+  }
 
   private final FifoLeader queue;
 
@@ -24,7 +33,11 @@ final class FifoReleases implements QueueLeader.Releases {
   }
 
   @Override
-  public Operation decide(FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+  public Operation decide(
+      FrontendSession frontend,
+      Operation operation,
+      Predicate<Unacked> meant,
+      @Nullable CatalogProof current) {
     DeliveredMessages messages = Decisions.released(operation);
     QueueState state = Holds.isWithdrawal(messages) ? queue.state() : null;
     if (state != null && queue.withdrawals.hasAll(messages.getPositionsList())) {
@@ -32,19 +45,18 @@ final class FifoReleases implements QueueLeader.Releases {
       return operation;
     }
     List<Long> valid =
-        queue.unacked.decideRelease(frontend, messages, meant, operation.hasRequeue());
-    if (messages.getRejected() && queue.settings().deadLetterExchange() != null) {
-      return operation.toBuilder()
-          .setDrop(
-              queue
-                  .deadLetters
-                  .drop(Removal.REJECTED, valid)
-                  .setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED))
-          .build();
+        queue.states.unacked().decideRelease(frontend, messages, meant, operation.hasRequeue());
+    if (operation.hasAck() && messages.getRejected()) {
+      Drop.Builder drop =
+          queue.deadLetters.drop(Removal.REJECTED, valid, Objects.requireNonNull(current));
+      if (drop.getDeadLetter()) {
+        drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED);
+        return operation.toBuilder().setDrop(drop).build();
+      }
     }
     if (operation.hasAck() && !messages.getRejected()) {
       queue.statistics().onAckedByClient(valid.size());
-      if (queue.keepsHistory()) {
+      if (fateOfAcks(current) == AckFate.KEPT) {
         return operation.toBuilder().setDrop(toHistory().addAllPositions(valid)).build();
       }
     }
@@ -61,10 +73,18 @@ final class FifoReleases implements QueueLeader.Releases {
         || (ack.getRejected() ? settings.deadLetterExchange() : settings.historyStream()) == null;
   }
 
+  /** An old catalog may lack the policy that names a history, so then acked messages are kept. */
+  AckFate fateOfAcks(@Nullable CatalogProof current) {
+    boolean mayHaveHistory = current == null || queue.settings(current).historyStream() != null;
+    return mayHaveHistory && queue.context.definitions().level() >= Release.LEVEL_2
+        ? AckFate.KEPT
+        : AckFate.REMOVED;
+  }
+
   /** The leader itself acks a message for a consumer that sends no acks. */
-  void autoAck(long position) {
+  void autoAck(long position, AckFate fate) {
     queue.context.append(
-        queue.keepsHistory()
+        fate == AckFate.KEPT
             ? Operation.newBuilder().setDrop(toHistory().addPositions(position))
             : Operation.newBuilder()
                 .setAck(
@@ -84,21 +104,22 @@ final class FifoReleases implements QueueLeader.Releases {
       FrontendSession frontend, DeliveredMessages released, Predicate<Unacked> meant) {
     return Holds.isWithdrawal(released)
         ? queue.withdrawals.hasAll(released.getPositionsList())
-        : queue.state() != null && queue.unacked.hasAll(frontend, released, meant);
+        : queue.state() != null && queue.states.unacked().hasAll(frontend, released, meant);
   }
 
   @Override
   public void begin(List<Long> positions) {
-    positions.forEach(queue.unacked::beginRequeue);
+    positions.forEach(queue.states.unacked()::beginRequeue);
   }
 
   @Override
   public void end(List<Long> positions) {
     QueueState state = queue.state();
     if (state != null && queue.withdrawals.anyProposed()) {
-      positions.forEach(position -> queue.withdrawals.undo(state.messages(), position));
+      positions.forEach(position -> queue.withdrawals.undo(state, position));
     }
-    requeue(new ArrayList<>(positions.stream().filter(queue.unacked::endRequeue).toList()));
+    requeue(
+        new ArrayList<>(positions.stream().filter(queue.states.unacked()::endRequeue).toList()));
   }
 
   @Override
@@ -108,12 +129,12 @@ final class FifoReleases implements QueueLeader.Releases {
 
   @Override
   public boolean anyRequeuing() {
-    return queue.unacked.anyRequeuing();
+    return queue.states.unacked().anyRequeuing();
   }
 
   /** The leader itself requeues messages. It changes the list. */
   void requeue(List<Long> positions) {
-    positions.removeIf(position -> !queue.unacked.beginRequeue(position));
+    positions.removeIf(position -> !queue.states.unacked().beginRequeue(position));
     for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
       int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
       List<Long> some = positions.subList(from, to);
@@ -134,12 +155,7 @@ final class FifoReleases implements QueueLeader.Releases {
     for (long position : positions) {
       queue.withdrawals.onApplied(position);
       if (state != null && state.messages().has(position)) {
-        queue.rules.delays.onHandedOver(state.messages(), position);
-        queue.unacked.hold(position, state.messages().payload(position));
-        if (MessageGroups.hasGroup(state.messages(), position)) {
-          queue.groups().onHeld(state.messages(), position);
-        }
-        queue.ready.remove(position);
+        queue.states.onHeld(state.messages(), position);
       }
     }
   }

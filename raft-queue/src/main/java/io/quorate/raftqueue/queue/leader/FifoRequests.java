@@ -43,7 +43,7 @@ final class FifoRequests {
       }
       case GET -> {
         Get get = request.getGet();
-        queue.rules.lease.renew();
+        queue.renewLease();
         queue.deliverer.addGet(new PendingGet(frontend, id, get.getConsumer(), get.getAutoAck()));
       }
       case REDECLARE -> {
@@ -141,7 +141,7 @@ final class FifoRequests {
                 Purge.newBuilder()
                     .setQueueId(queue.id())
                     .setUpToPosition(state.messages().nextPosition() - 1)
-                    .addAllExceptPositions(queue.unacked.positions().toList())
+                    .addAllExceptPositions(queue.states.unacked().positions().toList())
                     .setRequest(frontend.idInLog(request)))
             .build();
     if (purge.getSerializedSize() > queue.context.bounds().operationBytes()) {
@@ -149,7 +149,7 @@ final class FifoRequests {
           request.getId(),
           Reason.PRECONDITION_FAILED,
           "too many unacknowledged messages for a purge, which has to list all %d: acknowledge some, or close their consumers"
-              .formatted(queue.unacked.count()));
+              .formatted(queue.states.unacked().count()));
       return true;
     }
     queue.purging = true;

@@ -4,8 +4,10 @@ import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.PendingRelease;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -58,21 +60,16 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
    */
   private @Nullable Unacked handOver(Consumer consumer, long position) {
     QueueState state = queue.state();
-    Unacked current = queue.unacked.get(position);
+    Unacked current = queue.states.unacked().get(position);
     boolean free =
         current == null || current.consumer().frontend().node() == consumer.frontend().node();
-    if (state == null
-        || queue.isSetAside()
-        || !state.messages().has(position)
-        || state.messages().isDeadLetter(position)
-        || queue.unacked.isLeaving(position)
-        || !free) {
+    if (state == null || queue.isSetAside() || !queue.states.canHandOver(position) || !free) {
       return null;
     }
     if (current != null && current.consumer() == consumer) {
       return current; // another of its operations names the same delivery
     }
-    queue.rules.delays.onHandedOver(state.messages(), position);
+
     Unacked message =
         new Unacked(
             consumer,
@@ -81,19 +78,22 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
             null,
             queue.context.nanoTime(),
             state.messages().payload(position));
-    queue.unacked.add(position, message);
-    if (MessageGroups.hasGroup(state.messages(), position)) { // the settings may be unknown yet
-      queue.groups().onDelivered(state.messages(), position, consumer);
-    }
-    queue.ready.remove(position);
+    queue.states.handOver(state.messages(), position, message);
     return message;
   }
 
   @Override
   public void reclaim(FrontendSession lost) {
-    for (long position : queue.unacked.positionsOf(consumer -> consumer.frontend() == lost)) {
+    QueueMessages messages = queue.stored();
+    if (messages == null) {
+      return;
+    }
+    for (long position :
+        queue.states.unacked().positionsOf(consumer -> consumer.frontend() == lost)) {
       queue.watermark.onLostWithLink(position);
-      queue.makeReady(position);
+      queue.states.reclaim(messages, position);
+      queue.rules.onReady(messages, position);
+      queue.touch();
     }
   }
 
@@ -101,7 +101,7 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
   public void remove(Consumer consumer) {
     queue.consumers().remove(consumer);
     queue.deletion().onConsumerRemoved();
-    queue.rules.lease.renew();
+    queue.renewLease();
     queue.touch();
   }
 
@@ -112,11 +112,20 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
 
   @Override
   public void requeueAll(Predicate<Consumer> gone) {
-    queue.releases().requeue(queue.unacked.positionsOf(gone));
+    queue.releases().requeue(queue.states.unacked().positionsOf(gone));
+  }
+
+  /** Consumers and gets have kept their messages for too long. */
+  void endOverdue(Set<Consumer> consumers, List<Long> gotten) {
+    queue.releases().requeue(gotten);
+    end(consumers);
+    if (queue.leaders.consumersKnown()) {
+      queue.deletion().closeIfAbandoned();
+    }
   }
 
   /** Ends consumers, and requeues their messages. */
-  void end(Set<Consumer> ended) {
+  private void end(Set<Consumer> ended) {
     for (Consumer consumer : ended) {
       consumer.cancelled = true;
       remove(consumer);
@@ -135,16 +144,19 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
     if (!queue.dispatch().allowsExclusive()) {
       return true; // such a queue refuses the one that takes over
     }
-    if (queue.consumers().count() > 0 || !queue.unacked.anyRequeuing()) {
+    if (queue.consumers().count() > 0 || !queue.states.unacked().anyRequeuing()) {
       Set<Consumer> ended = queue.consumers().allActive();
-      queue.unacked.forEach(
-          (position, message) -> {
-            if (message.autoAcked() == null && !message.consumer().isForGets()) {
-              ended.add(message.consumer());
-            }
-          });
+      queue
+          .states
+          .unacked()
+          .forEach(
+              (position, message) -> {
+                if (message.autoAcked() == null && !message.consumer().isForGets()) {
+                  ended.add(message.consumer());
+                }
+              });
       end(ended);
     }
-    return !queue.unacked.anyRequeuing();
+    return !queue.states.unacked().anyRequeuing();
   }
 }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -110,11 +111,6 @@ abstract class Forwarder {
    * @param anyFailed whether an earlier letter waits for its next attempt
    */
   abstract boolean maySend(boolean anyFailed);
-
-  /**
-   * @param done called later on the leader's thread
-   */
-  abstract void send(DeadLetter letter, Consumer<Fate> done);
 
   /** How many times the usual letters and bytes may be in flight. */
   int windows() {
@@ -265,8 +261,12 @@ abstract class Forwarder {
     return waiting.isEmpty() && inFlight.isEmpty();
   }
 
-  /** Forwards what is waiting, as far as the limits and the disk allow. */
-  void forward(QueueMessages messages) {
+  /**
+   * Forwards what is waiting, as far as the limits and the disk allow.
+   *
+   * @param sender tells the fate of a letter later, on the leader's thread
+   */
+  void forward(QueueMessages messages, BiConsumer<DeadLetter, Consumer<Fate>> sender) {
     if (waiting.isEmpty() && unlisted() > 0 && listed.size() <= MAX_LISTED / 2) {
       list(messages);
     }
@@ -303,7 +303,7 @@ abstract class Forwarder {
               state.letterReason(letter.position()),
               state.withFeedback(letter.position(), message.message()),
               state.letterRoute());
-      send(forwarded, fate -> onForwarded(key, fate));
+      sender.accept(forwarded, fate -> onForwarded(key, fate));
     }
   }
 

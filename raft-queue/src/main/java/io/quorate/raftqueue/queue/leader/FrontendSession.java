@@ -39,7 +39,7 @@ final class FrontendSession {
   private final FrontendRoute route;
   private final SessionConsumers consumers = new SessionConsumers();
 
-  /** Operations from the first on that names a queue unknown to this node's catalog. */
+  /** Operations from the first on that waits for this node's catalog. */
   final ArrayDeque<Operation> blocked = new ArrayDeque<>();
 
   /** Requests that wait for the operations before them, in order. */

@@ -24,7 +24,7 @@ final class LastValues {
   /** Removed messages that are remembered, beyond as many as the queue has. */
   private static final int MAX_STALE_VALUES = 1_000;
 
-  private final FifoLeader queue;
+  private final QueueContext queue;
 
   /** The last position of each key. Null in other queues, and before the first delivery. */
   private @Nullable Map<Long, Long> lastValues;
@@ -32,7 +32,7 @@ final class LastValues {
   /** Messages that later ones replace. */
   private final List<Long> replaced = new ArrayList<>();
 
-  LastValues(FifoLeader queue) {
+  LastValues(QueueContext queue) {
     this.queue = queue;
   }
 
@@ -71,10 +71,12 @@ final class LastValues {
         && known.getOrDefault(messages.value(Column.KEY, position), position) > position;
   }
 
-  List<Long> takeReplaced(QueueMessages messages) {
-    if (!queue.settings().lastValue()) {
+  /** Also begins or ends to follow the keys, as the settings say. */
+  boolean anyReplaced(QueueMessages messages, QueueSettings settings) {
+    if (!settings.lastValue()) {
       lastValues = null;
-      return List.of();
+      replaced.clear();
+      return false;
     }
     if (lastValues == null || lastValues.size() > 2 * messages.count() + MAX_STALE_VALUES) {
       Map<Long, Long> found = new HashMap<>();
@@ -83,6 +85,10 @@ final class LastValues {
         messages.forEachValue(chunk, Column.KEY, (at, key) -> replaceEarlier(found, key, at));
       }
     }
-    return queue.takeReady(replaced);
+    return !replaced.isEmpty();
+  }
+
+  List<Long> takeReplaced(QueueMessages messages, QueueSettings settings) {
+    return anyReplaced(messages, settings) ? queue.messages().takeReady(replaced) : List.of();
   }
 }

@@ -46,6 +46,9 @@ public interface LeaderContext {
 
   QueueDefinitions definitions();
 
+  /** As {@link QueueDefinitions#whenCurrent}, later and on the leader's thread. */
+  void whenCatalogIsCurrent(Runnable task);
+
   Agenda agenda();
 
   Options options();
@@ -76,11 +79,11 @@ public interface LeaderContext {
   boolean isWaking();
 
   /**
-   * Publishes a dead letter to its exchange.
+   * Publishes a dead letter to its exchange. It is routed at once, and dropped if it has no route.
    *
    * @param done called later on the leader's thread; not called when the node stops
    */
-  void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done);
+  void forward(DeadLetter letter, CatalogProof current, Consumer<DeadLetter.Fate> done);
 
   /**
    * Sends an operation to another shard, where it takes effect once.

@@ -1,11 +1,9 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * The limits on the ready messages of a queue and on their bytes ({@code x-max-length}, {@code
@@ -13,14 +11,19 @@ import java.util.List;
  */
 final class LengthLimit {
 
-  private final FifoLeader queue;
+  private final QueueContext queue;
+  private final LongSupplier credit;
 
   /** Messages that were accepted and are not applied yet, and their bytes. */
   private long proposed;
 
   private long proposedBytes;
 
-  LengthLimit(FifoLeader queue) {
+  /**
+   * @param credit as {@link Dispatch#credit}
+   */
+  LengthLimit(QueueContext queue, LongSupplier credit) {
+    this.credit = credit;
     this.queue = queue;
   }
 
@@ -51,46 +54,33 @@ final class LengthLimit {
    * take room, and so do dead letters that stay until a queue takes them.
    */
   private boolean isFull(QueueSettings rules, long messages, long bytes) {
-    long later = queue.rules.delays.count();
-    long laterBytes = queue.rules.delays.bytes();
+    long later = queue.messages().delayedCount();
+    long laterBytes = queue.messages().delayedBytes();
     if (rules.keepsDeadLetters()) {
-      later += queue.deadLetters.count();
-      laterBytes += queue.deadLetters.bytes();
+      later += queue.messages().letterCount();
+      laterBytes += queue.messages().letterBytes();
     }
-    long credit = queue.dispatch().credit(queue);
-    long waiting = queue.readyCount() + later + proposed - credit + messages - 1;
+
+    long waiting =
+        queue.messages().readyCount() + later + proposed - credit.getAsLong() + messages - 1;
     return waiting >= rules.maxLength()
         || (waiting >= 0
             && rules.maxBytes() != QueueSettings.UNLIMITED
-            && queue.readyBytes() + laterBytes + proposedBytes + bytes > rules.maxBytes());
+            && queue.messages().readyBytes() + laterBytes + proposedBytes + bytes
+                > rules.maxBytes());
   }
 
-  /** Whether {@link #takeExcess} would find any if all messages were ready. */
+  /** Whether {@link #isExceeded} would hold if all messages were ready. */
   static boolean mayDrop(QueueMessages messages, QueueSettings settings) {
     return settings.overflow() == Overflow.DROP_HEAD
         && (messages.count() > settings.maxLength() || messages.payload() > settings.maxBytes());
   }
 
-  /** The oldest messages beyond the limits, unless the overflow refuses new ones instead. */
-  List<Long> takeExcess(QueueMessages messages) {
-    QueueSettings settings = queue.settings();
-    if (!settings.limitsLength() || settings.overflow() != Overflow.DROP_HEAD) {
-      return List.of();
-    }
-    long count = queue.readyCount();
-    long bytes = settings.maxBytes() == QueueSettings.UNLIMITED ? 0 : queue.readyBytes();
-    List<Long> dropped = new ArrayList<>();
-    while (dropped.size() < MessageSize.MAX_POSITIONS // the rest when these are gone
-        && (count > settings.maxLength() || bytes > settings.maxBytes())) {
-      long position = queue.dispatch().oldest(queue, messages);
-      if (position < 0) {
-        break;
-      }
-      queue.leave(position);
-      dropped.add(position);
-      count--;
-      bytes -= messages.payload(position);
-    }
-    return dropped;
+  /** Whether the oldest message has to go: the overflow does not refuse new ones instead. */
+  boolean isExceeded(QueueSettings settings) {
+    return settings.limitsLength()
+        && settings.overflow() == Overflow.DROP_HEAD
+        && (queue.messages().readyCount() > settings.maxLength()
+            || queue.messages().readyBytes() > settings.maxBytes());
   }
 }

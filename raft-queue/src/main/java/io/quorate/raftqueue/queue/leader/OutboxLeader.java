@@ -27,7 +27,7 @@ final class OutboxLeader extends ScheduledQueue {
   int deliver(int maxSteps) {
     QueueState state = state();
     if (state != null && !isSetAside()) {
-      operations.forward(state.messages());
+      operations.forward(state.messages(), this::send);
     }
     return 0;
   }
@@ -43,6 +43,13 @@ final class OutboxLeader extends ScheduledQueue {
     operations.onLeaving(state.messages(), position);
   }
 
+  private void send(DeadLetter letter, Consumer<Fate> done) {
+    context.send(
+        Outbox.target(id()),
+        Outbox.operation(letter),
+        isTaken -> done.accept(isTaken ? Fate.TAKEN : Fate.UNSETTLED));
+  }
+
   private static final class Operations extends Forwarder {
 
     Operations(OutboxLeader outbox) {
@@ -52,14 +59,6 @@ final class OutboxLeader extends ScheduledQueue {
     @Override
     boolean maySend(boolean anyFailed) {
       return !anyFailed; // no operation overtakes another
-    }
-
-    @Override
-    void send(DeadLetter letter, Consumer<Fate> done) {
-      context.send(
-          Outbox.target(queue.id()),
-          Outbox.operation(letter),
-          isTaken -> done.accept(isTaken ? Fate.TAKEN : Fate.UNSETTLED));
     }
   }
 }

@@ -142,7 +142,7 @@ final class Peeks {
                       .setDeliveryCount(deliveryCount)
                       .setAreFailuresCounted(deliveryCount > 0 && context.state().keepsFeedback())
                       .setRedelivered(queue.watermark.isRedelivered(position, deliveryCount)));
-      Unacked delivered = queue.unacked.get(position);
+      Unacked delivered = queue.states.unacked().get(position);
       if (delivered != null) {
         return described
             .setState(PeekedMessage.State.UNACKED)
@@ -150,15 +150,13 @@ final class Peeks {
             .setConsumer(delivered.consumer().id())
             .setUnackedMs((context.nanoTime() - delivered.sinceNanos()) / 1_000_000);
       }
-      if (queue.unacked.isHeld(position)) {
-        return described.setState(PeekedMessage.State.UNACKED);
-      }
       return described.setState(
-          messages.isDeadLetter(position)
-              ? PeekedMessage.State.DEAD_LETTER
-              : queue.rules.delays.isDelayed(messages, position)
-                  ? PeekedMessage.State.DELAYED
-                  : PeekedMessage.State.READY);
+          switch (queue.states.of(position)) {
+            case UNACKED, HELD -> PeekedMessage.State.UNACKED;
+            case LETTER -> PeekedMessage.State.DEAD_LETTER;
+            case DELAYED -> PeekedMessage.State.DELAYED;
+            case READY, LEAVING, GONE -> PeekedMessage.State.READY;
+          });
     }
 
     /** A copy, so that the reply does not keep the whole body in memory. */

@@ -150,4 +150,9 @@ final class QueueConsumers {
     }
     return next;
   }
+
+  /** The message for the result of {@link #next} has to wait, which must not cost it its turn. */
+  void keepTurn(Consumer consumer) {
+    turn = Math.max(0, consumers.indexOf(consumer));
+  }
 }

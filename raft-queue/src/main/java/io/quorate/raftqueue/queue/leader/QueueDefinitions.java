@@ -25,6 +25,17 @@ public interface QueueDefinitions {
   /** Another object whenever the settings of an existing queue may have changed. Fast. */
   Object settingsVersion();
 
+  /**
+   * Whether this copy has every change that was answered to any client. That holds for what is read
+   * after the call. Fast. It can turn false at any time, and is false on an idle node.
+   */
+  boolean isCurrent();
+
+  /**
+   * Runs a task on any thread when this copy is current; never while the catalog has no majority.
+   */
+  void whenCurrent(Runnable task);
+
   /** The quotas of virtual hosts, and their bytes in other shards. Always the same object. */
   VhostBytes vhostBytes();
 
@@ -60,6 +71,11 @@ public interface QueueDefinitions {
   /** Null where queues do not move. */
   default @Nullable MoveContext moves() {
     return null;
+  }
+
+  /** Whether a result of {@link #find} still holds. Fast. */
+  default boolean has(QueueDefinition queue) {
+    return queue.equals(find(queue.ref().id()));
   }
 
   default boolean exists(long queueId) {

@@ -7,6 +7,8 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.SetHadConsumer;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
+import java.util.EnumMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,20 @@ final class QueueDeletion {
     HAD_NONE
   }
 
+  private enum Occasion {
+    REQUESTED,
+    EXPIRED,
+    ABANDONED
+  }
+
+  /** A record, so that a deletion waits for the catalog once. */
+  private record Review(QueueDeletion deletion) implements Runnable {
+    @Override
+    public void run() {
+      deletion.review();
+    }
+  }
+
   private final QueueLeader queue;
   private final LeaderContext context;
   private final QueueLeaders leaders;
@@ -38,10 +54,16 @@ final class QueueDeletion {
   /** How often the queue has lost its last consumer. */
   private long removals;
 
-  /** What an auto-delete queue owed without its last consumer; null until that is asked. */
-  private QueueLeader.@Nullable Debt debt;
+  /**
+   * The deletions that wait for the catalog or for a debt, each with what was owed when it became
+   * due.
+   */
+  private final Map<Occasion, QueueLeader.Debt> due = new EnumMap<>(Occasion.class);
 
-  private boolean isDebtWatched;
+  private boolean isReviewScheduled;
+
+  /** Whether a request has waited since the last review. It is gone if its link has broken. */
+  private boolean isRequestWaiting;
 
   QueueDeletion(QueueLeader queue, LeaderContext context, QueueLeaders leaders) {
     this.queue = queue;
@@ -71,6 +93,7 @@ final class QueueDeletion {
   /** Whether none of its operations is in the log and not applied. */
   boolean isIdle() {
     return !closing
+        && due.isEmpty()
         && (queue.state() != null || !creationProposed)
         && (proposed == Proposed.NONE || (proposed == Proposed.HAD_NONE && !hadConsumer()));
   }
@@ -94,7 +117,7 @@ final class QueueDeletion {
     if (delete.getIfHadConsumer() && !hadConsumer()) {
       return refuse(frontend, request, "declared again"); // and it has had no consumer since
     }
-    if (delete.getIfHadConsumer() && (proposed == Proposed.HAD_NONE || !leaders.mayRemove())) {
+    if (delete.getIfHadConsumer() && proposed == Proposed.HAD_NONE) {
       return false;
     }
     if (delete.getIfUnused() && queue.consumers().count() > 0) {
@@ -103,19 +126,36 @@ final class QueueDeletion {
     if (delete.getIfUnused() && !leaders.consumersKnown(queue.id())) {
       return false;
     }
-    if (delete.getIfEmpty() && !queue.isEmpty()) {
-      // What was acked a moment ago may be on its way to the history.
-      boolean mayBecomeEmpty = queue.readyCount() == 0 && queue.delayDeletion();
-      return !mayBecomeEmpty && refuse(frontend, request, "not empty");
+    if (delete.getIfEmpty() && queue.readyCount() > 0) {
+      return refuse(frontend, request, "not empty");
     }
-    if (delete.getIfEmpty() && queue.releases().anyRequeuing()) {
+    if (closing) {
       return false;
     }
-    if (!closing && delete.getIfHadConsumer() && !isDebtPaid()) {
-      // After a refusal, closeIfAbandoned deletes the queue.
-      return !queue.delayDeletion() && refuse(frontend, request, "dead letters wait");
+    CatalogProof current = queue.currentCatalog();
+    if (current == null) {
+      if (leaders.catalog.isOverdue()) { // the later requests of the node must go on
+        frontend.refuse(request.getId(), Reason.UNAVAILABLE, "the catalog has no majority");
+      }
+      return leaders.catalog.isOverdue();
     }
-    if (!closing && !queue.delayDeletion()) {
+    QueueLeader.Debt debt = debtOf(Occasion.REQUESTED);
+    // The letters of a paid debt are stored until their acks are applied.
+    boolean isPaid = debt.isPaid(current);
+    boolean isTooFull = delete.getIfEmpty() && !queue.isEmpty();
+    if ((!isPaid || isTooFull) && !debt.isStuck()) {
+      isRequestWaiting = true;
+      reviewLater();
+      return false;
+    }
+    due.remove(Occasion.REQUESTED);
+    if (isTooFull) {
+      return refuse(frontend, request, "not empty");
+    }
+    if (delete.getIfHadConsumer() && !isPaid) {
+      return refuse(frontend, request, "dead letters wait"); // closeIfAbandoned deletes the queue
+    }
+    if (!delete.getIfEmpty() || !queue.releases().anyRequeuing()) {
       // Messages in flight are not counted yet: one that is applied first makes the operation void.
       QueueState state = queue.state();
       long next = state == null ? 1 : state.nextPosition();
@@ -130,7 +170,8 @@ final class QueueDeletion {
     return false;
   }
 
-  private static boolean refuse(FrontendSession frontend, Request request, String text) {
+  private boolean refuse(FrontendSession frontend, Request request, String text) {
+    due.remove(Occasion.REQUESTED);
     frontend.refuse(request.getId(), Reason.PRECONDITION_FAILED, text);
     return true;
   }
@@ -148,10 +189,12 @@ final class QueueDeletion {
   }
 
   /** Closes a queue that was not used for the time that its settings allow. */
-  void closeUnused() {
-    if (!isClosed() && !closing && !queue.isSetAside()) {
-      close(null, CloseQueue.newBuilder());
-    }
+  void closeIfExpired() {
+    closeWhenPaid(Occasion.EXPIRED, !queue.isSetAside());
+  }
+
+  void onUsed() {
+    due.remove(Occasion.EXPIRED);
   }
 
   /**
@@ -159,7 +202,7 @@ final class QueueDeletion {
    * can time out, and it makes none for a consumer that it has given up. So the leader checks too.
    */
   void onConsumerRemoved() {
-    debt = null;
+    due.remove(Occasion.ABANDONED); // this consumer has its own time to return
     if (hadConsumer() || proposed != Proposed.NONE) {
       leaders.mayBeAbandoned(queue);
     }
@@ -179,39 +222,67 @@ final class QueueDeletion {
 
   /** Closes an auto-delete queue that lost its last consumer. */
   void closeIfAbandoned() {
-    if (hadConsumer()
-        && !isClosed()
-        && definitions.isAutoDelete(queue.id())
-        && queue.consumers().count() == 0
-        && !closing
-        && proposed != Proposed.HAD_NONE) {
-      if (isDebtPaid()) {
-        close(null, CloseQueue.newBuilder());
-      } else {
-        watchDebt();
-      }
+    closeWhenPaid(
+        Occasion.ABANDONED,
+        hadConsumer()
+            && definitions.isAutoDelete(queue.id())
+            && queue.consumers().count() == 0
+            && proposed != Proposed.HAD_NONE);
+  }
+
+  private void closeWhenPaid(Occasion occasion, boolean isDue) {
+    if (!isDue || isClosed()) {
+      due.remove(occasion);
+      return;
+    }
+    QueueLeader.Debt debt = debtOf(occasion);
+    CatalogProof current = closing ? null : leaders.catalog.ask(new Review(this));
+    if (current != null && occasion == Occasion.EXPIRED && !queue.hasExpired(current)) {
+      due.remove(occasion);
+    } else if (current != null && debt.isPaid(current)) {
+      due.remove(occasion);
+      close(null, CloseQueue.newBuilder());
+    } else if (current != null || closing) {
+      reviewLater();
     }
   }
 
-  private boolean isDebtPaid() {
-    if (debt == null) {
-      debt = queue.debt();
-    }
-    return debt.isPaid();
+  private QueueLeader.Debt debtOf(Occasion occasion) {
+    return due.computeIfAbsent(occasion, none -> queue.debt());
   }
 
-  private void watchDebt() {
-    if (!isDebtWatched) {
-      isDebtWatched = true;
+  /** The timer also causes a burst, in which a waiting request is served again. */
+  private void reviewLater() {
+    if (!isReviewScheduled) {
+      isReviewScheduled = true;
       context.schedule(
           () -> {
-            isDebtWatched = false;
-            // Without a debt a consumer has come and gone, and has its own time to return.
-            if (debt != null && leaders.awake(queue.id()) == queue) {
-              leaders.closeIfAbandoned(queue);
+            isReviewScheduled = false;
+            if (isRequestWaiting) {
+              isRequestWaiting = false;
+              reviewLater();
+            } else {
+              due.remove(Occasion.REQUESTED);
             }
+            review();
           },
           QueueLeader.Debt.CHECK_MS);
+    }
+  }
+
+  private void review() {
+    if (leaders.awake(queue.id()) == queue
+        && !leaders.runUnlessRefused(queue.id(), this::closeIfDue)) {
+      reviewLater();
+    }
+  }
+
+  private void closeIfDue() {
+    if (due.containsKey(Occasion.EXPIRED)) {
+      closeIfExpired();
+    }
+    if (due.containsKey(Occasion.ABANDONED)) {
+      closeIfAbandoned();
     }
   }
 

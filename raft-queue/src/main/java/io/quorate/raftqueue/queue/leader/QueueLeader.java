@@ -8,6 +8,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
@@ -33,9 +34,13 @@ interface QueueLeader extends QueueListener {
      * An ack or a requeue as the log has it.
      *
      * @param meant whether the operation can be about a delivery
+     * @param current null for a requeue, and for an ack that cannot wait for the catalog any longer
      */
     default Operation decide(
-        FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
+        FrontendSession frontend,
+        Operation operation,
+        Predicate<Unacked> meant,
+        @Nullable CatalogProof current) {
       return Decisions.withPositions(operation, List.of(), List.of());
     }
 
@@ -87,7 +92,14 @@ interface QueueLeader extends QueueListener {
     /** Pause after which a deletion that waits asks again. */
     long CHECK_MS = 200;
 
-    boolean isPaid();
+    boolean isPaid(CatalogProof current);
+
+    /**
+     * After {@link #isPaid}: whether it has stopped shrinking, so that a client should not wait.
+     */
+    default boolean isStuck() {
+      return false;
+    }
   }
 
   interface Statistics {
@@ -152,8 +164,18 @@ interface QueueLeader extends QueueListener {
   /** Appends the operations that give it a state; see {@link QueueDeletion#createIfMissing}. */
   void create();
 
-  /** What becomes of a message in this queue; null if it is stored without a limit. */
-  @Nullable Placement place(Enqueue enqueue);
+  /** They may be out of date. */
+  QueueSettings settings();
+
+  /** As {@link QueueContext#currentCatalog}. */
+  @Nullable CatalogProof currentCatalog();
+
+  /**
+   * What becomes of a message in this queue; null if it is stored without a limit.
+   *
+   * @param current without it no setting refuses the message or limits its life
+   */
+  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current);
 
   /** A message that {@link #place} has accepted does not enter the queue. */
   default void unplace(Message message, Placement placement) {}
@@ -178,11 +200,11 @@ interface QueueLeader extends QueueListener {
 
   /** What the queue owes now. */
   default Debt debt() {
-    return () -> true;
+    return current -> true;
   }
 
-  /** Whether a requested deletion has to wait for messages that are leaving the queue. */
-  default boolean delayDeletion() {
+  /** Whether it was not used for the time that its settings allow. */
+  default boolean hasExpired(CatalogProof current) {
     return false;
   }
 

@@ -36,6 +36,7 @@ final class QueueLeaders {
   private final Map<Long, QueueLeader> queues =
       new LinkedHashMap<>(); // so that a loop costs what is awake now
   private final Map<Long, OutboxLeader> outboxes = new HashMap<>();
+  final CatalogProof.Gate catalog;
   final Peeks peeks;
   final MovingQueues moving = new MovingQueues();
   final CostMeter costs;
@@ -66,6 +67,7 @@ final class QueueLeaders {
 
   QueueLeaders(LeaderContext context) {
     this.context = context;
+    this.catalog = new CatalogProof.Gate(context);
     this.peeks = new Peeks(context);
     this.costs = new CostMeter(context);
     this.turns = new DeliveryTurns(context, this);
@@ -300,20 +302,6 @@ final class QueueLeaders {
    */
   boolean knows(long queueId) {
     return catalogRefreshed || context.definitions().exists(queueId);
-  }
-
-  /**
-   * Whether the settings may remove a message or a queue. A replica can begin to lead while its
-   * catalog still has deleted policies, or lacks a dead-letter exchange. Deliveries and acks go on
-   * meanwhile, so that a failover of the catalog does not delay them.
-   */
-  boolean mayRemove() {
-    return catalogRefreshed;
-  }
-
-  /** Whether it can be decided what becomes of a new message; see {@link #mayRemove}. */
-  boolean mayPlace(long queueId) {
-    return mayRemove() || !context.definitions().settings(queueId).judgesArrivals();
   }
 
   void consumerAttached(QueueLeader queue) {

@@ -2,30 +2,30 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.api.QueueSettings;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
 
-/** Deletes a queue that was not used for some time ({@code x-expires}). */
+/** Finds out that a queue was not used for some time ({@code x-expires}). */
 final class QueueLease {
 
-  private final FifoLeader queue;
+  private final QueueContext queue;
+  private final BooleanSupplier areConsumersKnown;
+  private final Runnable onEnded;
   private long lastUsedNanos;
   private boolean leaseScheduled;
 
   /** When it is checked next whether the queue is used; valid if that is scheduled. */
   private long leaseCheckNanos;
 
-  /** Null until the lease has ended. */
-  private QueueLeader.@Nullable Debt debt;
-
-  QueueLease(FifoLeader queue) {
+  QueueLease(QueueContext queue, BooleanSupplier areConsumersKnown, Runnable onEnded) {
+    this.areConsumersKnown = areConsumersKnown;
+    this.onEnded = onEnded;
     this.queue = queue;
-    this.lastUsedNanos = queue.context.nanoTime();
+    this.lastUsedNanos = queue.nanoTime();
   }
 
   /** The queue is in use: it was declared again, read, or has lost a consumer. */
   void renew() {
-    debt = null;
-    lastUsedNanos = queue.context.nanoTime();
+    lastUsedNanos = queue.nanoTime();
     schedule();
   }
 
@@ -35,16 +35,13 @@ final class QueueLease {
     if (expires == QueueSettings.UNLIMITED) {
       return;
     }
-    long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.context.nanoTime() - lastUsedNanos);
-    long delay =
-        Math.max(
-            debt == null ? 1 : QueueLeader.Debt.CHECK_MS,
-            Math.min(QueueRules.MAX_DELAY_MS, expires - unusedMs));
-    long check = queue.context.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delay);
+    long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.nanoTime() - lastUsedNanos);
+    long delay = Math.max(1, Math.min(QueueRules.MAX_DELAY_MS, expires - unusedMs));
+    long check = queue.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delay);
     if (!leaseScheduled || check - leaseCheckNanos < 0) { // it may expire sooner than before
       leaseScheduled = true;
       leaseCheckNanos = check;
-      queue.leaders.schedule(queue, () -> checkLease(check), delay);
+      queue.schedule(() -> checkLease(check), delay);
     }
   }
 
@@ -53,22 +50,24 @@ final class QueueLease {
       return; // an earlier check has replaced it
     }
     leaseScheduled = false;
-    QueueLeader.Debt earlier = debt;
-    debt = null;
-    if (queue.isDeleted() || queue.settings().expires() == QueueSettings.UNLIMITED) {
-      return;
+    if (hasEnded(queue.settings())) {
+      onEnded.run();
     }
-    if (queue.consumers().count() > 0 || !queue.leaders.consumersKnown(queue.id())) {
-      lastUsedNanos = queue.context.nanoTime();
+  }
+
+  /** If the lease has not ended, it is checked again later. */
+  boolean hasEnded(QueueSettings settings) {
+    if (settings.expires() == QueueSettings.UNLIMITED) {
+      return false;
     }
-    long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.context.nanoTime() - lastUsedNanos);
-    if (unusedMs >= queue.settings().expires()) {
-      debt = earlier == null ? queue.debt() : earlier;
-      if (debt.isPaid()) {
-        queue.deletion().closeUnused();
-        return;
-      }
+    if (queue.consumers().count() > 0 || !areConsumersKnown.getAsBoolean()) {
+      lastUsedNanos = queue.nanoTime();
     }
-    schedule();
+    boolean hasEnded =
+        TimeUnit.NANOSECONDS.toMillis(queue.nanoTime() - lastUsedNanos) >= settings.expires();
+    if (!hasEnded) {
+      schedule();
+    }
+    return hasEnded;
   }
 }

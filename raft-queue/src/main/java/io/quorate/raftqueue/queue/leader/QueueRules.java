@@ -8,9 +8,9 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
-import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -43,14 +43,18 @@ final class QueueRules {
 
   QueueRules(FifoLeader queue) {
     this.queue = queue;
-    this.length = new LengthLimit(queue);
-    this.delays = new Delays(queue);
-    this.lease = new QueueLease(queue);
+    this.length = new LengthLimit(queue, () -> queue.dispatch().credit(queue));
+    this.delays = new Delays(queue, () -> queue.context.bounds().burstSteps());
+    this.lease =
+        new QueueLease(
+            queue,
+            () -> queue.leaders.consumersKnown(queue.id()),
+            queue.deletion()::closeIfExpired);
     this.deduplication = new Deduplication(queue);
     this.expiry = new Expiry(queue);
     this.deliveryLimit = new DeliveryLimit(queue);
     this.lastValues = new LastValues(queue);
-    this.consumerTimeout = new ConsumerTimeout(queue);
+    this.consumerTimeout = new ConsumerTimeout(queue, queue.subscriptions()::endOverdue);
   }
 
   long nextExpiryMs() {
@@ -60,12 +64,10 @@ final class QueueRules {
   /** The leadership begins with these messages. */
   void begin(QueueMessages messages) {
     expiry.watchAll(messages);
-    delays.recount(messages);
   }
 
   /** See {@link QueueLeader#place}. */
-  @Nullable Placement place(Enqueue enqueue) {
-    QueueSettings settings = queue.settings();
+  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
     long bytes = MessageStore.payload(enqueue.getMessage());
     if (!enqueue.hasForwarder() && queue.isSetAside()) {
       return Placement.newBuilder().setRefused(true).build();
@@ -74,11 +76,14 @@ final class QueueRules {
     if (cancelledKey != 0) {
       return Placement.newBuilder().setCancellation(delays.beginCancellation(cancelledKey)).build();
     }
-    KeyRule rule = enqueue.hasKeys() ? deduplication.rule(enqueue.getKeys(), settings) : null;
+    KeyRule rule =
+        enqueue.hasKeys() && current != null
+            ? deduplication.rule(enqueue.getKeys(), current)
+            : null;
     // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
     QueueState state = rule == null ? null : queue.state();
     boolean isKnown = rule != null && state != null && state.isDuplicate(rule);
-    Placement placement = place(enqueue, settings, bytes, isKnown);
+    Placement placement = place(enqueue, current, bytes, isKnown);
     if (rule == null) {
       return placement;
     }
@@ -88,12 +93,17 @@ final class QueueRules {
   }
 
   private @Nullable Placement place(
-      Enqueue enqueue, QueueSettings settings, long bytes, boolean isKnown) {
-    if (!isKnown && !enqueue.hasForwarder() && !length.hasRoom(settings, 1, bytes)) {
-      return queue.deadLetters.refusal(settings);
+      Enqueue enqueue, @Nullable CatalogProof current, long bytes, boolean isKnown) {
+    QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
+    if (current != null
+        && !isKnown
+        && !enqueue.hasForwarder()
+        && !length.hasRoom(settings, 1, bytes)) {
+      return queue.deadLetters.refusal(current);
     }
     length.onProposed(bytes);
-    long ttl = Math.min(Expiry.ttl(settings, enqueue), LastValues.ttl(settings, enqueue));
+    QueueSettings present = current == null ? QueueSettings.NONE : settings;
+    long ttl = Math.min(Expiry.ttl(present, enqueue), LastValues.ttl(present, enqueue));
     int priority = ReadyMessages.priority(settings, enqueue);
     long key =
         settings.lastValue()
@@ -119,15 +129,26 @@ final class QueueRules {
 
   void onEnqueued(QueueMessages messages, long position) {
     length.onApplied(messages.payload(position));
-    delays.delay(messages, position, messages.value(Column.READY_AT, position));
+
     expiry.onEnqueued(messages, position);
     lastValues.onReady(messages, position);
   }
 
-  void onDelayPassed(QueueMessages messages, long position) {
-    queue.ready.add(messages, position);
-    expiry.onDelayPassed(messages, position);
-    lastValues.onReady(messages, position);
+  /** Makes up to about so many messages ready whose delay has passed, and returns their number. */
+  int releaseDelayed(QueueState state, int max) {
+    delays.continueCancellations(state);
+    if (queue.states.nextReleaseMs() == Long.MAX_VALUE && !queue.states.isReleasing()) {
+      return 0;
+    }
+    QueueMessages messages = state.messages();
+    return queue.states.release(
+        messages,
+        delays.passedUpToMs(),
+        max,
+        position -> {
+          expiry.onDelayPassed(messages, position);
+          lastValues.onReady(messages, position);
+        });
   }
 
   /** A message was requeued, or its consumer was lost. */
@@ -137,15 +158,31 @@ final class QueueRules {
     lastValues.onReady(messages, position);
   }
 
-  /** Why a message must not be delivered any more; null if it may be delivered. */
-  @Nullable Removal removalOf(QueueMessages messages, long position) {
+  /** Whether a message must not be delivered any more, by settings that may be out of date. */
+  boolean isUnfit(QueueMessages messages, long position, QueueSettings settings) {
+    return removalOf(messages, position, settings) != null;
+  }
+
+  /** False if the present settings let the message stay. */
+  boolean dropIfUnfit(QueueMessages messages, long position, CatalogProof current) {
+    Removal removal = removalOf(messages, position, queue.settings(current));
+    if (removal != null) {
+      drop(messages, List.of(position), removal, current);
+    }
+    return removal != null;
+  }
+
+  private @Nullable Removal removalOf(
+      QueueMessages messages, long position, QueueSettings settings) {
     int deliveryCount = messages.deliveryCount(position);
     if (expiry.isExpired(messages, position, deliveryCount)) {
       return Removal.EXPIRED;
-    } else if (deliveryLimit.isExceeded(deliveryCount)) {
+    } else if (DeliveryLimit.isExceeded(deliveryCount, settings)) {
       return Removal.DELIVERY_LIMIT;
     }
-    return lastValues.isReplaced(messages, position) ? Removal.REPLACED : null;
+    return settings.lastValue() && lastValues.isReplaced(messages, position)
+        ? Removal.REPLACED
+        : null;
   }
 
   /**
@@ -154,26 +191,54 @@ final class QueueRules {
    * @param waiting whether a consumer still waits for a message that is ready
    */
   void afterDelivery(QueueMessages messages, boolean waiting) {
-    if (!queue.leaders.mayRemove()) {
-      wakeAt(delays.nextMs());
-      return;
-    }
-    drop(lastValues.takeReplaced(messages), Removal.REPLACED);
-    drop(deliveryLimit.takeExceeded(messages), Removal.DELIVERY_LIMIT);
     if (!waiting) {
-      drop(expiry.takeExpired(messages), Removal.EXPIRED);
-      drop(length.takeExcess(messages), Removal.OVER_LENGTH);
+      expiry.endChances();
     }
-    wakeAt(Math.min(Math.min(expiry.nextMs(), delays.nextMs()), deduplication.forget()));
+    QueueSettings known = queue.settings();
+    boolean isAnyDue =
+        lastValues.anyReplaced(messages, known)
+            || deliveryLimit.anyExceeded()
+            || (!waiting && (expiry.anyDue() || length.isExceeded(known)));
+    CatalogProof current = isAnyDue ? queue.currentCatalog() : null;
+    if (current != null) {
+      dropDue(messages, waiting, current);
+    }
+    long expiryMs = queue.awaitsCatalog() ? Long.MAX_VALUE : expiry.nextMs();
+    wakeAt(Math.min(Math.min(expiryMs, queue.states.nextReleaseMs()), deduplication.forget()));
     consumerTimeout.schedule();
   }
 
-  void drop(List<Long> positions, Removal removal) {
+  private void dropDue(QueueMessages messages, boolean waiting, CatalogProof current) {
+    QueueSettings settings = queue.settings(current);
+    drop(messages, lastValues.takeReplaced(messages, settings), Removal.REPLACED, current);
+    drop(messages, deliveryLimit.takeExceeded(messages, settings), Removal.DELIVERY_LIMIT, current);
+    if (waiting) {
+      return;
+    }
+    drop(messages, expiry.takeExpired(messages), Removal.EXPIRED, current);
+    List<Long> excess = new ArrayList<>();
+    long oldest;
+    while (excess.size() < MessageSize.MAX_POSITIONS // the rest when these are gone
+        && length.isExceeded(settings)
+        && (oldest = queue.states.oldestReady(messages)) >= 0) {
+      queue.states.drop(messages, oldest);
+      excess.add(oldest);
+    }
+    proposeDrop(excess, Removal.OVER_LENGTH, current);
+  }
+
+  private void drop(
+      QueueMessages messages, List<Long> positions, Removal removal, CatalogProof current) {
+    positions.forEach(position -> queue.states.drop(messages, position));
+    proposeDrop(positions, removal, current);
+  }
+
+  private void proposeDrop(List<Long> positions, Removal removal, CatalogProof current) {
     for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
-      int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
-      List<Long> some = positions.subList(from, to);
-      some.forEach(queue::leave);
-      queue.context.append(Operation.newBuilder().setDrop(queue.deadLetters.drop(removal, some)));
+      List<Long> some =
+          positions.subList(from, Math.min(positions.size(), from + MessageSize.MAX_POSITIONS));
+      queue.context.append(
+          Operation.newBuilder().setDrop(queue.deadLetters.drop(removal, some, current)));
     }
   }
 

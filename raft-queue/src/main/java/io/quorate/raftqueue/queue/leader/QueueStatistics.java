@@ -148,7 +148,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
 
   @Override
   public int unackedCount() {
-    return queue.unacked.count();
+    return queue.states.unacked().count();
   }
 
   @Override
@@ -163,7 +163,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
         StatsReply.newBuilder()
             .setReady(queue.readyCount())
             .setUnacked(unackedCount())
-            .setDelayed(queue.rules.delays.count())
+            .setDelayed(queue.states.delayedCount())
             .setDeadLetters(queue.deadLetters.count())
             .setConsumers(queue.consumers().count())
             .setPublished(toMessage(published))
@@ -207,8 +207,8 @@ final class QueueStatistics implements QueueLeader.Statistics {
       // The sums leave out the property flags of AMQP 0-9-1, which other formats may not have.
       details
           .setBytes(Math.max(0, messages.payload()))
-          .setReadyBytes(Math.max(0, queue.readyBytes()))
-          .setUnackedBytes(Math.max(0, queue.unacked.bytes()))
+          .setReadyBytes(Math.max(0, queue.states.readyBytes()))
+          .setUnackedBytes(Math.max(0, queue.states.unacked().bytes()))
           .setResidentMessages(residence.messages())
           .setResidentBytes(Math.max(0, residence.payload()))
           .setMemory(residence.bytes())
@@ -264,7 +264,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
   /** The consumers that have messages, and the single active one. */
   StatsReply ofConsumers() {
     StatsReply.Builder stats = StatsReply.newBuilder();
-    Map<Consumer, Long> oldest = queue.unacked.oldestNanos();
+    Map<Consumer, Long> oldest = queue.states.unacked().oldestNanos();
     Consumer active =
         queue.settings().singleActiveConsumer() ? queue.consumers().activeOrLeaving() : null;
     if (active != null) {

@@ -44,11 +44,18 @@ final class Retention {
   void check() {
     StreamState stream = leader.stream();
 
-    if (stream == null || isProposed || leader.isSetAside() || !leader.leaders.mayRemove()) {
+    if (stream == null || isProposed || leader.isSetAside()) {
       return;
     }
-    QueueSettings limits = leader.settings();
     long now = context.clusterTimeMs();
+    QueueSettings limits = leader.settings();
+    if (firstKept(stream, limits, now) > stream.firstOffset()) {
+      CatalogProof current = leader.currentCatalog();
+      if (current == null) {
+        return;
+      }
+      limits = leader.settings(current);
+    }
     List<Segment> segments = stream.segments();
     long first = firstKept(stream, limits, now);
     long untilClose =

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.MessageStore;
@@ -11,6 +13,14 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class ScheduledQueue implements QueueListener {
 
+  /** A record, so that a queue waits for the catalog once. */
+  private record Touch(ScheduledQueue queue) implements Runnable {
+    @Override
+    public void run() {
+      queue.touch();
+    }
+  }
+
   final LeaderContext context;
   final QueueLeaders leaders;
   private final long id;
@@ -21,6 +31,11 @@ abstract class ScheduledQueue implements QueueListener {
   private CostMeter.@Nullable Account account;
 
   private boolean isUsed;
+  private QueueSettings settings = QueueSettings.NONE;
+
+  // What the settings were read from; null before that.
+  private @Nullable Object settingsVersion;
+  private @Nullable QueueDefinition settingsSource;
 
   ScheduledQueue(long id, LeaderContext context, QueueLeaders leaders) {
     this.id = id;
@@ -54,12 +69,12 @@ abstract class ScheduledQueue implements QueueListener {
     return wasUsed;
   }
 
-  /** Also if the queue has rested meanwhile: it is not this leader's any more. */
   /** Counts work for this queue, in the units of {@link CostMeter}. */
   final void charge(long cost) {
     account = leaders.costs.add(id, account, cost);
   }
 
+  /** Also if the queue has rested meanwhile: it is not this leader's any more. */
   final boolean isDeleted() {
     return !leaders.isCurrent(this);
   }
@@ -83,5 +98,72 @@ abstract class ScheduledQueue implements QueueListener {
           leaders.turns.onLoaded(this);
         });
     store.readAhead(messages, position);
+  }
+
+  public final void schedule(Runnable task, long delayMs) {
+    leaders.schedule(
+        this,
+        () -> {
+          if (!isDeleted()) {
+            task.run();
+          }
+        },
+        delayMs);
+  }
+
+  // ---- the catalog
+
+  public final @Nullable QueueDefinition definition() {
+    return context.definitions().find(id);
+  }
+
+  public final QueueSettings settings() {
+    if (context.definitions().settingsVersion() != settingsVersion) {
+      readSettings();
+    }
+    return settings;
+  }
+
+  /** The news of changed arguments may still wait for the event loop, so it looks for itself. */
+  public final QueueSettings settings(CatalogProof current) {
+    readSettings();
+    return settings;
+  }
+
+  /** A deleted queue keeps its last settings. */
+  final void readSettings() {
+    QueueDefinitions definitions = context.definitions();
+    Object version = definitions.settingsVersion();
+    if (version == settingsVersion && settingsSource != null && definitions.has(settingsSource)) {
+      return;
+    }
+    QueueDefinition source = definitions.find(id);
+    QueueSettings read = definitions.settings(id);
+    if (source != null && definitions.exists(id)) { // another thread may have just deleted it
+      settings = read;
+      settingsVersion = version;
+      settingsSource = source;
+    }
+  }
+
+  /** False for a queue that was deleted before this leader knew it: no rule may decide for it. */
+  final boolean hasSettings() {
+    return settingsVersion != null || context.definitions().exists(id);
+  }
+
+  public final @Nullable CatalogProof currentCatalog() {
+    return leaders.catalog.ask(new Touch(this));
+  }
+
+  /** Whether {@link #currentCatalog} was null, and the touch is still to come. */
+  final boolean awaitsCatalog() {
+    return leaders.catalog.isWaiting(new Touch(this));
+  }
+
+  public final void withCurrentCatalog(java.util.function.Consumer<CatalogProof> task) {
+    CatalogProof current = leaders.catalog.ask(() -> schedule(() -> withCurrentCatalog(task), 0));
+    if (current != null) {
+      task.accept(current);
+    }
   }
 }

@@ -57,7 +57,8 @@ public final class ShardLeader implements ApplyListener {
     this.transactions = new Transactions(context, queues);
     this.moves = new ShardMoves(context, queues, frontends);
     this.quota = new VhostQuota(context);
-    this.decisions = new Decisions(context, queues, transactions, quota, moves);
+    this.decisions =
+        new Decisions(context, queues, transactions, quota, moves, this::decideBlocked);
     this.upkeep = new QueueUpkeep(context, queues, frontends, closed::add);
     applySettings();
   }
@@ -136,9 +137,14 @@ public final class ShardLeader implements ApplyListener {
   /** This node's catalog has changed: operations on new queues continue. */
   public void catalogChanged() {
     applySettings();
+    decideBlocked();
+  }
+
+  private void decideBlocked() {
     for (FrontendSession frontend : frontends.all()) {
       while (!frontend.blocked.isEmpty() && decisions.decide(frontend, frontend.blocked.peek())) {
         frontend.blocked.remove();
+        context.requestFlush(); // it has waited long enough
       }
     }
   }

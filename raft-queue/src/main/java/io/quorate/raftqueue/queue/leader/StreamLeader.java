@@ -36,8 +36,6 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   private final Set<FrontendSession> ended = new HashSet<>();
 
   private boolean isWaiting;
-  private QueueSettings settings = QueueSettings.NONE;
-  private @Nullable Object settingsVersion;
 
   StreamLeader(long id, LeaderContext context, QueueLeaders leaders) {
     super(id, context, leaders);
@@ -50,15 +48,6 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   @Nullable StreamState stream() {
     QueueState state = state();
     return state == null ? null : state.stream();
-  }
-
-  QueueSettings settings() {
-    Object version = context.definitions().settingsVersion();
-    if (version != settingsVersion && context.definitions().exists(id())) {
-      settings = context.definitions().settings(id());
-      settingsVersion = version;
-    }
-    return settings;
   }
 
   @Override
@@ -102,6 +91,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   @Override
   public boolean isIdle() {
     return !touched
+        && !awaitsCatalog()
         && !isWaiting
         && consumers.isEmpty()
         && ended.isEmpty()
@@ -130,7 +120,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   }
 
   @Override
-  public @Nullable Placement place(Enqueue enqueue) {
+  public @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
     return isSetAside() && !enqueue.hasForwarder()
         ? Placement.newBuilder().setRefused(true).build()
         : null;

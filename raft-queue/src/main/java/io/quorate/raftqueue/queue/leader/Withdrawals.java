@@ -2,11 +2,10 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.QueueState;
-import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 
 /**
  * Messages that an operator deletes or moves: a transaction acks them although no consumer has
@@ -21,8 +20,8 @@ final class Withdrawals {
 
   private final FifoLeader queue;
 
-  /** Positions whose withdrawal is not applied yet, and whether each was delayed. */
-  private final Map<Long, Boolean> proposed = new HashMap<>();
+  /** Positions whose withdrawal is not applied yet. */
+  private final Set<Long> proposed = new HashSet<>();
 
   private boolean awaitsRetry;
   private long retries;
@@ -58,9 +57,7 @@ final class Withdrawals {
   }
 
   private boolean waits(QueueMessages messages, long position) {
-    return messages.has(position)
-        && !queue.unacked.has(position)
-        && !messages.isDeadLetter(position)
+    return queue.states.canWithdraw(position)
         && !queue.rules.delays.mayBeCancelled(messages, position);
   }
 
@@ -81,30 +78,21 @@ final class Withdrawals {
   void propose(QueueMessages messages, List<Long> positions) {
     awaitsRetry = false;
     for (long position : positions) {
-      proposed.put(position, queue.rules.delays.isDelayed(messages, position));
-      queue.rules.delays.onHandedOver(messages, position);
-      queue.leave(position);
+      queue.states.withdraw(messages, position);
+      proposed.add(position);
     }
   }
 
   /** A transaction has no effect: a message that it was to withdraw is as it was. */
-  void undo(QueueMessages messages, long position) {
-    Boolean wasDelayed = proposed.remove(position);
-    if (wasDelayed == null) {
-      return;
-    }
-    long readyAtMs = messages.value(Column.READY_AT, position);
-    if (wasDelayed && queue.rules.delays.delay(messages, position, readyAtMs)) {
-      queue.unacked.remove(position);
-      queue.touch();
-    } else {
-      queue.makeReady(position);
+  void undo(QueueState state, long position) {
+    if (proposed.remove(position)) {
+      queue.onWithdrawalUndone(state, position);
     }
   }
 
   /** A message is gone, or held for another shard. Returns whether it was withdrawn. */
   boolean onApplied(long position) {
-    if (proposed.remove(position) == null) {
+    if (!proposed.remove(position)) {
       return false;
     }
     queue.touch();

@@ -7,6 +7,8 @@
  *   <li>{@code QueueLeader}: one queue of any type; {@code QueueDeletion}: whether it is deleted
  *   <li>{@code FifoLeader}: a classic or quorum queue. {@code QueueRules} lists its features, each
  *       of which is one class; {@code Dispatch} chooses message and consumer for {@code Deliverer}
+ *   <li>{@code MessageStates}: the state of each message; {@code QueueContext}: what a feature sees
+ *   <li>{@code CatalogProof}: what each removal by a rule needs
  *   <li>{@code StreamLeader}: a stream, with its {@code Retention} and its {@code ConsumerGroups}
  *   <li>{@code Forwarder}: sends {@code DeadLetters}, and the operations in an {@code OutboxLeader}
  *   <li>{@code FrontendSession}: the frontends of one node; {@code ConsumerHandover}: what a new

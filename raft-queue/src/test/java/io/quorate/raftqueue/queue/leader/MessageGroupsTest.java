@@ -34,7 +34,7 @@ class MessageGroupsTest {
   private final TreeMap<Long, Consumer> unacked = new TreeMap<>();
   private int looked;
 
-  private static Consumer consumer(long credit) {
+  static Consumer consumer(long credit) {
     LeaderContext context =
         (LeaderContext)
             Proxy.newProxyInstance(

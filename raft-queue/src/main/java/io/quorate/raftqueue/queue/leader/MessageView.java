@@ -1,0 +1,56 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What features can read of the {@link MessageStates} of their queue. Bytes are those of bodies and
+ * properties.
+ */
+interface MessageView {
+
+  boolean isReady(long position);
+
+  long readyCount();
+
+  long readyBytes();
+
+  long delayedCount();
+
+  long delayedBytes();
+
+  long letterCount();
+
+  long letterBytes();
+
+  /** Messages that a consumer has, or a transaction of another shard. */
+  int unackedCount();
+
+  /** Passes the messages that a consumer has, with their positions. */
+  void forEachUnacked(BiConsumer<Long, Unacked> action);
+
+  /** The first ready message of the highest priority; -1 if there is none. */
+  long firstReady(QueueMessages messages);
+
+  /** The first ready message of the lowest priority, also if it waits for its group; or -1. */
+  long oldestReady(QueueMessages messages);
+
+  /** As {@link MessageGroups#first}. */
+  long firstOfGroups(QueueMessages messages);
+
+  /** As {@link MessageGroups#consumer}. */
+  @Nullable Consumer consumerOfGroup(QueueMessages messages, long position);
+
+  /** As {@link MessageGroups#awaitsHandover}. */
+  boolean anyGroupAwaitsHandover();
+
+  /** Empties a list of positions, and returns those of ready messages, each once. */
+  default List<Long> takeReady(List<Long> positions) {
+    List<Long> taken = positions.stream().distinct().filter(this::isReady).toList();
+    positions.clear();
+    return taken;
+  }
+}

@@ -1,0 +1,57 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.log.v1.ContinueCancellations;
+import io.quorate.log.v1.ForgetKeys;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.QueueState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a feature sees of its queue. It can read, set timers and propose its own bookkeeping. It
+ * cannot change the state of a message or remove one: it names such messages to {@link QueueRules}.
+ */
+interface QueueContext {
+
+  long id();
+
+  /** The replicated state; null until the first message. */
+  @Nullable QueueState state();
+
+  MessageView messages();
+
+  QueueConsumers consumers();
+
+  /** Null if the queue is deleted. */
+  @Nullable QueueDefinition definition();
+
+  /** They may be out of date, so they must not remove anything. */
+  QueueSettings settings();
+
+  /** The user's present rules. */
+  QueueSettings settings(CatalogProof current);
+
+  /** Null while the catalog may be old; the queue is touched when that may have changed. */
+  @Nullable CatalogProof currentCatalog();
+
+  /** Runs a task now or when the catalog is current, unless the queue is deleted by then. */
+  void withCurrentCatalog(java.util.function.Consumer<CatalogProof> task);
+
+  /** Whether a consumer that is not handed over yet may have a message. */
+  boolean anyMayBeUnacked();
+
+  long nanoTime();
+
+  /** The time of the cluster, in milliseconds since 1970. */
+  long clusterTimeMs();
+
+  /** The queue gets a turn at the end of the burst. */
+  void touch();
+
+  /** Runs a task later, unless the queue is deleted or rests by then. */
+  void schedule(Runnable task, long delayMs);
+
+  void propose(ForgetKeys.Builder forget);
+
+  void propose(ContinueCancellations.Builder next);
+}
