@@ -6,11 +6,13 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
 import io.quorate.chaos.cluster.Command;
 import io.quorate.chaos.cluster.Repository;
+import io.quorate.chaos.operate.ReservedPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,50 @@ class ManualIT {
   @Test
   void aStreamIsReadFromAnAge(Cluster cluster) throws IOException {
     assertThat(runCommands("streams", cluster)).contains("Offset 0, ", "hello");
+    runProgram("streams", PythonClient.require("pika"), cluster);
+  }
+
+  @Test
+  void aShovelMovesAMessage(Cluster cluster) throws IOException {
+    try {
+      runCommands("shovels", cluster);
+      runProgram("shovels", PythonClient.require("pika"), cluster);
+    } finally {
+      shell("quorate bridge delete sorting --yes", cluster);
+    }
+  }
+
+  @Test
+  void aFederatedExchangeGetsAMessageOfItsUpstream(Cluster cluster) throws IOException {
+    try {
+      runCommands("federation", cluster);
+      runProgram("federation", PythonClient.require("pika"), cluster);
+    } finally {
+      shell("quorate bridge delete paris --kind federation-upstream --yes", cluster);
+    }
+  }
+
+  @Test
+  void aWebhookPostsASignedMessage(Cluster cluster) throws IOException {
+    String port = String.valueOf(ReservedPort.next());
+    UnaryOperator<String> atReceiver = text -> text.replace("8080", port);
+    try {
+      shell(atReceiver.apply(block("webhooks", "sh")), cluster);
+      runProgram("webhooks", PythonClient.require("http.server", "python3"), atReceiver);
+    } finally {
+      shell("quorate bridge delete shipping --yes", cluster);
+    }
+  }
+
+  @Test
+  void aQueueMovesToAnotherShard(Cluster cluster) throws IOException {
+    String queue =
+        shell("quorate queue declare scans; quorate queue show scans --output json", cluster);
+    if (Pattern.compile("\"shard\": *2\\b").matcher(queue).find()) {
+      shell("quorate queue move scans 0", cluster);
+    }
+    assertThat(runCommands("moving-queues", cluster))
+        .containsPattern("queue scans has moved from shard \\d+ to shard 2");
   }
 
   @Test
@@ -76,12 +122,15 @@ class ManualIT {
   }
 
   private void runProgram(String page, PythonClient client, Cluster cluster) throws IOException {
+    String port = String.valueOf(cluster.amqpPort(1));
+    runProgram(
+        page, client, text -> text.replace("127.0.0.1", cluster.host(1)).replace("5672", port));
+  }
+
+  private void runProgram(String page, PythonClient client, UnaryOperator<String> withAddresses)
+      throws IOException {
     Path program = directory.resolve("example.py");
-    Files.writeString(
-        program,
-        block(page, "python")
-            .replace("127.0.0.1", cluster.host(1))
-            .replace("5672", String.valueOf(cluster.amqpPort(1))));
+    Files.writeString(program, withAddresses.apply(block(page, "python")));
     assertThat(client.script(program).runSuccessfully().out()).isEqualTo(block(page, "text"));
   }
 

@@ -33,7 +33,8 @@ public final class ClusterExtension
 
   private static synchronized Cluster shared() {
     if (shared == null) {
-      shared = Cluster.start(ClusterOptions.named("shared"));
+      // The webhook of the manual posts to this address, which no node has.
+      shared = Cluster.start(ClusterOptions.named("shared").with("bridge.allow", "127.0.0.1"));
       logs = NodeLogs.of(shared);
     }
     return shared;
