@@ -8,8 +8,6 @@ import java.util.List;
 /** Where the HTTP API differs from RabbitMQ's on purpose. */
 final class HttpDifferences {
 
-  private static final String RELEASED = "As in 0.1.0.";
-
   private static final String WITHOUT_DURABLE = "^PUT (queues|exchanges)/\\S+ \\{(?!.*'durable')";
 
   /**
@@ -34,16 +32,16 @@ final class HttpDifferences {
       List.of(
           new Difference(
               "A `PUT` without `durable` declares something transient.",
-              "It is durable.",
-              RELEASED,
+              "The queue or exchange is durable.",
+              "Existing scripts for Quorate would otherwise declare queues that a restart deletes.",
               m ->
                   m.follows(WITHOUT_DURABLE)
                       && (m.is("durable", "false", "true")
                           || (m.isAt("^PUT") && m.is(OUTCOME, "204|400", "204|400")))),
           new Difference(
               "A `PUT` of a virtual host resets omitted fields.",
-              "They stay.",
-              RELEASED,
+              "Omitted fields keep their values.",
+              "Existing scripts for Quorate would otherwise erase these fields.",
               m ->
                   m.isAt("^GET vhosts/")
                       && m.is(
@@ -52,34 +50,34 @@ final class HttpDifferences {
                           > 1),
           new Difference(
               "Some omitted fields, quoted numbers and content types are refused.",
-              "They are accepted.",
-              RELEASED,
+              "Such requests are accepted.",
+              "Requests that an earlier release accepted must keep working.",
               m ->
                   (m.isAt(LOOSE) && m.is(OUTCOME, "400", "20."))
                       || (m.isAt(" as (text/plain|application/x-www)")
                           && m.is(OUTCOME, "415", "20."))),
           new Difference(
               "Most 404 replies say `Object Not Found`.",
-              "They say `not_found`.",
-              RELEASED,
+              "The field `error` is `not_found`.",
+              "Existing programs for Quorate may compare this text.",
               m -> m.is("error", "\"Object Not Found\"", "\"not_found\"")),
           new Difference(
               "Some invalid requests get 500, or the status of another fault.",
               "They get 400, 401 or 404.",
-              "The checks have another order.",
+              "Quorate checks a request in another order.",
               m ->
                   m.is(OUTCOME, "500|415|405", "400|404")
                       || (m.isAt("^DELETE .*/amq\\.own") && m.is(OUTCOME, "404", "401"))
                       || (m.isAt("/missing/publish") && m.is(OUTCOME, "404", "400"))),
           new Difference(
               "Global parameters are stored.",
-              "They have no effect; `mqtt_…` is refused.",
-              "Nothing reads them.",
+              "They are accepted but not stored. Names that begin with `mqtt_` are refused.",
+              "No feature of Quorate reads them.",
               m -> m.isAt("^GET global-parameters/") && m.is(OUTCOME, "200", "404")),
           new Difference(
-              "A missing queue has a default binding.",
-              "It has none.",
-              "Nothing is routed there.",
+              "The bindings of a queue that does not exist include the default binding.",
+              "The list is empty.",
+              "No message is routed to such a queue.",
               m ->
                   m.isAt("^GET queues/\\S+/bindings")
                       && m.quorateReply().size() == 1
@@ -88,25 +86,25 @@ final class HttpDifferences {
           new Difference(
               "`properties_key` has Erlang's hash of the arguments.",
               "It has another hash.",
-              "Clients read the key.",
+              "Clients take the key from a reply, and do not compute it.",
               m ->
                   m.follows("^POST bindings/.*'a':1")
                       && m.is("location|.*properties_key", ".*~.+", ".*~.+")),
           new Difference(
               "`message_bytes` counts bodies.",
               "It counts properties too.",
-              "So does `max-length-bytes`.",
+              "It is the size that `max-length-bytes` limits.",
               m ->
                   m.is("message_bytes(_ready|_persistent)?", "\\d+", "\\d+")
                       && Long.parseLong(m.quorate()) * 3 == Long.parseLong(m.rabbitMq()) * 4),
           new Difference(
               "`head_message_timestamp` needs a `timestamp` in the message.",
-              "Without one it is the time of arrival.",
-              "Few publishers set one.",
+              "If the message has none, it is the time of its arrival.",
+              "Few publishers set a timestamp.",
               m -> m.is("head_message_timestamp", ABSENT, "\\d{10}")),
           new Difference(
               "Replies have Erlang's figures, traffic in bytes, authors and an implied `x-queue-type`.",
-              "They have other fields, such as `dropped`.",
+              "Replies lack these fields, and have others, such as `dropped`.",
               "The internals differ.",
               m ->
                   m.is(ONLY_IN_RABBITMQ, ".*", ABSENT)
