@@ -4,6 +4,8 @@ import io.netty.channel.EventLoop;
 import io.quorate.bridge.net.Network;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.Intake;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.Bridges;
@@ -33,6 +35,10 @@ public record Context(
 
   public Broker broker() {
     return frontend.broker();
+  }
+
+  public Intake intake(String vhost, Purpose purpose) {
+    return new Intake(broker(), frontend.settings(), vhost, purpose);
   }
 
   /** Runs a task on the loop, unless the node has stopped. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param binding null unless the queue exists only for this bridge, and is deleted with it
  * @param consumerTag empty lets the broker choose one
  * @param isAmqp10 whether {@code queue} is an address of AMQP 1.0
+ * @param choice null to consume whatever comes
  */
 public record From(
     List<BridgeUri> uris,
@@ -23,7 +24,8 @@ public record From(
     @Nullable Binding binding,
     Map<String, Object> consumerArguments,
     String consumerTag,
-    boolean isAmqp10) {
+    boolean isAmqp10,
+    @Nullable Choice choice) {
 
   public From(
       List<BridgeUri> uris,
@@ -33,8 +35,16 @@ public record From(
       @Nullable Binding binding,
       Map<String, Object> consumerArguments,
       String consumerTag) {
-    this(uris, user, queue, queueArguments, binding, consumerArguments, consumerTag, false);
+    this(uris, user, queue, queueArguments, binding, consumerArguments, consumerTag, false, null);
   }
+
+  /**
+   * The messages that an operator has chosen to move.
+   *
+   * @param queueId a later queue of the same name has other messages; 0 if it is not known
+   * @param lastPosition -1 for the newest message when the bridge starts
+   */
+  public record Choice(long queueId, long lastPosition) {}
 
   /** Leads messages into the queue. */
   public record Binding(String exchange, String routingKey) {}

@@ -2,6 +2,7 @@ package io.quorate.bridge;
 
 import io.quorate.bridge.amqp10.Amqp10Source;
 import io.quorate.bridge.local.LocalSource;
+import io.quorate.bridge.local.Mover;
 import io.quorate.bridge.remote.RemoteSource;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
@@ -10,11 +11,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One bridge on this node: drives its {@link Transfer}, and reports it. For the loop. */
+/** One bridge on this node: drives its {@link Work}, and reports it. For the loop. */
 final class Run {
 
   private static final Logger LOG = LoggerFactory.getLogger(Run.class);
@@ -28,7 +30,7 @@ final class Run {
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
   /** Null while the bridge is paused. */
-  private final @Nullable Transfer transfer;
+  private final @Nullable Work work;
 
   private boolean isStopping;
   private boolean hasTimer;
@@ -43,16 +45,21 @@ final class Run {
     this.restart = restart;
     this.hooks = spec.hooks().create(context, spec);
     this.state = spec.options().isPaused() ? State.PAUSED : State.STARTING;
-    this.transfer =
-        spec.options().isPaused()
-            ? null
-            : new Transfer(
-                spec.options(),
-                hooks,
-                this::source,
-                () -> spec.destination().create(context, spec, hooks),
-                () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()),
-                this::wake);
+    this.work = spec.options().isPaused() ? null : newWork();
+  }
+
+  private Work newWork() {
+    LongSupplier clockMs = () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    From.Choice choice = spec.source().choice();
+    return choice != null
+        ? new Mover(context, spec, choice, clockMs, this::wake)
+        : new Transfer(
+            spec.options(),
+            hooks,
+            this::source,
+            () -> spec.destination().create(context, spec, hooks),
+            clockMs,
+            this::wake);
   }
 
   private Source source() {
@@ -65,14 +72,14 @@ final class Run {
   }
 
   void start() {
-    if (transfer != null) {
-      transfer.ended().thenAccept(end -> context.post(() -> onEnded(end)));
+    if (work != null) {
+      work.ended().thenAccept(end -> context.post(() -> onEnded(end)));
       wake();
     }
   }
 
-  private void onEnded(Transfer.End end) {
-    if (end == Transfer.End.FINISHED) {
+  private void onEnded(Work.End end) {
+    if (end == Work.End.FINISHED) {
       finish();
     }
   }
@@ -112,16 +119,16 @@ final class Run {
   }
 
   void step() {
-    if (transfer == null) {
+    if (work == null) {
       return;
     }
-    transfer.step();
-    long pauseMs = transfer.pauseLeftMs();
+    work.step();
+    long pauseMs = work.pauseLeftMs();
     if (pauseMs > 0 && !hasTimer) {
       hasTimer = true;
       context.loop().schedule(this::onTimer, pauseMs, TimeUnit.MILLISECONDS);
     }
-    note(transfer.state(), transfer.reason());
+    note(work.state(), work.reason());
   }
 
   private void onTimer() {
@@ -144,7 +151,7 @@ final class Run {
   }
 
   private boolean hasJustForwarded() {
-    return transfer != null && transfer.forwarded > 0 && transfer.idleMs() < 1_000;
+    return work != null && work.forwarded() > 0 && work.idleMs() < 1_000;
   }
 
   boolean isStopping() {
@@ -156,9 +163,9 @@ final class Run {
     if (!isStopping) {
       isStopping = true;
       CompletableFuture<Boolean> ended = CompletableFuture.completedFuture(true);
-      if (transfer != null) {
-        transfer.stop();
-        ended = transfer.ended().thenApply(end -> true);
+      if (work != null) {
+        work.stop();
+        ended = work.ended().thenApply(end -> true);
       }
       context.then(
           ended.completeOnTimeout(false, Transfer.STOP_MS + 2_000, TimeUnit.MILLISECONDS),
@@ -180,7 +187,7 @@ final class Run {
     Map<String, String> details = new TreeMap<>(spec.details());
     details.putAll(hooks.details());
     BridgeSpec.Key key = spec.key();
-    return transfer == null
+    return work == null
         ? idle(spec, node, sinceMs)
         : new Status(
             key.kind(),
@@ -190,11 +197,11 @@ final class Run {
             state,
             sinceMs,
             reason,
-            transfer.forwarded,
-            transfer.held(),
-            transfer.remaining,
-            transfer.idleMs(),
-            transfer.isExactlyOnce(),
+            work.forwarded(),
+            work.held(),
+            work.remaining(),
+            work.idleMs(),
+            work.isExactlyOnce(),
             details);
   }
 

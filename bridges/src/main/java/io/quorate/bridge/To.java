@@ -3,6 +3,7 @@ package io.quorate.bridge;
 import io.quorate.bridge.local.LocalDestination;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.RemoteDestination;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.List;
@@ -16,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param exchange null for that of each message; {@code routingKey} likewise
  * @param queue null to route the messages
  * @param queueArguments of the durable queue that is declared if there is none; null to wait for it
- * @param keepsRoute whether a local queue gets messages with the exchange and routing key that they
- *     have; otherwise they come through the default exchange
+ * @param purpose decides the rules in this cluster
  * @param isMandatory whether a message that no queue takes makes the bridge fail; otherwise it is
  *     dropped
  */
@@ -28,23 +28,31 @@ public record To(
     @Nullable String routingKey,
     @Nullable String queue,
     @Nullable Map<String, Object> queueArguments,
-    boolean keepsRoute,
+    Purpose purpose,
     boolean isMandatory)
     implements Destination.Spec {
 
   /** An exchange, with the key of each message. A local one is written with all rights. */
   public static To exchange(List<BridgeUri> uris, String exchange) {
-    return new To(uris, "", exchange, null, null, null, false, false);
+    return new To(uris, "", exchange, null, null, null, Purpose.FORWARD, false);
   }
 
   /** The exchange and the key of each message, which must reach a queue. */
   public static To routed(List<BridgeUri> uris) {
-    return new To(uris, "", null, null, null, null, false, true);
+    return new To(uris, "", null, null, null, null, Purpose.FORWARD, true);
   }
 
   /** A queue that others declare. A local one is written with all rights, and keeps the route. */
-  public static To queue(List<BridgeUri> uris, String queue) {
-    return new To(uris, "", null, null, queue, null, true, true);
+  public static To queue(List<BridgeUri> uris, String queue, Purpose purpose) {
+    return new To(uris, "", null, null, queue, null, purpose, true);
+  }
+
+  /**
+   * Whether a local queue gets messages with the exchange and routing key that they have, since it
+   * is their own queue. Otherwise they come through the default exchange.
+   */
+  public boolean keepsRoute() {
+    return purpose != Purpose.FORWARD;
   }
 
   public boolean isLocal() {
@@ -54,13 +62,8 @@ public record To(
   @Override
   public Destination create(Context context, BridgeSpec spec, Hooks hooks) {
     return isLocal()
-        ? new LocalDestination(context, this, keepsRoute || isMove(spec))
+        ? new LocalDestination(context, this)
         : new RemoteDestination(context, this, spec.source().isLocal() ? hooks : Hooks.NONE);
-  }
-
-  /** What "move messages" sets up. */
-  private static boolean isMove(BridgeSpec spec) {
-    return spec.source().isLocal() && spec.options().limit() != BridgeSpec.Options.UNLIMITED;
   }
 
   @Override

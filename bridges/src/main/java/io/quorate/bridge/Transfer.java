@@ -18,24 +18,17 @@ import org.jspecify.annotations.Nullable;
  * The rules of a bridge: when it opens its ends, what it sends, and what it acks. It has no I/O and
  * no timer. Events only change its state; {@link #step} acts. For one thread.
  *
- * <p>A message that is given back counts towards its queue's delivery limit. So the source is
- * consumed only while the destination is open, and a refused message is kept and sent again.
+ * <p>A message that is given back to a remote source counts towards its queue's delivery limit. So
+ * the source is consumed only while the destination is open, and a refused message is kept and sent
+ * again.
  */
-final class Transfer {
+final class Transfer implements Work {
 
   /** How long a planned stop waits for answers. */
   static final long STOP_MS = 5_000;
 
   /** Counted messages can expire, or go to other consumers. */
   private static final long RECOUNT_MS = 5_000;
-
-  /** Why a transfer ends. */
-  enum End {
-    STOPPED,
-    /** It has reached its limit or its lifetime. */
-    FINISHED,
-    FAILED
-  }
 
   private final Options options;
   private final Hooks hooks;
@@ -100,13 +93,13 @@ final class Transfer {
     this.remaining = Math.max(Options.UNLIMITED, options.limit());
   }
 
-  /** Completes on any thread, when the source has all that was not forwarded. */
-  CompletableFuture<End> ended() {
+  @Override
+  public CompletableFuture<End> ended() {
     return ended;
   }
 
-  /** Forwards what it has, and ends. */
-  void stop() {
+  @Override
+  public void stop() {
     end(End.STOPPED);
   }
 
@@ -118,8 +111,8 @@ final class Transfer {
     wake.run();
   }
 
-  /** Does what is due. Called after {@code wake}, and several times a second. */
-  void step() {
+  @Override
+  public void step() {
     if (isClosed) {
       return;
     }
@@ -150,8 +143,8 @@ final class Transfer {
     }
   }
 
-  /** In milliseconds, if a step is due that no event will ask for; else -1. */
-  long pauseLeftMs() {
+  @Override
+  public long pauseLeftMs() {
     return waiting.isEmpty() ? -1 : Math.max(-1, backoff.resumeAtMs - clockMs.getAsLong());
   }
 
@@ -198,7 +191,8 @@ final class Transfer {
     }
   }
 
-  int held() {
+  @Override
+  public int held() {
     return waiting.size() + sent.size();
   }
 
@@ -292,6 +286,16 @@ final class Transfer {
 
   // ---- status
 
+  @Override
+  public long forwarded() {
+    return forwarded;
+  }
+
+  @Override
+  public long remaining() {
+    return remaining;
+  }
+
   private boolean isOpen() {
     return input != null && input.isOpen && output != null && output.isOpen;
   }
@@ -301,7 +305,8 @@ final class Transfer {
     return blocked == null ? refusal : blocked;
   }
 
-  State state() {
+  @Override
+  public State state() {
     if (!failure.isEmpty()) {
       return State.TERMINATED;
     } else if (!isOpen() && !isRecounting && end == null) {
@@ -310,15 +315,18 @@ final class Transfer {
     return blockedReason().isEmpty() ? State.RUNNING : State.BLOCKED;
   }
 
-  String reason() {
+  @Override
+  public String reason() {
     return failure.isEmpty() ? blockedReason() : failure;
   }
 
-  long idleMs() {
+  @Override
+  public long idleMs() {
     return clockMs.getAsLong() - progressMs;
   }
 
-  boolean isExactlyOnce() {
+  @Override
+  public boolean isExactlyOnce() {
     return input != null && input.isOpen && input.source.isExactlyOnce();
   }
 

@@ -191,15 +191,26 @@ class ModuleDirectionTest {
           .because("gRPC and HTTP only translate");
 
   @ArchTest
-  static final ArchRule onlyTheLocalEndsOfBridgesPublishAndConsume =
+  static final ArchRule onlyTheLocalEndsOfBridgesConsume =
       noClasses()
           .that()
           .resideInAPackage(BRIDGES)
           .and()
           .resideOutsideOfPackage("io.quorate.bridge.local..")
           .should()
-          .accessTargetWhere(ofBroker("publish", "commit", "consume", "get"))
-          .because("they get the rules of clients from Republisher and VhostOperations");
+          .accessTargetWhere(ofBroker("consume", "get"))
+          .because("they get the rules of clients from VhostOperations");
+
+  @ArchTest
+  static final ArchRule messagesWithoutAConnectionPassTheIntake =
+      noClasses()
+          .that()
+          .resideInAnyPackage(BRIDGES, "io.quorate.frontend.core..")
+          .and()
+          .haveNameNotMatching(".*[.](Intake|Publishing|ProtocolQueues|NamedConsumer|StreamFeed)")
+          .should()
+          .accessTargetWhere(ofBroker("publish", "commit"))
+          .because("Intake has their rules; the other four serve connections, or store offsets");
 
   private static DescribedPredicate<JavaAccess<?>> ofBroker(String... methods) {
     return DescribedPredicate.describe(

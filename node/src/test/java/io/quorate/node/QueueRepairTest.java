@@ -202,20 +202,50 @@ class QueueRepairTest {
     channel.basicPublish("amq.direct", "order", null, "failed".getBytes(UTF_8));
     channel.basicReject(channel.basicGet("work", false).getEnvelope().getDeliveryTag(), false);
     await(() -> channel.messageCount("dead") == 1);
-    publish("dead", "never dead");
-    publish("dead", Map.of("x-last-death-queue", "gone"), List.of("orphan"));
+    publish("dead", Map.of("x-last-death-queue", "other"), List.of("never dead"));
+    dropInto("dead", "gone", "orphan");
+    channel.queueDelete("gone");
+    publish("dead", Map.of("x-death", List.of(Map.of("queue", "other"))), List.of("forged"));
 
     assertThat(quorate.succeed("message retry dead --all"))
         .contains(
             "retried 1 message of queue dead: 1 to work",
             "skipped 2: it has never been a dead letter",
-            "skipped 3: no queue 'gone'");
+            "skipped 3: no queue 'gone'",
+            "skipped 4: it was published with its header x-death");
 
     GetResponse retried = channel.basicGet("work", true);
     assertThat(retried.getEnvelope().getExchange()).isEqualTo("amq.direct");
     assertThat(retried.getEnvelope().getRoutingKey()).isEqualTo("order");
     assertThat(drain("other")).containsExactly("failed");
-    assertThat(drain("dead")).containsExactly("never dead", "orphan");
+    assertThat(drain("dead")).containsExactly("never dead", "orphan", "forged");
+  }
+
+  /** Declares a queue, and lets one message expire there. */
+  private static void dropInto(String letters, String origin, String body) throws Exception {
+    long before = channel.messageCount(letters);
+    declare(
+        1 + (int) before % 3,
+        origin,
+        Map.of(
+            "x-dead-letter-exchange", "", "x-dead-letter-routing-key", letters, "x-max-length", 5));
+    channel.basicPublish(
+        "", origin, new BasicProperties.Builder().expiration("0").build(), body.getBytes(UTF_8));
+    await(() -> channel.messageCount(letters) > before);
+  }
+
+  @Test
+  void oneRetryServesLimitedQueuesOfSeveralShards() throws Exception {
+    declare(1, "mixed", Map.of());
+    List<String> origins = List.of("mixed.a", "mixed.b", "mixed.c");
+    for (String origin : origins) {
+      dropInto("mixed", origin, origin);
+    }
+
+    assertThat(quorate.succeed("message retry mixed --position 1,2,3")).contains("retried 3");
+    for (String origin : origins) {
+      assertThat(drain(origin)).containsExactly(origin);
+    }
   }
 
   @ParameterizedTest
@@ -306,10 +336,10 @@ class QueueRepairTest {
 
   @Test
   void aUserNeedsRightsForSourceAndTarget() throws Exception {
-    for (String name : List.of("mine", "mine.to", "theirs")) {
+    for (String name : List.of("mine", "mine.to")) {
       declare(1, name, Map.of());
     }
-    publish("mine", Map.of("x-last-death-queue", "theirs"), List.of("one"));
+    dropInto("mine", "theirs", "one");
     api.succeed("PUT", "users/mine", "{'password': 'secret', 'tags': 'management'}");
     api.succeed(
         "PUT", "permissions/%2F/mine", "{'configure': '', 'write': '^mine', 'read': '^mine'}");

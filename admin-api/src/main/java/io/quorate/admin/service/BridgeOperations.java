@@ -4,17 +4,18 @@ import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Migrations;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import io.quorate.raftqueue.api.admin.MoveShovel;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,9 +34,11 @@ public final class BridgeOperations {
 
   private final Broker broker;
   private final Bridges bridges;
+  private final Messages messages;
   private final CatalogChanges changes;
 
-  BridgeOperations(Broker broker, Bridges bridges, CatalogChanges changes) {
+  BridgeOperations(Broker broker, Bridges bridges, Messages messages, CatalogChanges changes) {
+    this.messages = messages;
     this.broker = broker;
     this.bridges = bridges;
     this.changes = changes;
@@ -196,17 +199,13 @@ public final class BridgeOperations {
               : "the destination is the source: expected another queue");
     }
     access.readQueue(from);
-    access.publish("");
-    String name = "Move from " + from;
+    String name = MoveShovel.name(from);
     return broker
         .refreshCatalog()
-        .thenCompose(refreshed -> broker.stats(requireMove(vhost, from, to, name).ref()))
+        .thenCompose(refreshed -> chooseMessages(user, requireSource(vhost, from, name), to, limit))
         .thenCompose(
-            stats -> {
-              // A shovel with a number would wait for messages that the queue does not have.
-              Object end = limit > 0 && limit < stats.ready() ? (Object) limit : "queue-length";
-              ParameterDefinition shovel =
-                  check(user, vhost, Bridges.SHOVEL, name, localShovel(vhost, from, to, end));
+            value -> {
+              ParameterDefinition shovel = check(user, vhost, Bridges.SHOVEL, name, value);
               return changes
                   .by(user)
                   .make(
@@ -216,15 +215,42 @@ public final class BridgeOperations {
         .thenApply(done -> name);
   }
 
-  /** Returns the source. */
-  private QueueDefinition requireMove(String vhost, String from, String to, String shovel) {
+  /** Completes with the value of the shovel's parameter. */
+  private CompletableFuture<Map<String, Object>> chooseMessages(
+      UserDefinition user, QueueDefinition source, String to, long limit) {
+    return messages
+        .chooseReady(user, source, to, limit)
+        .thenCombine(
+            broker.stats(source.ref()),
+            (last, stats) -> {
+              // With a number, a node of release 0.2.0 would wait for messages that the queue does
+              // not have.
+              boolean isExact = broker.catalog().membership().level() >= Release.LEVEL_3;
+              Map<String, Object> value =
+                  MoveShovel.value(
+                      source.vhost(),
+                      source.name(),
+                      to,
+                      isExact || limit < stats.ready() ? limit : 0);
+              if (isExact) {
+                value.put(MoveShovel.QUEUE_ID, source.ref().id());
+                value.put(MoveShovel.LAST_POSITION, last);
+              }
+              return value;
+            });
+  }
+
+  private QueueDefinition requireSource(String vhost, String from, String shovel) {
     QueueDefinition source = requireQueue(vhost, from);
-    requireQueue(vhost, to);
     if (source.isStream()) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
           "'%s' is a stream, which keeps its messages; use 'quorate stream replay'"
               .formatted(from));
+    } else if (source.isInternal()) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "the broker keeps its own state in queue '%s'".formatted(from));
     } else if (find(vhost, Bridges.SHOVEL, shovel) != null) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
@@ -239,18 +265,6 @@ public final class BridgeOperations {
       throw RefusedException.noQueue(name, vhost);
     }
     return ExclusiveAccess.require(queue, null);
-  }
-
-  private static Map<String, Object> localShovel(String vhost, String from, String to, Object end) {
-    String uri = "amqp:///" + URLEncoder.encode(vhost, StandardCharsets.UTF_8).replace("+", "%20");
-    return Map.ofEntries(
-        Map.entry("src-uri", uri),
-        Map.entry("src-queue", from),
-        Map.entry("src-predeclared", true),
-        Map.entry("src-delete-after", end),
-        Map.entry("dest-uri", uri),
-        Map.entry("dest-queue", to),
-        Map.entry("dest-predeclared", true));
   }
 
   // ---- rights

@@ -77,7 +77,7 @@ public record Services(
         new Clients(broker, reports, executor),
         new Accounts(broker, definitions.changes()),
         new PolicyChanges(broker, definitions.changes()),
-        new BridgeOperations(broker, bridges, definitions.changes()),
+        new BridgeOperations(broker, bridges, messages, definitions.changes()),
         definitions,
         executor);
   }

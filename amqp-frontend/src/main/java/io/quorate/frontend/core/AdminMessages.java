@@ -1,10 +1,10 @@
 package io.quorate.frontend.core;
 
 import com.google.protobuf.ByteString;
-import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicPublish;
+import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
@@ -15,9 +15,7 @@ import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
@@ -25,16 +23,14 @@ import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
-import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Repair;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
-import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayList;
@@ -45,7 +41,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Publishes and gets messages without a connection, by the rules of clients. Thread-safe. */
 public final class AdminMessages implements Messages {
@@ -86,13 +81,11 @@ public final class AdminMessages implements Messages {
         () -> {
           Access access = access(user, vhost);
           access.publish(exchange);
-          PublishedMessage message = message(exchange, routingKey, properties, body);
-          Router router = new Router(broker, settings, vhost, System::nanoTime);
-          List<QueueRef> known = router.route(access, user.name(), message, false);
-          if (!broker.isWritable()) {
-            throw blocked();
-          }
-          CompletableFuture<List<QueueRef>> routed =
+          Message message = message(exchange, routingKey, properties, body);
+          Intake intake = new Intake(broker, settings, vhost, Purpose.PUBLISH);
+          Admitted known = intake.route(access, user.name(), message, null, false);
+          intake.requireUnblocked(List.of());
+          CompletableFuture<Admitted> routed =
               known != null
                   ? CompletableFuture.completedFuture(known)
                   : broker
@@ -100,27 +93,19 @@ public final class AdminMessages implements Messages {
                       .thenApply(
                           refreshed ->
                               Objects.requireNonNull(
-                                  router.route(access, user.name(), message, true)));
+                                  intake.route(access, user.name(), message, null, true)));
           return routed.thenCompose(
-              queues -> {
-                if (!broker.isWritable(queues)) {
-                  throw blocked();
-                }
-                PublishOptions options = router.options(message);
+              admitted -> {
+                intake.requireUnblocked(admitted.queues());
                 return plan
-                    ? CompletableFuture.completedFuture(queues)
-                    : send(vhost, message.toStored(options), options, queues);
+                    ? CompletableFuture.completedFuture(admitted.queues())
+                    : send(vhost, intake, admitted);
               });
         });
   }
 
-  private RefusedException blocked() {
-    return new RefusedException(
-        Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());
-  }
-
   /** The message as a client would send it. */
-  private PublishedMessage message(
+  private Message message(
       String exchange, String routingKey, Map<String, Object> properties, ByteString body) {
     if (body.size() > maxBodyBytes) {
       throw Refusals.messageTooLarge(body.size(), maxBodyBytes);
@@ -138,33 +123,27 @@ public final class AdminMessages implements Messages {
     if (header.encodedProperties().length > maxPropertyBytes) {
       throw Refusals.messageTooLarge(header.encodedProperties().length, maxPropertyBytes);
     }
-    return new PublishedMessage(publish, header, body);
+    return Message.newBuilder()
+        .setExchange(exchange)
+        .setRoutingKey(routingKey)
+        .setProperties(ByteString.copyFrom(header.encodedProperties()))
+        .setBody(body)
+        .build();
   }
 
-  private CompletableFuture<List<QueueRef>> send(
-      String vhost, Message message, PublishOptions options, List<QueueRef> queues) {
+  private CompletableFuture<List<QueueRef>> send(String vhost, Intake intake, Admitted message) {
     MessageCounts.OfVhost counts = broker.messageCounts().of(vhost);
-    counts.onPublished(message.getExchange(), queues.size());
-    CompletableFuture<Outcome> answer =
-        queues.isEmpty()
-            ? CompletableFuture.completedFuture(Outcome.UNROUTED)
-            : await(
-                done ->
-                    broker.publish(
-                        MonitoringSettings.arrivalTimes(settings).stamp(message),
-                        options,
-                        queues,
-                        done));
-    return answer.thenApply(
-        outcome -> {
-          if (outcome == Outcome.REJECTED) {
-            throw new RefusedException(Reason.PRECONDITION_FAILED, Outcome.WHY_REJECTED);
-          } else if (outcome == Outcome.UNROUTED) {
-            counts.onUnroutable(true);
-          }
-          counts.add(MessageEvent.CONFIRM, 1);
-          return outcome == Outcome.ACCEPTED ? queues : List.<QueueRef>of();
-        });
+    return await(done -> intake.send(message, done))
+        .thenApply(
+            outcome -> {
+              if (outcome == Outcome.REJECTED) {
+                throw new RefusedException(Reason.PRECONDITION_FAILED, Outcome.WHY_REJECTED);
+              } else if (outcome == Outcome.UNROUTED) {
+                counts.onUnroutable(true);
+              }
+              counts.add(MessageEvent.CONFIRM, 1);
+              return outcome == Outcome.ACCEPTED ? message.queues() : List.<QueueRef>of();
+            });
   }
 
   @Override
@@ -180,7 +159,8 @@ public final class AdminMessages implements Messages {
           if (problem != null) {
             throw new RefusedException(Reason.COMMAND_INVALID, "invalid steps: " + problem);
           }
-          PublishedMessage published = message(exchange, routingKey, properties, body);
+          PublishedMessage published =
+              PublishedMessage.of(message(exchange, routingKey, properties, body));
           Message message = published.toStored(published.options());
           try {
             Message transformed = message;
@@ -203,22 +183,20 @@ public final class AdminMessages implements Messages {
   @Override
   public CompletableFuture<Boolean> cancelDelayed(
       UserDefinition user, String vhost, String queue, String key) {
-    return refusing(() -> find(user, vhost, queue).thenCompose(found -> cancelDelayed(found, key)));
+    return refusing(
+        () ->
+            find(user, vhost, queue)
+                .thenCompose(found -> cancelDelayed(access(user, vhost), found, key)));
   }
 
-  private CompletableFuture<Boolean> cancelDelayed(QueueDefinition queue, String key) {
-    PublishOptions options =
-        PublishOptions.NONE.withKeys(KeyHeaders.cancellation(broker.catalog(), key));
+  private CompletableFuture<Boolean> cancelDelayed(
+      Access access, QueueDefinition queue, String key) {
+    Intake intake = new Intake(broker, settings, queue.vhost(), Purpose.PUBLISH);
     // A publish waits for a leader without a limit, and would take effect long after its caller has
     // gone.
     return broker
         .stats(queue.ref())
-        .thenCompose(
-            hasLeader ->
-                await(
-                    done ->
-                        broker.publish(
-                            Message.getDefaultInstance(), options, List.of(queue.ref()), done)))
+        .thenCompose(hasLeader -> await(done -> intake.cancel(access, queue.ref(), key, done)))
         .thenApply(
             outcome -> {
               if (outcome == Outcome.REJECTED) {
@@ -364,46 +342,98 @@ public final class AdminMessages implements Messages {
         () -> {
           Access access = access(user, vhost);
           access.readQueue(stream.name());
-          access.publish(""); // as a client sends to a queue
-          return broker
-              .find(
-                  () -> broker.catalog().queue(vhost, queue),
-                  () -> RefusedException.noQueue(queue, vhost))
+          Intake intake = new Intake(broker, settings, vhost, Purpose.REPLAY);
+          return findTarget(intake, access, vhost, queue)
               .thenCompose(
-                  target ->
-                      streamPages
-                          .read(stream, from, before, StreamPages.MAX_MESSAGES)
-                          .thenCompose(
-                              page -> commit(page, ExclusiveAccess.require(target, null))));
+                  target -> streamPages.read(stream, from, before, StreamPages.MAX_MESSAGES))
+              .thenCompose(
+                  page ->
+                      replay(
+                          intake,
+                          page,
+                          page.entries().stream()
+                              .map(one -> intake.asStored(access, one.message(), queue))
+                              .toList()));
         });
   }
 
-  /** A transaction, so that a full queue leaves no doubt about where to continue. */
-  private CompletableFuture<Replayed> commit(StreamPages.Page page, QueueDefinition queue) {
-    List<QueueRef> queues = List.of(queue.ref());
-    Replayed done = new Replayed(page.entries().size(), page.next());
-    if (page.entries().isEmpty()) {
-      return CompletableFuture.completedFuture(done);
-    } else if (!broker.isWritable(queues)) {
-      throw blocked();
-    }
-    List<Commit.Publish> messages =
-        page.entries().stream()
-            .map(one -> new Commit.Publish(one.message(), replayOptions(one.message()), queues))
-            .toList();
-    return broker.commit(new Commit(messages, List.of())).thenApply(committed -> done);
+  private CompletableFuture<QueueDefinition> findTarget(
+      Intake intake, Access access, String vhost, String name) {
+    intake.requireRight(access, name);
+    return broker
+        .find(
+            () -> broker.catalog().queue(vhost, name), () -> RefusedException.noQueue(name, vhost))
+        .thenApply(found -> intake.target(access, name));
   }
 
-  /** As for a dead letter: its priority and its group count again, its times and its number not. */
-  static PublishOptions replayOptions(Message stored) {
-    BasicProperties properties = BasicFormat.properties(BasicFormat.convert(stored));
-    Map<String, @Nullable Object> headers = properties.headers();
-    return new PublishOptions(
-        QueueSettings.UNLIMITED,
-        0,
-        Objects.requireNonNullElse(properties.priority(), -1),
-        null,
-        PublishOptions.group(headers == null ? null : headers.get(PublishOptions.GROUP)));
+  /**
+   * Commits the first messages of a page, or fewer if the queue lacks the room. A transaction
+   * leaves no doubt about where to continue.
+   */
+  private static CompletableFuture<Replayed> replay(
+      Intake intake, StreamPages.Page page, List<Admitted> first) {
+    int count = first.size();
+    Replayed done =
+        new Replayed(
+            count,
+            count < page.entries().size() ? page.entries().get(count).offset() : page.next());
+    if (count == 0) {
+      return CompletableFuture.completedFuture(done);
+    }
+    intake.requireUnblocked(first.get(0).queues());
+    return intake
+        .commit(first, List.of(), List.of())
+        .thenApply(committed -> done)
+        .exceptionallyComposeAsync(
+            failure ->
+                count > 1 && RefusedException.is(failure, Reason.PRECONDITION_FAILED)
+                    ? replay(intake, page, first.subList(0, count / 2))
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  @Override
+  public CompletableFuture<Long> chooseReady(
+      UserDefinition user, QueueDefinition source, String target, long limit) {
+    String vhost = source.vhost();
+    return refusing(
+        () -> {
+          Access access = access(user, vhost);
+          access.readQueue(source.name());
+          return findTarget(
+                  new Intake(broker, settings, vhost, Purpose.RESEND), access, vhost, target)
+              .thenCompose(found -> broker.stats(source.ref()))
+              .thenCompose(
+                  stats ->
+                      limit == 0 || limit >= stats.ready()
+                          ? CompletableFuture.completedFuture(stats.received())
+                          : findReady(source.ref(), stats, PeekOptions.FRONT, limit));
+        });
+  }
+
+  /** The position of the last of so many ready messages, which begin at a position. */
+  private CompletableFuture<Long> findReady(
+      QueueRef queue, QueueStats stats, long from, long count) {
+    return broker
+        .peek(queue, new PeekOptions(from, false, Repair.MAX_POSITIONS, 0))
+        .thenComposeAsync(
+            page -> {
+              List<Long> ready =
+                  page.messages().stream()
+                      .filter(one -> one.getState() == PeekedMessage.State.READY)
+                      .map(one -> one.getDelivery().getPosition())
+                      .toList();
+              long last = stats.received();
+              if (ready.size() >= count) {
+                last = ready.get((int) count - 1);
+              } else if (!ready.isEmpty()
+                  && last - ready.get(0) + 1 == stats.ready()
+                  && from == PeekOptions.FRONT) {
+                last = ready.get(0) + count - 1; // a backlog without gaps need not be read
+              } else if (page.next() != 0 && page.next() <= last) {
+                return findReady(queue, stats, page.next(), count - ready.size());
+              }
+              return CompletableFuture.completedFuture(Math.min(last, stats.received()));
+            });
   }
 
   @Override
@@ -413,8 +443,13 @@ public final class AdminMessages implements Messages {
         () -> {
           Access access = access(user, queue.vhost());
           access.readQueue(queue.name());
-          return new QueueRepair(broker, access, queue, repair, hasTime, ForkJoinPool.commonPool())
-              .run();
+          Intake intake = new Intake(broker, settings, queue.vhost(), Purpose.MOVE);
+          if (repair.action() == Repair.Action.MOVE) {
+            intake.target(access, repair.target());
+          }
+          QueueRepair.Copier copier = (stored, target) -> intake.asStored(access, stored, target);
+          return new QueueRepair(broker, intake, copier, queue, repair, ForkJoinPool.commonPool())
+              .run(hasTime);
         });
   }
 

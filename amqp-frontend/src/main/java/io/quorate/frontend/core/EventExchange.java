@@ -1,17 +1,11 @@
 package io.quorate.frontend.core;
 
-import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.quorate.amqp.protocol.ContentHeader;
-import io.quorate.amqp.protocol.method.BasicPublish;
-import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.util.List;
@@ -38,6 +32,8 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
   private final String vhost;
   private final String node;
   private final int maxWaiting;
+  private final Intake events;
+  private final Intake alarms;
   private final Counter published;
   private final Counter dropped;
 
@@ -55,6 +51,8 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
     this.broker = broker;
     this.vhost = settings.get(MonitoringSettings.EVENTS_VHOST);
     this.node = node;
+    this.events = new Intake(broker, settings, vhost, Purpose.EVENT);
+    this.alarms = new Intake(broker, settings, vhost, Purpose.ALARM);
     this.maxWaiting = settings.get(MonitoringSettings.EVENTS_MAX_WAITING);
     this.room = new Semaphore(maxWaiting);
     this.published = registry.counter("quorate.events", "outcome", "published");
@@ -135,19 +133,12 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
   }
 
   private void publish(Message message) {
-    PublishedMessage routed =
-        new PublishedMessage(
-            new BasicPublish(EXCHANGE, message.getRoutingKey(), false, false),
-            ContentHeader.of(0, message.getProperties().toByteArray()),
-            ByteString.EMPTY);
-    List<QueueRef> bound = broker.catalog().route(vhost, EXCHANGE, message.getRoutingKey(), routed);
-    List<QueueRef> queues = bound == null ? List.of() : broker.withoutLost(bound);
-    if (queues.isEmpty()) {
-      room.release();
-    } else if (!broker.isWritable(queues) && !message.getRoutingKey().startsWith("alarm.")) {
-      onAnswered(Outcome.REJECTED); // clients that only connect must not fill the last of a disk
+    Intake intake = message.getRoutingKey().startsWith("alarm.") ? alarms : events;
+    Intake.Admitted event = intake.routeEvent(message);
+    if (!event.queues().isEmpty() && intake.isBlocked(event.queues())) {
+      onAnswered(Outcome.REJECTED);
     } else {
-      broker.publish(message, PublishOptions.NONE, queues, this::onAnswered);
+      intake.send(event, this::onAnswered);
     }
   }
 

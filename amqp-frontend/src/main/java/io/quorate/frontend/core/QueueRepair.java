@@ -2,10 +2,8 @@ package io.quorate.frontend.core;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.frontend.message.AddedAnnotations;
-import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.frontend.message.DeathOrigin;
-import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Broker;
@@ -14,20 +12,14 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Repair;
 import io.quorate.raftqueue.api.Repair.Action;
 import io.quorate.raftqueue.api.Repair.Skipped;
-import io.quorate.raftqueue.api.TransitQueue;
-import io.quorate.raftqueue.api.access.Access;
-import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,19 +37,34 @@ import org.jspecify.annotations.Nullable;
  * withdrawal together with its copies. If a consumer was faster, the commit is refused and the part
  * is read again. So no message is ever in the hands of this node.
  */
-final class QueueRepair {
+public final class QueueRepair {
+
+  /** Admits the copy of a message to a queue, or throws {@link RefusedException}. */
+  public interface Copier {
+    Admitted copy(Message stored, String queue);
+  }
+
   /** Of a part, unless it has one message. Half of what a commit may have. */
   private static final long MAX_BYTES = 8 << 20;
 
   private final Broker broker;
-  private final Access access;
+  private final Intake intake;
+  private final Copier copier;
   private final QueueDefinition source;
   private final Repair repair;
-  private final BooleanSupplier hasTime;
+
   private final Executor executor;
   private final NavigableSet<Long> chosen;
 
+  private boolean takesDelayed = true;
+  private long limit = Long.MAX_VALUE;
+
+  /** The first message that a transaction held when it was read; 0 without one. */
+  private long firstHeld;
+
+  /** 0 before the first run. */
   private long next;
+
   private long last;
   private int maxMessages = Repair.MAX_POSITIONS;
 
@@ -71,33 +78,68 @@ final class QueueRepair {
 
   /**
    * @param source that the user may read
-   * @param hasTime whether another part may begin
    */
-  QueueRepair(
+  public QueueRepair(
       Broker broker,
-      Access access,
+      Intake intake,
+      Copier copier,
       QueueDefinition source,
       Repair repair,
-      BooleanSupplier hasTime,
       Executor executor) {
     this.broker = broker;
-    this.access = access;
+    this.intake = intake;
+    this.copier = copier;
     this.source = source;
     this.repair = repair;
-    this.hasTime = hasTime;
     this.executor = executor;
     this.chosen = new TreeSet<>(repair.positions());
     chosen.removeIf(at -> at < repair.from() || (repair.to() != 0 && at > repair.to()));
   }
 
-  CompletableFuture<Repair.Result> run() {
-    if (repair.action() == Action.MOVE) {
-      target(repair.target());
-    }
-    return broker.stats(source.ref()).thenComposeAsync(this::begin, executor);
+  /** Leaves delayed messages alone, and ends after so many others. */
+  public QueueRepair ofReady(long most) {
+    takesDelayed = false;
+    limit = most;
+    return this;
   }
 
-  private CompletableFuture<Repair.Result> begin(QueueStats stats) {
+  /** The messages that are deleted or moved so far. For the executor. */
+  public long done() {
+    return done;
+  }
+
+  /** At most so many further messages are deleted or moved. For the executor. */
+  public long remaining() {
+    return Math.max(0, Math.min(limit - done, last + 1 - next));
+  }
+
+  /**
+   * Lets the next run return to the messages that a transaction held; false if there were none. The
+   * transaction can be that of an earlier repair whose node has failed.
+   */
+  public boolean returnToHeld() {
+    if (firstHeld == 0 || done >= limit) {
+      return false;
+    }
+    next = firstHeld;
+    firstHeld = 0;
+    return true;
+  }
+
+  /**
+   * Begins, or goes on where the last run has ended or failed.
+   *
+   * @param hasTime whether another part may begin
+   */
+  public CompletableFuture<Repair.Result> run(BooleanSupplier hasTime) {
+    CompletableFuture<?> begun =
+        next == 0
+            ? broker.stats(source.ref()).thenAcceptAsync(this::begin, executor)
+            : completedFuture(null);
+    return begun.thenCompose(known -> step(hasTime)).exceptionallyCompose(this::withProgress);
+  }
+
+  private void begin(QueueStats stats) {
     // Later messages are left alone: a retried one that fails again must not go round.
     last = repair.to() == 0 ? stats.received() : Math.min(repair.to(), stats.received());
     next = following(Math.max(1, repair.from()));
@@ -106,17 +148,16 @@ final class QueueRepair {
       done = stats.ready() + stats.delayed();
       next = last + 1;
     }
-    return step().exceptionallyCompose(this::withProgress);
   }
 
-  private CompletableFuture<Repair.Result> step() {
+  private CompletableFuture<Repair.Result> step(BooleanSupplier hasTime) {
     if (next > last) {
       return completedFuture(result());
     }
     return read(new Part())
         .thenCompose(this::commit)
         .thenComposeAsync(
-            ended -> hasTime.getAsBoolean() ? step() : completedFuture(result()), executor);
+            ended -> hasTime.getAsBoolean() ? step(hasTime) : completedFuture(result()), executor);
   }
 
   private Repair.Result result() {
@@ -144,16 +185,17 @@ final class QueueRepair {
         : Objects.requireNonNullElse(chosen.ceiling(position), last + 1);
   }
 
-  /** What one commit does, to the positions from {@link #next} to before {@link #end}. */
+  private record Copy(long position, String queue, Admitted admitted) {}
+
+  /** What is done to the positions from {@link #next} to before {@link #end}. */
   private final class Part {
     final Map<Long, Integer> deliveryCounts = new LinkedHashMap<>();
-    final List<Commit.Publish> copies = new ArrayList<>();
 
-    /** One definition for each target, also for one that moves meanwhile. */
-    final Map<Long, QueueDefinition> targetsById = new HashMap<>();
+    /** By the shard of their queue: each decides on its room, in a commit of its own. */
+    final Map<Integer, List<Copy>> copies = new LinkedHashMap<>();
 
-    final Map<QueueDefinition, Long> counts = new LinkedHashMap<>();
     final Map<Long, Skipped> left = new TreeMap<>();
+    List<Copy> committing = List.of();
     long end = next;
     long bytes;
 
@@ -163,7 +205,8 @@ final class QueueRepair {
         long position = peeked.getDelivery().getPosition();
         if (position <= last && following(position) == position) {
           bytes += MessageSize.inFlight(peeked.getDelivery().getMessage());
-          if (bytes > MAX_BYTES && !deliveryCounts.isEmpty()) {
+          if ((bytes > MAX_BYTES && !deliveryCounts.isEmpty())
+              || done + deliveryCounts.size() >= limit) {
             end = position;
             return false;
           }
@@ -175,6 +218,14 @@ final class QueueRepair {
     }
 
     private void add(long position, PeekedMessage peeked) {
+      if (peeked.getState() == PeekedMessage.State.DELAYED && !takesDelayed) {
+        return;
+      }
+      if (firstHeld == 0
+          && peeked.getState() == PeekedMessage.State.UNACKED
+          && peeked.getConsumerNode() == 0) {
+        firstHeld = position;
+      }
       Skipped skip =
           switch (peeked.getState()) {
             case READY, DELAYED ->
@@ -194,30 +245,30 @@ final class QueueRepair {
 
     /** Null unless the message has no queue to go to. */
     private @Nullable Skipped copy(long position, Message stored) {
-      Map<String, @Nullable Object> headers =
-          Objects.requireNonNullElse(
-              BasicFormat.properties(BasicFormat.convert(stored)).headers(), Map.of());
-      // As if a client published it again: its earlier deaths must not count as a cycle.
-      Message.Builder copy =
-          AddedAnnotations.merge(stored).toBuilder()
-              .clearFailures()
-              .setHasPublishedDeaths(headers.containsKey(PublishHeaders.DEATHS));
+      Message message = stored;
       String name = repair.target();
       if (repair.action() == Action.RETRY) {
-        DeathOrigin origin = DeathOrigin.of(stored, headers);
+        DeathOrigin origin = DeathOrigin.of(stored);
         if (origin == null) {
-          return new Skipped(position, "no_target", "it has never been a dead letter");
+          return new Skipped(
+              position,
+              "no_target",
+              DeathOrigin.isTrusted(stored)
+                  ? "it has never been a dead letter"
+                  : "it was published with its header x-death; move it instead");
         }
         name = origin.queue();
-        copy.setExchange(origin.exchange()).setRoutingKey(origin.routingKey());
+        message =
+            stored.toBuilder()
+                .setExchange(origin.exchange())
+                .setRoutingKey(origin.routingKey())
+                .build();
       }
       try {
-        QueueDefinition found = target(name);
-        QueueDefinition target = targetsById.computeIfAbsent(found.ref().id(), id -> found);
-        counts.merge(target, 1L, Long::sum);
-        copies.add(
-            new Commit.Publish(
-                copy.build(), AdminMessages.replayOptions(stored), List.of(target.ref())));
+        Admitted admitted = copier.copy(message, name);
+        copies
+            .computeIfAbsent(admitted.queues().get(0).shard(), shard -> new ArrayList<>())
+            .add(new Copy(position, name, admitted));
         return null;
       } catch (RefusedException e) {
         if (repair.action() == Action.MOVE
@@ -246,67 +297,44 @@ final class QueueRepair {
             executor);
   }
 
-  private QueueDefinition target(String name) {
-    access.fillQueue(name);
-    QueueDefinition queue = broker.catalog().queue(source.vhost(), name);
-    if (queue == null) {
-      throw RefusedException.noQueue(name, source.vhost());
-    } else if (queue.isInternal() || TransitQueue.source(queue.arguments()) != null) {
-      throw new RefusedException(
-          Reason.PRECONDITION_FAILED, "only the broker fills queue '%s'".formatted(name));
-    }
-    return ExclusiveAccess.require(queue, null);
-  }
-
   // ---- committing
 
   private CompletableFuture<?> commit(Part part) {
-    if (repair.isPlan() || part.deliveryCounts.isEmpty()) {
-      onCommitted(part);
-      return completedFuture(null);
+    CompletableFuture<?> committed =
+        repair.action() == Action.DELETE
+            ? commit(part, List.copyOf(part.deliveryCounts.keySet()), List.of())
+            : completedFuture(null);
+    for (List<Copy> copies : part.copies.values()) {
+      committed =
+          committed.thenCompose(
+              before -> commit(part, copies.stream().map(Copy::position).toList(), copies));
     }
-    List<QueueRef> queues = part.counts.keySet().stream().map(QueueDefinition::ref).toList();
-    if (!queues.isEmpty() && !broker.isWritable(queues)) {
-      throw new RefusedException(
-          Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());
-    }
-    Commit.Withdrawal withdrawal =
-        new Commit.Withdrawal(
-            source.ref(), List.copyOf(part.deliveryCounts.keySet()), !queues.isEmpty());
-    return CompletableFuture.allOf(
-            part.counts.keySet().stream()
-                .map(target -> requireRoom(target, part))
-                .toArray(CompletableFuture<?>[]::new))
-        .thenCompose(
-            alive ->
-                broker.commit(new Commit(part.copies, List.of(), List.of(), List.of(withdrawal))))
-        .handleAsync((committed, failure) -> onOutcome(part, failure), executor)
+    return committed
+        .handleAsync((all, failure) -> onOutcome(part, failure), executor)
         .thenCompose(outcome -> outcome);
   }
 
-  /**
-   * A commit would drop what it has for a queue that is closed or lost with its node, and the
-   * oldest messages of one that overflows.
-   */
-  private CompletableFuture<?> requireRoom(QueueDefinition target, Part part) {
-    QueueSettings limits = broker.catalog().settings(target);
-    List<Message> added =
-        part.copies.stream()
-            .filter(copy -> target.ref().isAmong(copy.queues()))
-            .map(Commit.Publish::message)
-            .toList();
-    long bytes = added.stream().mapToLong(MessageSize::payload).sum();
-    return broker
-        .stats(target.ref())
-        .thenAccept(
-            stats -> {
-              if (limits.overflow() == QueueSettings.Overflow.DROP_HEAD
-                  && (stats.ready() + added.size() > limits.maxLength()
-                      || stats.bytes() + bytes > limits.maxBytes())
-                  && !target.isStream()) {
-                throw new RefusedException(Reason.PRECONDITION_FAILED, "it is full");
-              }
-            });
+  private CompletableFuture<?> commit(Part part, List<Long> positions, List<Copy> copies) {
+    part.committing = copies;
+    CompletableFuture<?> committed = completedFuture(null);
+    if (!repair.isPlan() && !positions.isEmpty()) {
+      List<Admitted> messages = copies.stream().map(Copy::admitted).toList();
+      if (!messages.isEmpty()) {
+        intake.requireUnblocked(messages.get(0).queues());
+      }
+      committed =
+          intake.commit(
+              messages,
+              List.of(),
+              List.of(new Commit.Withdrawal(source.ref(), positions, !copies.isEmpty())));
+    }
+    return committed.thenRunAsync(
+        () -> {
+          done += positions.size();
+          positions.forEach(chosen::remove);
+          copies.forEach(copy -> targets.merge(copy.queue(), 1L, Long::sum));
+        },
+        executor);
   }
 
   private CompletableFuture<?> onOutcome(Part part, @Nullable Throwable failure) {
@@ -319,7 +347,7 @@ final class QueueRepair {
     } else if (repair.isForAll() && refused.size() > 1) {
       maxMessages = refused.size() / 2; // the target may have room for fewer
     } else {
-      List<String> names = part.counts.keySet().stream().map(one -> one.name()).limit(10).toList();
+      List<String> names = part.committing.stream().map(Copy::queue).distinct().limit(10).toList();
       return RefusedException.future(
           Reason.PRECONDITION_FAILED,
           names.isEmpty()
@@ -332,14 +360,10 @@ final class QueueRepair {
 
   private void onCommitted(Part part) {
     for (long position : chosen.subSet(next, Math.min(part.end, last + 1))) {
-      if (!part.deliveryCounts.containsKey(position)) {
-        part.left.putIfAbsent(position, gone(position));
-      }
+      part.left.putIfAbsent(position, gone(position));
     }
     part.left.values().forEach(this::skip);
-    part.counts.forEach((queue, count) -> targets.merge(queue.name(), count, Long::sum));
-    done += part.deliveryCounts.size();
-    next = part.end;
+    next = done >= limit ? last + 1 : part.end;
     maxMessages = Math.min(Repair.MAX_POSITIONS, 2 * maxMessages);
   }
 

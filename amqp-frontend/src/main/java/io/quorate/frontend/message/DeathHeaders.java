@@ -75,7 +75,8 @@ public final class DeathHeaders implements DeadLetterFormat {
         message.toBuilder()
             .setExchange(death.exchange())
             .setProperties(encoded)
-            .clearHasPublishedDeaths();
+            .clearHasPublishedDeaths()
+            .clearIsMovedLetter();
     if (newKey != null) {
       changed.setRoutingKey(newKey).clearBlindKeys().setIsRekeyed(true);
     }

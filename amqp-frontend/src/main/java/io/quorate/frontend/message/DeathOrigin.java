@@ -7,20 +7,37 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a dead letter was last, by the headers of {@link DeathHeaders}. A client can have written
- * anything into them.
+ * Where a dead letter was last, by the headers of {@link DeathHeaders}. They count only if the
+ * broker has written them: a publisher must not choose where an operator's retry leads.
  */
 public record DeathOrigin(String queue, String exchange, String routingKey) {
 
-  /** Null unless the headers name a queue. */
-  public static @Nullable DeathOrigin of(Message letter, Map<String, @Nullable Object> headers) {
+  /** Whether a header {@code x-death} of a message in a queue would be the broker's own. */
+  public static boolean isTrusted(Message stored) {
+    return !stored.getHasPublishedDeaths() || stored.getIsMovedLetter();
+  }
+
+  /** A changed message, whose origin counts only if the change has left it alone. */
+  @SuppressWarnings("ReferenceEquality") // an unchanged message is not decoded
+  public static Message afterChange(Message stored, Message changed) {
+    return changed == stored || Objects.equals(of(stored), of(changed))
+        ? changed
+        : changed.toBuilder().setHasPublishedDeaths(true).clearIsMovedLetter().build();
+  }
+
+  /** Null unless a queue of its virtual host has dropped the message. */
+  public static @Nullable DeathOrigin of(Message letter) {
+    Map<String, @Nullable Object> headers =
+        BasicFormat.properties(BasicFormat.convert(letter)).headers();
     Map<?, ?> death =
-        headers.get(PublishHeaders.DEATHS) instanceof List<?> deaths
+        isTrusted(letter)
+                && headers != null
+                && headers.get(PublishHeaders.DEATHS) instanceof List<?> deaths
                 && !deaths.isEmpty()
                 && deaths.get(0) instanceof Map<?, ?> latest
             ? latest
             : Map.of();
-    String queue = name(headers.get("x-last-death-queue"), name(death.get("queue"), ""));
+    String queue = name(death.get("queue"), "");
     Object key =
         death.get("routing-keys") instanceof List<?> keys && !keys.isEmpty() ? keys.get(0) : null;
     return queue.isEmpty()

@@ -51,6 +51,14 @@ public final class PublishedMessage implements Publication {
     this.body = body;
   }
 
+  /** As if a client sent a message, which has the format of AMQP 0-9-1. */
+  public static PublishedMessage of(Message basic) {
+    return new PublishedMessage(
+        new BasicPublish(basic.getExchange(), basic.getRoutingKey(), false, false),
+        ContentHeader.of(basic.getBody().size(), basic.getProperties().toByteArray()),
+        basic.getBody());
+  }
+
   public BasicPublish publish() {
     return publish;
   }

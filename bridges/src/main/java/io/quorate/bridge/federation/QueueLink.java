@@ -7,6 +7,7 @@ import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.To;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.io.IOException;
@@ -41,7 +42,7 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
             null,
             CONSUMER,
             upstream.consumerTag()),
-        new To(Federation.here(vhost), "", null, null, queue.name(), null, false, true),
+        new To(Federation.here(vhost), "", null, null, queue.name(), null, Purpose.FORWARD, true),
         upstream.options(),
         this,
         details);

@@ -3,6 +3,8 @@ package io.quorate.bridge.local;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination;
 import io.quorate.bridge.Parcel;
+import io.quorate.frontend.core.Intake;
+import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerHandle;
@@ -26,28 +28,31 @@ public final class Commits {
   private static final long MAX_BATCH_BYTES = 4 << 20;
 
   private final Context context;
+  private final Intake intake;
   private final Destination.Listener listener;
   private final Runnable onCommitted;
   private final List<Parcel> parcels = new ArrayList<>();
-  private final List<Commit.Publish> messages = new ArrayList<>();
+  private final List<Admitted> messages = new ArrayList<>();
   private long bytes;
   private boolean isCommitting;
 
   /** A full queue refuses a batch as a whole, so batches shrink until they fit. */
   private int limit = MAX_MESSAGES;
 
-  public Commits(Context context, Destination.Listener listener, Runnable onCommitted) {
+  public Commits(
+      Context context, Intake intake, Destination.Listener listener, Runnable onCommitted) {
     this.context = context;
+    this.intake = intake;
     this.listener = listener;
     this.onCommitted = onCommitted;
   }
 
   /** Whether one log entry can hold the message, with a copy for each shard. */
-  static boolean fits(Commit.Publish message) {
+  static boolean fits(Admitted message) {
     return cost(message) < MessageSize.MAX_OPERATION_BYTES - (64 << 10);
   }
 
-  private static long cost(Commit.Publish message) {
+  private static long cost(Admitted message) {
     List<QueueRef> queues = message.queues();
     long shards =
         queues.size() == 1 ? 1 : queues.stream().mapToInt(QueueRef::shard).distinct().count();
@@ -63,7 +68,7 @@ public final class Commits {
   }
 
   /** Returns false if the message has to wait for the next batch. */
-  public boolean add(Parcel parcel, Commit.Publish message) {
+  public boolean add(Parcel parcel, Admitted message) {
     long cost = cost(message);
     if (!parcels.isEmpty()
         && (bytes + cost > MAX_BATCH_BYTES || parcel.consumer() != parcels.get(0).consumer())) {
@@ -86,9 +91,8 @@ public final class Commits {
             consumer().id(),
             parcels.stream().map(Parcel::tag).toList(),
             Messages.Release.ACK);
-    context
-        .broker()
-        .commit(new Commit(List.copyOf(messages), List.of(acks)))
+    intake
+        .commit(messages, List.of(acks), List.of())
         .whenComplete((done, error) -> context.post(() -> onAnswer(error)));
   }
 

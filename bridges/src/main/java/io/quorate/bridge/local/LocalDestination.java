@@ -8,11 +8,12 @@ import io.quorate.bridge.Destination;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.To;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.frontend.core.Republisher;
+import io.quorate.frontend.core.Intake;
+import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.Objects;
 import java.util.Queue;
@@ -29,9 +30,9 @@ public final class LocalDestination implements Destination {
   private final Context context;
   private final Broker broker;
   private final To to;
-  private final boolean mayBringBack;
+
   private final LocalEnd end;
-  private final Republisher publisher;
+  private final Intake intake;
 
   /** From the threads of the broker; one task of the loop takes many. */
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
@@ -44,35 +45,31 @@ public final class LocalDestination implements Destination {
   private @Nullable Parcel refreshedFor;
   private boolean isBlocked;
 
-  /**
-   * @param mayBringBack whether a message can come to a queue that still has its key for
-   *     deduplication, and would drop it
-   */
-  public LocalDestination(Context context, To to, boolean mayBringBack) {
-    this.mayBringBack = mayBringBack;
+  public LocalDestination(Context context, To to) {
     this.context = context;
     this.broker = context.broker();
     this.to = to;
     this.end = new LocalEnd(broker, BridgeUri.anyOf(to.uris()), to.user());
-    this.publisher = new Republisher(context.frontend(), end.vhost);
+    this.intake = context.intake(end.vhost, to.purpose());
   }
 
   @Override
   public void open(Listener events) {
     listener = events;
-    commits = new Commits(context, events, () -> {});
+    commits = new Commits(context, intake, events, () -> {});
     context.then(
         completedFuture(true).thenCompose(go -> find()), found -> events.onOpen(), events::onLost);
   }
 
   private CompletableFuture<?> find() {
     String queue = to.queue();
-    String exchange = queue == null ? to.exchange() : "";
+    if (queue != null) {
+      intake.requireRight(end.access(), queue);
+      return end.queue(queue, to.queueArguments());
+    }
+    String exchange = to.exchange();
     if (exchange != null) {
       end.access().publish(exchange);
-    }
-    if (queue != null) {
-      return end.queue(queue, to.queueArguments());
     }
     return exchange == null || exchange.isEmpty()
         ? completedFuture(end.access())
@@ -107,7 +104,7 @@ public final class LocalDestination implements Destination {
     if (isRefreshing || !commits().hasRoom()) {
       return false;
     }
-    Commit.Publish routed;
+    Admitted routed;
     try {
       routed = route(parcel);
     } catch (RefusedException | ProtocolException | IllegalArgumentException e) {
@@ -117,32 +114,41 @@ public final class LocalDestination implements Destination {
       refreshFor(parcel);
       return false;
     }
-    if (mayBringBack) {
-      routed =
-          new Commit.Publish(routed.message(), routed.options().asNoDuplicate(), routed.queues());
-    }
+
     boolean wasBlocked = isBlocked;
-    isBlocked = !broker.isWritable(routed.queues());
+    isBlocked = intake.isBlocked(routed.queues());
     if (isBlocked && !wasBlocked && !broker.isWritable()) {
       broker.onWritable(() -> context.post(listener()::onRoom));
     }
     return !isBlocked && send(parcel, routed);
   }
 
-  private Commit.@Nullable Publish route(Parcel parcel) {
+  private @Nullable Admitted route(Parcel parcel) {
     Message message = parcel.message();
     String queue = to.queue();
     boolean isRefreshed = parcel == refreshedFor;
     refreshedFor = null;
-    return queue != null
-        ? publisher.toQueue(end.access(), end.user, message, queue, to.keepsRoute())
-        : publisher.route(
-            end.access(),
-            end.user,
+    QueueDefinition from =
+        parcel.consumer() == null ? null : broker.catalog().queue(parcel.queueId());
+    Intake.Source source = from == null ? null : new Intake.Source(from, parcel.bytes());
+    if (queue != null) {
+      return intake.toQueue(
+          end.access(),
+          end.user,
+          to.keepsRoute() ? message : withRoute(message, "", queue),
+          source,
+          queue);
+    }
+    Message addressed =
+        withRoute(
             message,
             Objects.requireNonNullElse(to.exchange(), message.getExchange()),
-            Objects.requireNonNullElse(to.routingKey(), message.getRoutingKey()),
-            isRefreshed);
+            Objects.requireNonNullElse(to.routingKey(), message.getRoutingKey()));
+    return intake.route(end.access(), end.user, addressed, source, isRefreshed);
+  }
+
+  static Message withRoute(Message message, String exchange, String routingKey) {
+    return message.toBuilder().setExchange(exchange).setRoutingKey(routingKey).build();
   }
 
   /** The messages before it go first. */
@@ -172,20 +178,17 @@ public final class LocalDestination implements Destination {
         listener()::onLost);
   }
 
-  private boolean send(Parcel parcel, Commit.Publish routed) {
+  private boolean send(Parcel parcel, Admitted routed) {
     if (routed.queues().isEmpty()) {
-      answer(parcel, Outcome.UNROUTED);
+      intake.send(routed, outcome -> answer(parcel, outcome));
     } else if (parcel.consumer() != null && Commits.fits(routed)) {
-      if (!commits().add(parcel, routed)) {
-        return false;
-      }
+      return commits().add(parcel, routed);
     } else if (!commits().isIdle()) {
       return false;
     } else {
-      broker.publish(
-          routed.message(), routed.options(), routed.queues(), outcome -> post(parcel, outcome));
+      intake.send(routed, outcome -> post(parcel, outcome));
     }
-    publisher.count(routed);
+
     return true;
   }
 

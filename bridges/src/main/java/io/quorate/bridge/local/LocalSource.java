@@ -13,6 +13,7 @@ import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.StreamFeed;
 import io.quorate.frontend.core.StreamOptions;
+import io.quorate.frontend.message.DeathOrigin;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.BindingDefinition;
@@ -307,7 +308,8 @@ public final class LocalSource implements Source {
           unreleased.add(parcel);
         }
         if (!isClosed) {
-          parcel.setMessage(transformation.apply(one.getMessage()));
+          parcel.setMessage(
+              DeathOrigin.afterChange(one.getMessage(), transformation.apply(one.getMessage())));
           if (of.isStream()) { // as a consumer of AMQP 0-9-1 gets it
             parcel.editHeaders(headers -> headers.put(StreamOptions.OFFSET, one.getPosition()));
           }

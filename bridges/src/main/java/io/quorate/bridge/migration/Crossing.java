@@ -12,6 +12,7 @@ import io.quorate.bridge.To;
 import io.quorate.bridge.migration.Lane.Direction;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.admin.Migrations;
@@ -63,7 +64,7 @@ record Crossing(
         ? new BridgeSpec(
             key,
             From.queue(there, remote, arguments, CONSUMER_TAG),
-            To.queue(here, local),
+            To.queue(here, local, Purpose.MIGRATE),
             options,
             this,
             Map.of())

@@ -13,6 +13,7 @@ import io.quorate.bridge.amqp10.Amqp10Target;
 import io.quorate.bridge.local.LocalEnd;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.webhook.Webhook;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.raftqueue.api.Broker;
@@ -20,6 +21,7 @@ import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.admin.MoveShovel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -56,6 +58,9 @@ final class ShovelReader {
 
   /** Throws {@link RefusedException} for an invalid value. */
   BridgeSpec spec() {
+    if (MoveShovel.isOne(parameter)) {
+      return move();
+    }
     From source = source();
     boolean isWebhook = keys.uris("dest-uri").get(0).isHttp();
     Destination.Spec destination;
@@ -81,6 +86,26 @@ final class ShovelReader {
     keys.requireNoOthers();
     BridgeSpec.Key key = new BridgeSpec.Key(Bridges.SHOVEL, parameter.vhost(), parameter.name());
     return new BridgeSpec(key, source, destination, options, hooks, details);
+  }
+
+  private BridgeSpec move() {
+    From queue = source();
+    To target = destination();
+
+    From.Choice choice =
+        new From.Choice(
+            (long) keys.number(MoveShovel.QUEUE_ID, 1, Long.MAX_VALUE, 0),
+            (long) keys.number(MoveShovel.LAST_POSITION, 0, Long.MAX_VALUE, -1));
+    From source =
+        new From(
+            queue.uris(), queue.user(), queue.queue(), null, null, Map.of(), "", false, choice);
+    return new BridgeSpec(
+        new BridgeSpec.Key(Bridges.SHOVEL, parameter.vhost(), parameter.name()),
+        source,
+        target,
+        options(source, false),
+        new ShovelHooks.Definition(parameter.revision(), Map.of(), null, false),
+        details);
   }
 
   void check(@Nullable UserDefinition user) {
@@ -146,7 +171,8 @@ final class ShovelReader {
     List<BridgeUri> uris = uris("src");
     if (isAmqp10("src")) {
       String link = keys.text("src-consumer-name", "");
-      return new From(uris, parameter.user(), address("src"), null, null, Map.of(), link, true);
+      return new From(
+          uris, parameter.user(), address("src"), null, null, Map.of(), link, true, null);
     }
     String queue = place("src-queue");
     String exchange = place("src-exchange");
@@ -216,7 +242,7 @@ final class ShovelReader {
         key,
         queue,
         keys.flag("dest-predeclared") ? null : arguments,
-        false,
+        Purpose.FORWARD,
         queue != null);
   }
 

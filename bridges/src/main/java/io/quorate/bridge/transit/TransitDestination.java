@@ -4,25 +4,21 @@ import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.local.Commits;
+import io.quorate.frontend.core.Intake;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
-import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Numbers messages, and commits them into a transit queue. It ignores alarms: the messages only
- * change their queue, on the way out of a cluster that needs room.
- */
+/** Numbers messages, and commits them into a transit queue. */
 final class TransitDestination implements Destination {
 
   private static final PeekOptions OLDEST = new PeekOptions(PeekOptions.FRONT, false, 1, 0);
@@ -32,6 +28,7 @@ final class TransitDestination implements Destination {
 
   private final Context context;
   private final QueueRef transit;
+  private final Intake intake;
   private final Numbering numbering = new Numbering(UUID.randomUUID().toString());
   private @Nullable Listener listener;
   private @Nullable Commits commits;
@@ -39,7 +36,8 @@ final class TransitDestination implements Destination {
   private boolean isClosed;
   private long pollMicros = MIN_POLL_MICROS;
 
-  TransitDestination(Context context, QueueRef transit) {
+  TransitDestination(Context context, String vhost, QueueRef transit) {
+    this.intake = context.intake(vhost, Purpose.TRANSIT);
     this.context = context;
     this.transit = transit;
   }
@@ -47,7 +45,7 @@ final class TransitDestination implements Destination {
   @Override
   public void open(Listener events) {
     listener = events;
-    commits = new Commits(context, events, this::onCommitted);
+    commits = new Commits(context, intake, events, this::onCommitted);
     events.onOpen();
   }
 
@@ -86,8 +84,7 @@ final class TransitDestination implements Destination {
     Message numbered =
         Parcel.withHeaders(
             parcel.message(), headers -> headers.put(PublishHeaders.TRANSIT, header));
-    return commits()
-        .add(parcel, new Commit.Publish(numbered, PublishOptions.NONE, List.of(transit)));
+    return commits().add(parcel, intake.toTransit(numbered, transit));
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Planner;
 import io.quorate.bridge.To;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
@@ -81,7 +82,7 @@ public final class Transits implements Planner {
             new BridgeSpec(
                 key,
                 From.queue(here, transit.name(), Map.of(), ""),
-                source == null ? To.exchange(here, "") : To.queue(here, name),
+                source == null ? To.exchange(here, "") : To.queue(here, name, Purpose.RESEND),
                 options.withLimit(source == null ? 0 : Options.QUEUE_LENGTH),
                 new Return(transit, source != null),
                 Map.of()));

@@ -6,6 +6,7 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.From;
 import io.quorate.bridge.To;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.Broker;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -27,7 +28,7 @@ class TransitsTest {
         new BridgeSpec(
             new BridgeSpec.Key("shovel", "/", "east"),
             From.queue(List.of(BridgeUri.parse(source)), "orders", Map.of(), ""),
-            To.queue(List.of(BridgeUri.local("/")), "copy"),
+            To.queue(List.of(BridgeUri.local("/")), "copy", Purpose.FORWARD),
             BridgeSpec.Options.of(1, Duration.ZERO, false),
             (context, spec) -> {
               throw new AssertionError("a name starts nothing");

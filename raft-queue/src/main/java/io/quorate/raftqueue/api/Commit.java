@@ -35,8 +35,30 @@ public record Commit(
    */
   public record Withdrawal(QueueRef queue, List<Long> positions, boolean isMove) {}
 
-  /** A message for queues, as {@link Broker#publish} takes it. */
-  public record Publish(Message message, PublishOptions options, List<QueueRef> queues) {}
+  /**
+   * A message for queues, as {@link Broker#publish} takes it. Both flags take effect from level 3
+   * on.
+   *
+   * @param needsRoom whether the commit is refused if a queue would drop other messages for this
+   *     one. Of such queues, those with a length limit must be in one shard
+   * @param isMoved whether the commit takes it from another queue of the virtual host, so that it
+   *     needs no quota
+   */
+  public record Publish(
+      Message message,
+      PublishOptions options,
+      List<QueueRef> queues,
+      boolean needsRoom,
+      boolean isMoved) {
+
+    public Publish(Message message, PublishOptions options, List<QueueRef> queues) {
+      this(message, options, queues, false, false);
+    }
+
+    public Publish withQueues(List<QueueRef> others) {
+      return new Publish(message, options, others, needsRoom, isMoved);
+    }
+  }
 
   /**
    * Ends deliveries of one queue to one consumer.

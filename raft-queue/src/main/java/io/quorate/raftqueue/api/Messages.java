@@ -92,13 +92,23 @@ public interface Messages {
   record Replayed(int messages, long next) {}
 
   /**
-   * Sends the first messages of a range of a stream to a queue, all or none, as they are stored.
+   * Sends the first messages of a range of a stream to a queue, as they are stored. Fails if the
+   * queue has room for none.
    *
    * @param before the first offset after the range; not beyond the end of the stream. An empty
    *     range only checks the rights and the queue
    */
   CompletableFuture<Replayed> replay(
       UserDefinition user, QueueDefinition stream, long from, long before, String queue);
+
+  /**
+   * Checks that a user may move the ready messages of a queue, and completes with the position of
+   * the last one.
+   *
+   * @param limit chooses only so many of the oldest; 0 for all
+   */
+  CompletableFuture<Long> chooseReady(
+      UserDefinition user, QueueDefinition source, String target, long limit);
 
   /**
    * Deletes, moves or retries messages of a queue that is no stream, in transactions.

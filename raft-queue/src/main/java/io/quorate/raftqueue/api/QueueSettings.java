@@ -165,6 +165,11 @@ public record QueueSettings(
     return overflow == Overflow.REJECT_PUBLISH_DLX && deadLetterExchange != null;
   }
 
+  /** Whether the queue drops its oldest messages when so many, with so many bytes, are ready. */
+  public boolean dropsAt(long messages, long bytes) {
+    return overflow == Overflow.DROP_HEAD && (messages > maxLength || bytes > maxBytes);
+  }
+
   public boolean limitsLength() {
     return maxLength != UNLIMITED || maxBytes != UNLIMITED;
   }

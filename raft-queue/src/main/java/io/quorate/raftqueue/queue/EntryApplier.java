@@ -13,6 +13,7 @@ import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.Transaction;
+import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 
@@ -238,6 +239,9 @@ final class EntryApplier {
             DeliveredMessages.newBuilder()
                 .setQueueId(Holds.queueId(operation))
                 .addAllPositions(Holds.positions(operation))
+                .setFeedback(
+                    Feedback.newBuilder()
+                        .setIsUncounted(Holds.feedback(operation).getIsUncounted()))
                 .build());
       }
     }

@@ -6,6 +6,7 @@ import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.TransactionId;
+import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.NamedQueues;
 import io.quorate.raftqueue.queue.storage.Digest;
 import java.util.Collection;
@@ -133,6 +134,15 @@ public final class Holds {
       case ACK -> operation.getAck().getPositionsList();
       case REQUEUE -> operation.getRequeue().getPositionsList();
       default -> operation.getDrop().getPositionsList();
+    };
+  }
+
+  /** The feedback of an ack, a requeue or a drop. */
+  static Feedback feedback(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case ACK -> operation.getAck().getFeedback();
+      case REQUEUE -> operation.getRequeue().getFeedback();
+      default -> operation.getDrop().getFeedback();
     };
   }
 

@@ -332,7 +332,9 @@ final class MessageApplier {
     for (int i = 0; i < requeue.getPositionsCount(); i++) {
       long position = requeue.getPositions(i);
       if (!queue.messages().isDeadLetter(position)
-          && queue.messages().incrementDeliveryCount(position)) {
+          && (requeue.getFeedback().getIsUncounted()
+              ? queue.messages().has(position)
+              : queue.messages().incrementDeliveryCount(position))) {
         long readyAt = requeue.getReadyAtMsCount() == 0 ? 0 : requeue.getReadyAtMs(i);
         setValue(queue, Column.READY_AT, position, readyAt);
         addFeedback(queue, position, requeue.getFeedback());

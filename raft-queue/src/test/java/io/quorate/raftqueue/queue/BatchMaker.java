@@ -187,6 +187,7 @@ final class BatchMaker {
   /** Few names, so that they replace each other, and values of which one message can have two. */
   private static Feedback feedback(List<Long> numbers) {
     Feedback.Builder feedback = Feedback.newBuilder().setFailed(numbers.size() % 2 == 0);
+    feedback.setIsUncounted(!feedback.getFailed() && numbers.get(0) % 2 == 0);
     for (long number : numbers) {
       if (number % 2 == 1) {
         feedback

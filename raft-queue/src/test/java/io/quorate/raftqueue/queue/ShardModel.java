@@ -86,7 +86,7 @@ final class ShardModel {
 
     void requeue(long readyAt, Feedback feedback) {
       add(feedback);
-      returns++;
+      returns += feedback.getIsUncounted() ? 0 : 1;
       if (readyAt != 0) {
         placement = placement.toBuilder().setReadyAtMs(readyAt).build();
       }
@@ -196,7 +196,9 @@ final class ShardModel {
   private int cancelledInEntry;
 
   private Feedback kept(Feedback feedback) {
-    return level >= 2 ? feedback : Feedback.getDefaultInstance();
+    return level >= 2
+        ? feedback
+        : Feedback.newBuilder().setIsUncounted(feedback.getIsUncounted()).build();
   }
 
   private void count(long queueId, String item, long messages) {
@@ -438,6 +440,7 @@ final class ShardModel {
               DeliveredMessages.newBuilder()
                   .setQueueId(Holds.queueId(held))
                   .addAllPositions(Holds.positions(held));
+          requeue.getFeedbackBuilder().setIsUncounted(Holds.feedback(held).getIsUncounted());
           apply(
               operation.getEndHold().getCommitted()
                   ? held

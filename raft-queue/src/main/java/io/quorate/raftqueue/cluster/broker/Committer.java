@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.client.CommitCompletion;
 import io.quorate.raftqueue.client.MovedQueues;
@@ -39,6 +40,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,11 +166,22 @@ final class Committer {
     if (invalid != null) {
       return CompletableFuture.failedFuture(invalid);
     }
-    // Only the entry that commits can compare an offset.
-    int home =
-        held.id != null
-            ? held.home
-            : commit.offsets().isEmpty() ? home(shards) : commit.offsets().get(0).stream().shard();
+    boolean hasLevel3 = catalog.membership().level() >= Release.LEVEL_3;
+    // Only the entry that commits can compare an offset, or take the room that its leader finds.
+    List<Integer> limiting = hasLevel3 ? shardsThatDecideRoom(commit) : List.of();
+    int home;
+    if (held.id != null) {
+      home = held.home;
+    } else if (!commit.offsets().isEmpty()) {
+      home = commit.offsets().get(0).stream().shard();
+    } else {
+      home = limiting.isEmpty() ? home(shards) : limiting.get(0);
+    }
+    if (limiting.stream().anyMatch(shard -> shard != home)) {
+      return RefusedException.future(
+          Reason.PRECONDITION_FAILED,
+          "the transaction had no effect: a queue has changed its shard");
+    }
     Transaction.Builder transaction = Transaction.newBuilder();
     commit.offsets().forEach(offset -> transaction.addOperations(operation(offset)));
     Map<Integer, Hold.Builder> holds = new LinkedHashMap<>();
@@ -196,6 +209,9 @@ final class Committer {
       parts.keySet().retainAll(shards.keySet());
       parts.forEach(
           (shard, enqueue) -> {
+            if (hasLevel3) {
+              enqueue.setNeedsRoom(publish.needsRoom()).setIsMoved(publish.isMoved());
+            }
             if (shard == home) {
               transaction.addOperations(Operation.newBuilder().setEnqueue(enqueue));
               return;
@@ -229,8 +245,24 @@ final class Committer {
           "the transaction is too large: expected at most %d bytes, got %d"
               .formatted(MAX_BYTES, bytes));
     }
-    return requireRoom(commit, home)
+    // A refusal by the home would take held deliveries from their consumer, which may try again.
+    boolean asksHome =
+        !commit.releases().isEmpty()
+            && commit.releases().stream().noneMatch(one -> one.queue().shard() == home);
+    return requireRoom(commit, shard -> shard != home || asksHome)
         .thenCompose(room -> holdAndCommit(home, transaction, holds, held, cost));
+  }
+
+  /** Without local shards, which cannot be the home of a transaction of several shards. */
+  private List<Integer> shardsThatDecideRoom(Commit commit) {
+    return commit.messages().stream()
+        .filter(Commit.Publish::needsRoom)
+        .flatMap(publish -> publish.queues().stream())
+        .distinct()
+        .filter(queue -> queue.replicated() && settings(queue).limitsLength())
+        .map(QueueRef::shard)
+        .filter(clients::containsKey)
+        .toList();
   }
 
   /**
@@ -331,14 +363,16 @@ final class Committer {
   // ---- the steps
 
   /**
-   * Asks the queues of other shards that refuse messages when they are full. What is committed
+   * Asks the queues of some shards that refuse messages when they are full. What is committed
    * enters them even if they have filled up since.
    */
-  private CompletableFuture<Void> requireRoom(Commit commit, int home) {
+  private CompletableFuture<Void> requireRoom(Commit commit, IntPredicate isAsked) {
     Map<QueueRef, List<Message>> demands = new LinkedHashMap<>();
     for (Commit.Publish publish : commit.messages()) {
       for (QueueRef queue : publish.queues()) {
-        if (queue.shard() != home && clients.containsKey(queue.shard()) && refusesWhenFull(queue)) {
+        if (isAsked.test(queue.shard())
+            && clients.containsKey(queue.shard())
+            && settings(queue).refusesWhenFull()) {
           demands.computeIfAbsent(queue, key -> new ArrayList<>()).add(publish.message());
         }
       }
@@ -356,10 +390,9 @@ final class Committer {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  private boolean refusesWhenFull(QueueRef queue) {
+  private QueueSettings settings(QueueRef queue) {
     QueueDefinition definition = catalog.queue(queue.id());
-    QueueSettings settings = definition == null ? QueueSettings.NONE : catalog.settings(definition);
-    return settings.refusesWhenFull();
+    return definition == null ? QueueSettings.NONE : catalog.settings(definition);
   }
 
   private CompletableFuture<Void> holdAndCommit(

@@ -28,7 +28,7 @@ final class Relocation {
         }
         queues.add(now);
       }
-      messages.add(new Commit.Publish(publish.message(), publish.options(), queues));
+      messages.add(publish.withQueues(queues));
     }
     List<Commit.Release> releases = new ArrayList<>(commit.releases().size());
     for (Commit.Release release : commit.releases()) {

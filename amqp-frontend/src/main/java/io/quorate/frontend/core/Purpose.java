@@ -1,0 +1,61 @@
+package io.quorate.frontend.core;
+
+import java.util.Set;
+
+/**
+ * Why messages enter a queue without a connection. This table has all that differs between the
+ * reasons, and {@link Intake} enforces it.
+ */
+public enum Purpose {
+  /** A user publishes through an admin API. */
+  PUBLISH(Rule.IS_COUNTED, Rule.MAY_BE_DUPLICATE, Rule.MAY_CANCEL),
+  /** A shovel or a link of federation publishes, as the user's own program would. */
+  FORWARD(Rule.IS_COUNTED, Rule.MAY_BE_DUPLICATE),
+  /** A message comes from the same queue in RabbitMQ. It may have been here before. */
+  MIGRATE(Rule.IS_COUNTED),
+  /**
+   * A message is published anew in place of a stored one: by move-messages, or out of a transit
+   * queue.
+   */
+  RESEND(Rule.IS_COUNTED, Rule.FILLS_QUEUE, Rule.IS_MOVED),
+  /** An operator moves or retries a message as it is stored. */
+  MOVE(Rule.FILLS_QUEUE, Rule.IS_MOVED),
+  /** An operator copies a message of a stream. */
+  REPLAY(Rule.FILLS_QUEUE),
+  /** A message enters a transit queue, on its way out of a cluster that may need the room. */
+  TRANSIT(Rule.IS_MOVED, Rule.IGNORES_ALARMS),
+  /** The broker reports an event. Clients that only connect must not fill the last of a disk. */
+  EVENT,
+  /** The broker reports an alarm. */
+  ALARM(Rule.IGNORES_ALARMS);
+
+  enum Rule {
+    /** The message counts in the publish rates of its virtual host and its exchange. */
+    IS_COUNTED,
+
+    /** A queue that knows its key for deduplication drops it. */
+    MAY_BE_DUPLICATE,
+    /** It can cancel delayed messages. A message that a queue has stored is no such request. */
+    MAY_CANCEL,
+    /**
+     * The user needs the right to write to the queue, and the queue needs room: it drops no other
+     * message, whatever its overflow is.
+     */
+    FILLS_QUEUE,
+    /** It leaves another queue of its virtual host in the same commit, and needs no quota. */
+    IS_MOVED,
+    /** A memory or disk alarm does not hold it back. */
+    IGNORES_ALARMS
+  }
+
+  @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
+  private final Set<Rule> rules;
+
+  Purpose(Rule... rules) {
+    this.rules = Set.of(rules);
+  }
+
+  boolean has(Rule rule) {
+    return rules.contains(rule);
+  }
+}

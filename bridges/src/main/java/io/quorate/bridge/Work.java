@@ -1,0 +1,45 @@
+package io.quorate.bridge;
+
+import io.quorate.raftqueue.api.admin.Bridges.State;
+import java.util.concurrent.CompletableFuture;
+
+/** What a {@link Run} drives and reports. For the loop. */
+public interface Work {
+
+  /** Why it ends. */
+  enum End {
+    STOPPED,
+    /** It has reached its limit or its lifetime. */
+    FINISHED,
+    FAILED
+  }
+
+  /** Does what is due. Called when it has asked for that, and several times a second. */
+  void step();
+
+  /** In milliseconds, if a step is due that no event will ask for; else -1. */
+  long pauseLeftMs();
+
+  /** Forwards what it has, and ends. */
+  void stop();
+
+  /** Completes on any thread, when the source has all that was not forwarded. */
+  CompletableFuture<End> ended();
+
+  State state();
+
+  /** Why it is blocked or has failed; else empty. */
+  String reason();
+
+  long forwarded();
+
+  /** The deliveries that it has not acked. */
+  int held();
+
+  /** How many more messages it forwards at most; -1 without a limit. */
+  long remaining();
+
+  long idleMs();
+
+  boolean isExactlyOnce();
+}

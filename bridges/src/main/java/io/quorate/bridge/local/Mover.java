@@ -1,0 +1,214 @@
+package io.quorate.bridge.local;
+
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.From;
+import io.quorate.bridge.To;
+import io.quorate.bridge.Work;
+import io.quorate.frontend.core.Intake;
+import io.quorate.frontend.core.Purpose;
+import io.quorate.frontend.core.QueueRepair;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.message.DeathOrigin;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Repair;
+import io.quorate.raftqueue.api.access.ExclusiveAccess;
+import io.quorate.raftqueue.api.admin.Bridges.State;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The work of {@code queue move-messages}: a {@link QueueRepair} that waits while its target is
+ * full, and that another node continues after a failure. It is no consumer, because a consumer
+ * cannot choose its messages, gets none from a paused queue, and ends an auto-delete queue. For the
+ * loop.
+ */
+public final class Mover implements Work {
+
+  private static final long RETRY_MS = 500;
+
+  private final Context context;
+  private final BridgeSpec spec;
+  private final From.Choice choice;
+  private final LocalEnd end;
+  private final LongSupplier clockMs;
+  private final Runnable wake;
+  private final CompletableFuture<End> ended = new CompletableFuture<>();
+
+  private @Nullable QueueRepair repair;
+  private long queueId;
+  private boolean isBusy;
+  private boolean isStopping;
+  private State state = State.RUNNING;
+  private String reason = "";
+  private long resumeAtMs;
+  private long progressMs;
+
+  /**
+   * @param wake asks for a call of {@link #step}
+   */
+  public Mover(
+      Context context, BridgeSpec spec, From.Choice choice, LongSupplier clockMs, Runnable wake) {
+    this.context = context;
+    this.spec = spec;
+    this.choice = choice;
+    this.end = new LocalEnd(context.broker(), spec.source().uris().get(0), spec.source().user());
+    this.clockMs = clockMs;
+    this.wake = wake;
+    this.queueId = choice.queueId();
+    this.progressMs = clockMs.getAsLong();
+    this.resumeAtMs = progressMs;
+  }
+
+  @Override
+  public void step() {
+    if (isBusy || ended.isDone()) {
+      return;
+    }
+    QueueDefinition source = context.broker().catalog().queue(end.vhost, spec.source().queue());
+    if (isStopping) {
+      ended.complete(End.STOPPED);
+    } else if (source == null
+        || (queueId != 0 && source.ref().id() != queueId)
+        || choice.lastPosition() == 0) {
+      ended.complete(End.FINISHED); // none of the chosen messages exists
+    } else if (clockMs.getAsLong() >= resumeAtMs) {
+      isBusy = true;
+      queueId = source.ref().id();
+      long before = forwarded();
+      CompletableFuture.completedFuture(source)
+          .thenCompose(this::movePart)
+          .whenCompleteAsync(
+              (result, failure) -> {
+                isBusy = false;
+                if (failure == null) {
+                  onPart(result, before);
+                } else {
+                  onFailure(failure);
+                }
+                wake.run();
+              },
+              context::post);
+    }
+  }
+
+  private CompletableFuture<Repair.Result> movePart(QueueDefinition source) {
+    end.access().readQueue(source.name());
+    if (source.isStream() || source.isInternal()) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID, "the messages of '%s' cannot be moved".formatted(source.name()));
+    }
+    if (repair == null) {
+      repair = newRepair(ExclusiveAccess.require(source, null));
+    }
+    return repair.run(() -> false);
+  }
+
+  private QueueRepair newRepair(QueueDefinition source) {
+    Intake intake = context.intake(end.vhost, Purpose.RESEND);
+    QueueTransformation transformation = new QueueTransformation(context.frontend(), source);
+    QueueRepair.Copier copier =
+        (stored, queue) -> {
+          Message changed = DeathOrigin.afterChange(stored, transformation.apply(stored));
+          return intake.toQueue(
+              end.access(),
+              end.user,
+              LocalDestination.withRoute(changed, "", queue),
+              new Intake.Source(source, MessageSize.payload(stored)),
+              queue);
+        };
+    String target = Objects.requireNonNull(((To) spec.destination()).queue());
+    Repair all =
+        new Repair(
+            Repair.Action.MOVE,
+            target,
+            List.of(),
+            true,
+            0,
+            Math.max(0, choice.lastPosition()),
+            false);
+    long limit = spec.options().limit();
+    return new QueueRepair(context.broker(), intake, copier, source, all, context::post)
+        .ofReady(limit < 0 ? Long.MAX_VALUE : limit);
+  }
+
+  private void onPart(Repair.Result result, long before) {
+    if (result.messages() > before) {
+      state = State.RUNNING;
+      reason = "";
+      progressMs = clockMs.getAsLong();
+    }
+    if (result.next() == 0 && Objects.requireNonNull(repair).returnToHeld()) {
+      resumeAtMs = clockMs.getAsLong() + RETRY_MS;
+    } else if (result.next() == 0) {
+      ended.complete(End.FINISHED);
+    }
+  }
+
+  private void onFailure(Throwable failure) {
+    boolean passes =
+        RefusedException.is(failure, Reason.PRECONDITION_FAILED)
+            || RefusedException.is(failure, Reason.UNAVAILABLE);
+    state = passes ? State.BLOCKED : State.TERMINATED;
+    reason = Context.reason(failure);
+    resumeAtMs = clockMs.getAsLong() + RETRY_MS;
+  }
+
+  @Override
+  public long pauseLeftMs() {
+    return Math.max(-1, resumeAtMs - clockMs.getAsLong());
+  }
+
+  @Override
+  public void stop() {
+    isStopping = true;
+    wake.run();
+  }
+
+  @Override
+  public CompletableFuture<End> ended() {
+    return ended;
+  }
+
+  @Override
+  public State state() {
+    return state;
+  }
+
+  @Override
+  public String reason() {
+    return reason;
+  }
+
+  @Override
+  public long forwarded() {
+    return repair == null ? 0 : repair.done();
+  }
+
+  @Override
+  public int held() {
+    return 0;
+  }
+
+  @Override
+  public long remaining() {
+    return repair == null ? -1 : repair.remaining();
+  }
+
+  @Override
+  public long idleMs() {
+    return clockMs.getAsLong() - progressMs;
+  }
+
+  @Override
+  public boolean isExactlyOnce() {
+    return true;
+  }
+}
