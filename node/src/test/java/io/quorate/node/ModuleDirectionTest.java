@@ -15,6 +15,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.util.List;
 
@@ -211,6 +212,26 @@ class ModuleDirectionTest {
           .should()
           .accessTargetWhere(ofBroker("publish", "commit"))
           .because("Intake has their rules; the other four serve connections, or store offsets");
+
+  @ArchTest
+  static final ArchRule messagesAreRoutedOnACurrentCatalog =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.quorate.raftqueue.catalog..")
+          .and()
+          .haveNameNotMatching(".*[.](Catalog|CurrentCatalog|DeadLetterForwarder)")
+          .and()
+          .haveNameNotMatching(
+              ".*[.](PreviewResource|RouteProbe|KeyHeaders|RetainedExchange|SuperStreams|mqtt.Deliveries|EarlierWills)")
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "is Catalog.route",
+                  call ->
+                      call.getTargetOwner().isAssignableTo(Catalog.class)
+                          && call.getName().equals("route")))
+          .because(
+              "an old catalog misses queues; the classes of the second list only look at a route");
 
   private static DescribedPredicate<JavaAccess<?>> ofBroker(String... methods) {
     return DescribedPredicate.describe(

@@ -5,6 +5,7 @@ import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.frontend.core.Intake.Admitted;
+import io.quorate.frontend.core.Intake.Sender;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
@@ -16,6 +17,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
@@ -40,6 +42,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Publishes and gets messages without a connection, by the rules of clients. Thread-safe. */
@@ -77,13 +80,14 @@ public final class AdminMessages implements Messages {
       Map<String, Object> properties,
       ByteString body,
       boolean plan) {
-    return refusing(
-        () -> {
-          Access access = access(user, vhost);
-          access.publish(exchange);
+    return sendAs(
+        user,
+        vhost,
+        sender -> {
+          sender.access().publish(exchange);
           Message message = message(exchange, routingKey, properties, body);
           Intake intake = new Intake(broker, settings, vhost, Purpose.PUBLISH);
-          Admitted known = intake.route(access, user.name(), message, null, false);
+          Admitted known = intake.route(sender, message, null, false);
           intake.requireUnblocked(List.of());
           CompletableFuture<Admitted> routed =
               known != null
@@ -92,8 +96,7 @@ public final class AdminMessages implements Messages {
                       .refreshCatalog()
                       .thenApply(
                           refreshed ->
-                              Objects.requireNonNull(
-                                  intake.route(access, user.name(), message, null, true)));
+                              Objects.requireNonNull(intake.route(sender, message, null, true)));
           return routed.thenCompose(
               admitted -> {
                 intake.requireUnblocked(admitted.queues());
@@ -338,9 +341,11 @@ public final class AdminMessages implements Messages {
   public CompletableFuture<Replayed> replay(
       UserDefinition user, QueueDefinition stream, long from, long before, String queue) {
     String vhost = stream.vhost();
-    return refusing(
-        () -> {
-          Access access = access(user, vhost);
+    return sendAs(
+        user,
+        vhost,
+        sender -> {
+          Access access = sender.access();
           access.readQueue(stream.name());
           Intake intake = new Intake(broker, settings, vhost, Purpose.REPLAY);
           return findTarget(intake, access, vhost, queue)
@@ -352,7 +357,7 @@ public final class AdminMessages implements Messages {
                           intake,
                           page,
                           page.entries().stream()
-                              .map(one -> intake.asStored(access, one.message(), queue))
+                              .map(one -> intake.asStored(sender, one.message(), queue))
                               .toList()));
         });
   }
@@ -439,21 +444,32 @@ public final class AdminMessages implements Messages {
   @Override
   public CompletableFuture<Repair.Result> repair(
       UserDefinition user, QueueDefinition queue, Repair repair, BooleanSupplier hasTime) {
-    return refusing(
-        () -> {
-          Access access = access(user, queue.vhost());
+    return sendAs(
+        user,
+        queue.vhost(),
+        sender -> {
+          Access access = sender.access();
           access.readQueue(queue.name());
           Intake intake = new Intake(broker, settings, queue.vhost(), Purpose.MOVE);
           if (repair.action() == Repair.Action.MOVE) {
             intake.target(access, repair.target());
           }
-          QueueRepair.Copier copier = (stored, target) -> intake.asStored(access, stored, target);
+          QueueRepair.Copier copier = (stored, target) -> intake.asStored(sender, stored, target);
           return new QueueRepair(broker, intake, copier, queue, repair, ForkJoinPool.commonPool())
               .run(hasTime);
         });
   }
 
   // ---- in general
+
+  /** The admin APIs have read the user from a current catalog. */
+  private <T> CompletableFuture<T> sendAs(
+      UserDefinition user, String vhost, Function<Sender, CompletableFuture<T>> operation) {
+    // The proof can come on the catalog's thread, which must not enter a shard.
+    return CurrentCatalog.await(broker)
+        .thenComposeAsync(
+            current -> operation.apply(new Sender(current, access(user, vhost), user.name())));
+  }
 
   private Access access(UserDefinition user, String vhost) {
     if (broker.catalog().vhost(vhost) == null) {

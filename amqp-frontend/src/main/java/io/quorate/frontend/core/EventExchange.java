@@ -5,10 +5,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.BrokerObserver;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -132,9 +134,20 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
     thread.execute(() -> publish(message));
   }
 
+  /** The thread waits for the catalog, so that the events keep their order. */
   private void publish(Message message) {
+    try {
+      publish(CurrentCatalog.await(broker).get(), message);
+    } catch (ExecutionException noLeader) {
+      onAnswered(Outcome.REJECTED);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void publish(CurrentCatalog current, Message message) {
     Intake intake = message.getRoutingKey().startsWith("alarm.") ? alarms : events;
-    Intake.Admitted event = intake.routeEvent(message);
+    Intake.Admitted event = intake.routeEvent(current, message);
     if (!event.queues().isEmpty() && intake.isBlocked(event.queues())) {
       onAnswered(Outcome.REJECTED);
     } else {

@@ -12,6 +12,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
@@ -68,6 +69,14 @@ public final class Intake {
    */
   public record Source(QueueDefinition queue, long bytes) {}
 
+  /**
+   * The user on whose behalf a message enters a queue.
+   *
+   * @param catalog a proof from after the arrival of the message, or of the command
+   * @param access the rights as they were read after that proof
+   */
+  public record Sender(CurrentCatalog catalog, Access access, String user) {}
+
   private final Broker broker;
   private final String vhost;
   private final Purpose purpose;
@@ -91,18 +100,18 @@ public final class Intake {
    * Admits a message as a client's. Null and {@code isRefreshed} are as in {@link Router#route}.
    */
   public @Nullable Admitted route(
-      Access access, String user, Message message, @Nullable Source source, boolean isRefreshed) {
+      Sender sender, Message message, @Nullable Source source, boolean isRefreshed) {
     PublishedMessage published = published(message);
-    List<QueueRef> queues = router.route(access, user, published, isRefreshed);
+    List<QueueRef> queues =
+        router.route(sender.catalog(), sender.access(), sender.user(), published, isRefreshed);
     return queues == null ? null : asPublished(message, published, source, queues);
   }
 
   /** Admits the broker's own message for an internal exchange. */
-  Admitted routeEvent(Message event) {
+  Admitted routeEvent(CurrentCatalog current, Message event) {
     List<QueueRef> bound =
-        broker.catalog().route(vhost, event.getExchange(), event.getRoutingKey(), published(event));
-    return admit(
-        event, PublishOptions.NONE, bound == null ? List.of() : broker.withoutLost(bound), false);
+        current.route(vhost, event.getExchange(), List.of(event.getRoutingKey()), published(event));
+    return admit(event, PublishOptions.NONE, bound == null ? List.of() : bound, false);
   }
 
   // ---- to one queue
@@ -132,12 +141,11 @@ public final class Intake {
   }
 
   /** Admits a message as a client's, for one queue, whatever routing keys it has. */
-  public Admitted toQueue(
-      Access access, String user, Message message, @Nullable Source source, String queue) {
-    QueueRef target = target(access, queue).ref();
+  public Admitted toQueue(Sender sender, Message message, @Nullable Source source, String queue) {
+    QueueRef target = target(sender.access(), queue).ref();
     PublishedMessage published = published(message);
     published.validate();
-    Router.requireSender(access, user, published);
+    Router.requireSender(sender.access(), sender.user(), published);
     return asPublished(message, published, source, List.of(target));
   }
 
@@ -145,8 +153,8 @@ public final class Intake {
    * Admits a stored message. As for a dead letter, its priority and its group count again, its
    * times and its number do not.
    */
-  Admitted asStored(Access access, Message stored, String queue) {
-    QueueRef target = target(access, queue).ref();
+  Admitted asStored(Sender sender, Message stored, String queue) {
+    QueueRef target = target(sender.access(), queue).ref();
     BasicProperties properties = BasicFormat.properties(BasicFormat.convert(stored));
     Map<String, @Nullable Object> headers =
         Objects.requireNonNullElse(properties.headers(), Map.of());

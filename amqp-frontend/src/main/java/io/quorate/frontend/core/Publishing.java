@@ -87,7 +87,8 @@ public final class Publishing {
 
   /** See {@link Router#route}. */
   public @Nullable List<QueueRef> route(Publication message, boolean isRefreshed) {
-    return router.route(user.access(), user.name(), message, isRefreshed);
+    return router.route(
+        endpoint.gate().catalog(), user.access(), user.name(), message, isRefreshed);
   }
 
   /** Completes when {@link #route} can be certain. */

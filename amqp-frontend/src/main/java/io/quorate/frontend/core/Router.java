@@ -4,6 +4,7 @@ import io.quorate.frontend.message.Publication;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.KeyHeaders;
@@ -68,13 +69,17 @@ final class Router {
    *     the catalog and asks again
    */
   @Nullable List<QueueRef> route(
-      Access access, String user, Publication message, boolean isRefreshed) {
+      CurrentCatalog current,
+      Access access,
+      String user,
+      Publication message,
+      boolean isRefreshed) {
     access.publish(message.exchange(), message::routingKeys);
     List<QueueRef> queues = null;
     if (hasExchange(message.exchange())) {
       message.validate();
       requireSender(access, user, message);
-      queues = find(message);
+      queues = current.route(vhost, message.routingExchange(), message.routingKeys(), message);
     }
     if (isRefreshed) {
       refreshedNanos = nanoClock.getAsLong();
@@ -135,15 +140,6 @@ final class Router {
           sender,
           user);
     }
-  }
-
-  private @Nullable List<QueueRef> find(Publication message) {
-    List<String> keys = message.routingKeys();
-    List<QueueRef> queues =
-        keys.size() == 1
-            ? broker.catalog().route(vhost, message.routingExchange(), keys.get(0), message)
-            : broker.catalog().route(vhost, message.routingExchange(), keys, message);
-    return queues == null ? null : broker.withoutLost(queues);
   }
 
   PublishOptions options(Publication message) {

@@ -12,6 +12,7 @@ import io.quorate.frontend.core.Intake;
 import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class LocalDestination implements Destination {
 
   private record Answer(Parcel parcel, Outcome outcome) {}
+
+  private record Awaited(Parcel parcel, CurrentCatalog catalog) {}
 
   private final Context context;
   private final Broker broker;
@@ -44,6 +47,11 @@ public final class LocalDestination implements Destination {
   private boolean isRefreshing;
   private @Nullable Parcel refreshedFor;
   private boolean isBlocked;
+
+  /** A proof that came too late for any other message than the one that has waited for it. */
+  private @Nullable Awaited awaited;
+
+  private @Nullable String catalogFailure;
 
   public LocalDestination(Context context, To to) {
     this.context = context;
@@ -96,7 +104,7 @@ public final class LocalDestination implements Destination {
 
   @Override
   public @Nullable String blockedReason() {
-    return isBlocked ? "publishers are blocked: " + broker.blockedReason() : null;
+    return isBlocked ? "publishers are blocked: " + broker.blockedReason() : catalogFailure;
   }
 
   @Override
@@ -104,9 +112,19 @@ public final class LocalDestination implements Destination {
     if (isRefreshing || !commits().hasRoom()) {
       return false;
     }
+    CurrentCatalog current =
+        awaited != null && awaited.parcel() == parcel
+            ? awaited.catalog()
+            : CurrentCatalog.ifKnown(broker);
+    awaited = null;
+    if (current == null) {
+      awaitCatalog(parcel);
+      return false;
+    }
+    catalogFailure = null;
     Admitted routed;
     try {
-      routed = route(parcel);
+      routed = route(end.sender(current), parcel);
     } catch (RefusedException | ProtocolException | IllegalArgumentException e) {
       return refuse(parcel, e);
     }
@@ -123,7 +141,23 @@ public final class LocalDestination implements Destination {
     return !isBlocked && send(parcel, routed);
   }
 
-  private @Nullable Admitted route(Parcel parcel) {
+  /** The bridge keeps its messages meanwhile. After a failure, the next offer waits again. */
+  private void awaitCatalog(Parcel parcel) {
+    isRefreshing = true;
+    context.then(
+        CurrentCatalog.await(broker),
+        current -> {
+          isRefreshing = false;
+          awaited = new Awaited(parcel, current);
+          listener().onRoom();
+        },
+        reason -> {
+          isRefreshing = false;
+          catalogFailure = reason;
+        });
+  }
+
+  private @Nullable Admitted route(Intake.Sender sender, Parcel parcel) {
     Message message = parcel.message();
     String queue = to.queue();
     boolean isRefreshed = parcel == refreshedFor;
@@ -133,18 +167,14 @@ public final class LocalDestination implements Destination {
     Intake.Source source = from == null ? null : new Intake.Source(from, parcel.bytes());
     if (queue != null) {
       return intake.toQueue(
-          end.access(),
-          end.user,
-          to.keepsRoute() ? message : withRoute(message, "", queue),
-          source,
-          queue);
+          sender, to.keepsRoute() ? message : withRoute(message, "", queue), source, queue);
     }
     Message addressed =
         withRoute(
             message,
             Objects.requireNonNullElse(to.exchange(), message.getExchange()),
             Objects.requireNonNullElse(to.routingKey(), message.getRoutingKey()));
-    return intake.route(end.access(), end.user, addressed, source, isRefreshed);
+    return intake.route(sender, addressed, source, isRefreshed);
   }
 
   static Message withRoute(Message message, String exchange, String routingKey) {

@@ -1,7 +1,9 @@
 package io.quorate.bridge.local;
 
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.frontend.core.Intake;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
@@ -72,6 +74,10 @@ public final class LocalEnd {
       accessVersion = version;
     }
     return access;
+  }
+
+  Intake.Sender sender(CurrentCatalog current) {
+    return new Intake.Sender(current, access(), user);
   }
 
   private Access newAccess() {

@@ -11,6 +11,7 @@ import io.quorate.frontend.core.QueueRepair;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.message.DeathOrigin;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
@@ -43,6 +44,7 @@ public final class Mover implements Work {
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
   private @Nullable QueueRepair repair;
+  private Intake.@Nullable Sender sender;
   private long queueId;
   private boolean isBusy;
   private boolean isStopping;
@@ -83,8 +85,8 @@ public final class Mover implements Work {
       isBusy = true;
       queueId = source.ref().id();
       long before = forwarded();
-      CompletableFuture.completedFuture(source)
-          .thenCompose(this::movePart)
+      CurrentCatalog.await(context.broker())
+          .thenComposeAsync(current -> movePart(current, source), context::post)
           .whenCompleteAsync(
               (result, failure) -> {
                 isBusy = false;
@@ -99,8 +101,10 @@ public final class Mover implements Work {
     }
   }
 
-  private CompletableFuture<Repair.Result> movePart(QueueDefinition source) {
-    end.access().readQueue(source.name());
+  private CompletableFuture<Repair.Result> movePart(
+      CurrentCatalog current, QueueDefinition source) {
+    sender = end.sender(current);
+    sender.access().readQueue(source.name());
     if (source.isStream() || source.isInternal()) {
       throw new RefusedException(
           Reason.COMMAND_INVALID, "the messages of '%s' cannot be moved".formatted(source.name()));
@@ -118,8 +122,7 @@ public final class Mover implements Work {
         (stored, queue) -> {
           Message changed = DeathOrigin.afterChange(stored, transformation.apply(stored));
           return intake.toQueue(
-              end.access(),
-              end.user,
+              Objects.requireNonNull(sender),
               LocalDestination.withRoute(changed, "", queue),
               new Intake.Source(source, MessageSize.payload(stored)),
               queue);

@@ -93,7 +93,8 @@ final class RecordingListener implements ApplyListener, QueueListener {
   @Override
   public void onRequeued(QueueState queue, long position, long readyAtMs) {
     calls++;
-    assertThat(queue.messages().get(position).deliveryCount()).isPositive();
+    // A requeue can be uncounted; the model checks the counts.
+    assertThat(queue.messages().has(position)).isTrue();
   }
 
   @Override
