@@ -415,11 +415,9 @@ class ShovelTest {
   void whatIsMovedAwayAndBackIsNoDuplicate() throws Exception {
     declare(Route.LOCAL, WINDOW_OF_KEYS, null);
     publishWithKeys(10);
-    for (String ends :
-        List.of(queues(), "'src-queue':'%s','dest-queue':'%s'".formatted(to, from))) {
-      put(Route.LOCAL, ends + ",'src-delete-after':'queue-length'");
-      await("its end", () -> api.status("GET", "parameters/shovel/%2F/" + name) == 404);
-    }
+    CommandCalls quorate = new CommandCalls(here.node(1));
+    quorate.succeed("queue move-messages " + from + " " + to);
+    quorate.succeed("queue move-messages " + to + " " + from);
     assertThat(receive(source, from, 10)).isEqualTo(numbers(10));
   }
 
