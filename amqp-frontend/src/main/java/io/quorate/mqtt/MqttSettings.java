@@ -34,7 +34,10 @@ public final class MqttSettings {
 
   public static final Setting<Integer> WEBSOCKET_PORT =
       GROUP.declare(
-          "mqtt.websocket-port", port(), "0", "Additional port for MQTT only, usually 15675.");
+          "mqtt.websocket-port",
+          port(),
+          "0",
+          "Additional port for MQTT over WebSockets, usually 15675.");
 
   public static final Setting<Set<String>> WEBSOCKET_ORIGINS =
       GROUP.declare(

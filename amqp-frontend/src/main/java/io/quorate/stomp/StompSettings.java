@@ -23,7 +23,7 @@ public final class StompSettings {
           "Additional port for STOMP over TLS, usually 61614. It needs tls.certificate.");
 
   public static final Setting<Integer> WEBSOCKET_PORT =
-      port("stomp.websocket-port", "Additional port for STOMP only, usually 15674.");
+      port("stomp.websocket-port", "Additional port for STOMP over WebSockets, usually 15674.");
 
   public static final Setting<Set<String>> WEBSOCKET_ORIGINS =
       GROUP.declare(

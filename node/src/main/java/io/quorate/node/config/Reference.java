@@ -58,6 +58,22 @@ public final class Reference {
 
         Write sizes as `65536`, `512KiB`, `64MiB` or `1GiB`, and times as `300ms`, `10s` or `5m`. A changed setting takes effect when the node restarts.
         `quorate-node --help-config` prints this reference, and the [glossary](glossary.md) explains words such as *shard*.
+
+        ## The settings that most clusters need
+
+        | To | Set | Described under |
+        |---|---|---|
+        | give a node its number, its directory and its address | `node.id`, `data.dir`, `bind.host` | [Node](#node) |
+        | start a cluster, or join one | `cluster.name`, `cluster.nodes`, `cluster.key`, `cluster.join` | [Node](#node), [Cluster](#cluster) |
+        | choose how many replicas a queue has, and spread them over zones | `replication`, `node.zone` | [Cluster](#cluster) |
+        | create the first user, or import definitions | `default.user`, `default.password`, `definitions.file` | [Node](#node) |
+        | encrypt the connections of clients | `tls.certificate`, `tls.key`, `amqp.plain` | [Node](#node), [AMQP clients](#amqp-clients) |
+        | open the usual ports of other protocols | `mqtt.port`, `stream.port`, `stomp.port` | [MQTT](#mqtt-clients), [stream](#stream-clients) and [STOMP clients](#stomp-clients) |
+        | keep free space on the disk | `disk.free-limit` | [Flow control and alarms](#flow-control-and-alarms) |
+        | let shovels, federation, webhooks and a migration connect | `bridge.allow` | [Bridges](#bridges) |
+
+        The environment variable `QUORATE_HEAP` sets [the size of the heap](sizing.md#what-a-node-needs). The sections [Shards](#shards), [Paging](#paging) and [Links between nodes](#links-between-nodes) tune
+        the internals of a node. Keep their defaults unless a measurement gives you a reason to change one.
         """);
     for (Settings.Area area : Settings.areas()) {
       out.append("\n## ").append(area.title()).append("\n\n");

@@ -31,6 +31,7 @@ public final class Settings {
   private static final List<Area> AREAS =
       List.of(
           new Area("Node", NodeSettings.all()),
+          new Area("Cluster", ClusterSettings.all()),
           new Area("AMQP clients", AmqpSettings.all()),
           new Area("MQTT clients", MqttSettings.all()),
           new Area("Stream clients", StreamClientSettings.all()),
@@ -39,15 +40,14 @@ public final class Settings {
           new Area("Proxies", ProxySettings.all()),
           new Area("Events and traces", MonitoringSettings.all()),
           new Area("Flow control and alarms", LimitSettings.all()),
-          new Area("Cluster", ClusterSettings.all()),
           new Area("Tokens", TokenSettings.all()),
           new Area("LDAP", LdapSettings.all()),
-          new Area("Shards", ShardSettings.all()),
-          new Area("Paging", PagingSettings.all()),
-          new Area("Links between nodes", LinkSettings.all()),
           new Area("Bridges", BridgeSettings.all()),
           new Area("Administration", AdminSettings.all()),
-          new Area("HTTP API", HttpSettings.all()));
+          new Area("HTTP API", HttpSettings.all()),
+          new Area("Shards", ShardSettings.all()),
+          new Area("Paging", PagingSettings.all()),
+          new Area("Links between nodes", LinkSettings.all()));
 
   private static final List<Setting<?>> ALL =
       AREAS.stream().<Setting<?>>flatMap(area -> area.settings().stream()).toList();
