@@ -59,7 +59,9 @@ final class AppendReceiver implements AppendService {
     Activity.PROCESS.record();
     return group
         .appendTurns()
-        .append(group.machine()::lastStoredIndex, () -> appendAndReply(current, request));
+        .append(
+            group.machine()::lastStoredIndex,
+            () -> group.appends().append(request, passed -> appendAndReply(current, passed)));
   }
 
   private long pingDueMs(AppendEntriesRequestProto request) {
@@ -127,13 +129,17 @@ final class AppendReceiver implements AppendService {
       throw new IOException("invalid request of a snapshot: expected a UUID, got " + id);
     }
     RatisGroup group = started(request.getServerRequest());
-    if (group != null) {
-      group.timeouts().ignoreNextGap();
+    if (group == null) {
+      throw new IOException("this node has no replica of the group");
     }
-    InstallSnapshotReplyProto reply = server().installSnapshot(request);
-    if (group != null && reply.getResult() == InstallSnapshotResult.SUCCESS) {
-      group.appendTurns().onSnapshot();
-      group.machine().onSnapshotChunk(request.getSnapshotChunk());
+    if (request.getSnapshotChunk().getDone()
+        && !request.getLastRaftConfigurationLogEntryProto().hasConfigurationEntry()) {
+      throw new IOException("invalid last chunk of a snapshot: expected the members, got none");
+    }
+    group.timeouts().ignoreNextGap();
+    InstallSnapshotReplyProto reply = group.installer().install(request);
+    if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
+      group.machine().onSnapshotChunk(request);
     }
     return reply;
   }

@@ -7,6 +7,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.util.function.CheckedSupplier;
 
 /**
  * Guards a follower's log against a leader that has opened a new stream. Thread-safe.
@@ -47,27 +48,44 @@ final class AppendTurns {
       CompletableFuture<?> earlier = writes;
       if (!replied.isDone()) {
         writes = earlier.isDone() ? replied : CompletableFuture.allOf(earlier, replied);
-        return replied;
+      } else if (!earlier.isDone()) {
+        return earlier.thenCompose(written -> requireForced(replied, forcedIndex));
       }
-      return (earlier.isDone() ? replied : earlier.thenCompose(written -> replied))
-          .thenApply(reply -> requireForced(reply, forcedIndex.getAsLong()));
+      return requireForced(replied, forcedIndex);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Entries from this replica's own time as the leader have no append to wait for. */
-  private static AppendEntriesReplyProto requireForced(
-      AppendEntriesReplyProto reply, long forcedIndex) {
-    if (reply.getResult() == AppendResult.SUCCESS && reply.getMatchIndex() > forcedIndex) {
-      throw new IllegalStateException("the entries still wait for the disk");
-    }
-    return reply;
+  /**
+   * No reply acknowledges an entry that is not forced. Ratis gives such a reply for entries from
+   * this replica's own time as the leader, and for entries that replace forced ones.
+   */
+  private static CompletableFuture<AppendEntriesReplyProto> requireForced(
+      CompletableFuture<AppendEntriesReplyProto> replied, LongSupplier forcedIndex) {
+    return replied.thenApply(
+        reply -> {
+          if (reply.getResult() == AppendResult.SUCCESS
+              && reply.getMatchIndex() > forcedIndex.getAsLong()) {
+            throw new IllegalStateException("the entries still wait for the disk");
+          }
+          return reply;
+        });
   }
 
-  /** A snapshot replaces the log, and Ratis drops the writes that wait without completing them. */
-  void onSnapshot() {
-    writes = CompletableFuture.completedFuture(null);
+  /** Returns whether the log's thread has handled all appends so far. */
+  boolean areWritten() {
+    return writes.isDone();
+  }
+
+  /** Changes the log while no append does. */
+  <T> T betweenAppends(CheckedSupplier<T, IOException> change) throws IOException {
+    lock.lock();
+    try {
+      return change.get();
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void takeTurn() throws IOException {

@@ -7,17 +7,16 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.LeaderElectionManagementRequest;
-import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.util.ProtoUtils;
+import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +28,9 @@ import org.slf4j.LoggerFactory;
 final class ElectionCandidate {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionCandidate.class);
 
+  /** Timeouts of a request for which a new leader may make no progress. */
+  private static final int STALLED_REQUESTS = 3;
+
   private final RatisGroup group;
   private final RaftServer.Division division;
   private final RaftServer server;
@@ -38,6 +40,8 @@ final class ElectionCandidate {
   private final int self;
 
   private boolean paused;
+  private long appliedIndex;
+  private long progressNanos = System.nanoTime();
 
   /** The leader cannot have timed out before this time. */
   private long nextCheckNanos = System.nanoTime();
@@ -57,6 +61,19 @@ final class ElectionCandidate {
     return group;
   }
 
+  /**
+   * Lets a replica vote that has restarted while it was being added. Ratis would wait for a leader,
+   * whose election may need this vote. Called before the timer knows this candidate.
+   */
+  void start() throws IOException {
+    synchronized (division) {
+      if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+        RatisInternals.startAsFollower(division);
+        pauseElections(!group.members().includeSelf());
+      }
+    }
+  }
+
   /** Requests pre-votes if the leader has been silent for its election timeout. */
   void checkLeader(long nowNanos) {
     pauseElections(!group.members().includeSelf());
@@ -64,6 +81,7 @@ final class ElectionCandidate {
     if (division.getInfo().isLeader() && pings.isAnyLate(minTimeoutMs / 4)) {
       group.sleep().use(); // this node's pings may be late too
     }
+    checkReadiness(nowNanos);
     Integer leader = RatisGroup.nodeOf(division.getInfo().getLeaderId());
     if (leader != null) {
       timeouts.setLeaderPingDue(pings.dueMs(leader));
@@ -89,6 +107,24 @@ final class ElectionCandidate {
     if (follower.getOutstandingOp() == 0 && silentMs >= timeoutMs(leader)) {
       nextCheckNanos = nowNanos + nanos(minTimeoutMs);
       requestPreVotes(leader, silentMs);
+    }
+  }
+
+  /** A new leader that applies nothing still sends heartbeats, so nobody else would replace it. */
+  private void checkReadiness(long nowNanos) {
+    DivisionInfo info = division.getInfo();
+    long applied = group.machine().updaterIndex();
+    if (!info.isLeader()
+        || info.isLeaderReady()
+        || applied != appliedIndex
+        || applied >= division.getRaftLog().getLastCommittedIndex()) {
+      appliedIndex = applied;
+      progressNanos = nowNanos;
+    } else if (nowNanos - progressNanos > nanos((long) STALLED_REQUESTS * timeouts.requestMs())
+        && group.members().all().size() > 1) {
+      LOG.warn("{}: the new leader applies nothing after entry {}, and steps down", this, applied);
+      progressNanos = nowNanos;
+      group.handoff().stepDown();
     }
   }
 
@@ -168,13 +204,13 @@ final class ElectionCandidate {
   private boolean requestPreVote(int member, long term, TermIndex last) {
     RequestVoteRequestProto request =
         RequestVoteRequestProto.newBuilder()
-            .setServerRequest(header(server.getId(), RatisGroup.peerId(member)))
+            .setServerRequest(group.header(server.getId(), RatisGroup.peerId(member)))
             .setCandidateTerm(term)
             .setPreVote(true)
             .setCandidateLastEntry(last.toProto())
             .build();
     try {
-      RequestVoteReplyProto reply = group.rpcServices().requestPreVote(request);
+      RequestVoteReplyProto reply = group.rpcServices().requestPreVote(request).join();
       return reply.getServerReply().getSuccess() && reply.getTerm() <= term;
     } catch (RuntimeException e) {
       LOG.debug("{}: no pre-vote from node {}: {}", this, member, e.toString());
@@ -196,20 +232,12 @@ final class ElectionCandidate {
       ((RaftServerProtocol) server)
           .startLeaderElection(
               StartLeaderElectionRequestProto.newBuilder()
-                  .setServerRequest(header(RatisGroup.peerId(leader), server.getId()))
+                  .setServerRequest(group.header(RatisGroup.peerId(leader), server.getId()))
                   .setLeaderLastEntry(last.toProto())
                   .build());
     } catch (IOException | RuntimeException e) {
       LOG.debug("{}: failed to start an election: {}", this, e.toString());
     }
-  }
-
-  private RaftRpcRequestProto header(RaftPeerId from, RaftPeerId to) {
-    return RaftRpcRequestProto.newBuilder()
-        .setRequestorId(from.toByteString())
-        .setReplyId(to.toByteString())
-        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group.groupId()))
-        .build();
   }
 
   private static long nanos(long millis) {

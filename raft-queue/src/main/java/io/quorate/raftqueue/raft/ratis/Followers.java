@@ -196,6 +196,25 @@ final class Followers {
         roundTrip == Long.MAX_VALUE ? 0 : roundTrip, config.limits().electionTimeoutMinMs());
   }
 
+  /**
+   * Returns whether each majority that has a certain follower also has this leader, or another
+   * follower that has accepted an append which was sent after a time.
+   */
+  boolean confirmWithout(RaftPeerId id, RaftConfiguration members, long sinceNanos) {
+    for (Collection<RaftPeer> peers :
+        List.of(members.getCurrentPeers(), members.getPreviousPeers())) {
+      long witnesses =
+          Arrays.stream(quorum(followers, peers).followers)
+              .filter(other -> !other.id.equals(id) && other.lease.isRenewedSince(sinceNanos))
+              .count();
+      if (witnesses < (peers.size() - 1) / 2
+          && peers.stream().anyMatch(peer -> peer.getId().equals(id))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Returns whether a follower has the log up to an index, and has replied just now. */
   boolean isLevel(RaftPeerId id, long index) {
     long now = System.nanoTime();

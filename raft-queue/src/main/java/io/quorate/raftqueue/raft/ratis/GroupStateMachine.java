@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -19,6 +19,7 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -71,8 +72,10 @@ final class GroupStateMachine extends BaseStateMachine {
   private void load(RaftStorage storage) throws IOException {
     try {
       lostLog = new LostLogGuard(storage.getStorageDir().getRoot().toPath(), this::lastStoredIndex);
+      group.cutLog().load(storage.getStorageDir().getRoot().toPath());
+      RatisInternals.wrapVoteFile(storage, file -> new VoteWriter(file, division()));
       snapshots.init(storage);
-      restore();
+      restore(snapshots.getLatestSnapshot());
     } catch (IOException | RuntimeException e) {
       startFailure = e;
       throw e;
@@ -89,8 +92,7 @@ final class GroupStateMachine extends BaseStateMachine {
     return snapshots.getLatestSnapshot();
   }
 
-  private void restore() throws IOException {
-    GroupSnapshot latest = snapshots.getLatestSnapshot();
+  private void restore(@Nullable GroupSnapshot latest) throws IOException {
     TermIndex last = latest == null ? TermIndex.INITIAL_VALUE : latest.getTermIndex();
     group.restore(latest, last);
     setLastAppliedTermIndex(last);
@@ -99,27 +101,25 @@ final class GroupStateMachine extends BaseStateMachine {
   /** Ratis has received a snapshot from the leader. {@link #reinitialize} follows. */
   @Override
   public void pause() {
-    if (getLifeCycleState() == LifeCycle.State.PAUSED) {
-      return;
-    }
-    getLifeCycle().transition(LifeCycle.State.PAUSING);
-    getLifeCycle().transition(LifeCycle.State.PAUSED);
     try {
-      snapshots.forceReceived();
+      group.installer().prepare();
     } catch (IOException e) {
-      reportLogFailure(e);
       throw new UncheckedIOException(e);
+    }
+    if (getLifeCycleState() != LifeCycle.State.PAUSED) {
+      getLifeCycle().transition(LifeCycle.State.PAUSING);
+      getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
   }
 
   @Override
   public void reinitialize() throws IOException {
-    snapshots.loadInstalled();
-    restore();
-    if (getLifeCycleState() == LifeCycle.State.PAUSED) {
-      getLifeCycle().transition(LifeCycle.State.STARTING);
-      getLifeCycle().transition(LifeCycle.State.RUNNING);
-    }
+    group.installer().restore(this::restore, this::resume);
+  }
+
+  private void resume() {
+    getLifeCycle().transition(LifeCycle.State.STARTING);
+    getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
 
   @Override
@@ -219,9 +219,13 @@ final class GroupStateMachine extends BaseStateMachine {
   }
 
   /** Ratis has accepted a chunk of a snapshot. */
-  void onSnapshotChunk(SnapshotChunkProto chunk) throws IOException {
-    catchUp.onSnapshot(group.members().includeSelf());
-    snapshots.onReceived(chunk);
+  void onSnapshotChunk(InstallSnapshotRequestProto request) throws IOException {
+    LogEntryProto members = request.getLastRaftConfigurationLogEntryProto();
+    catchUp.onSnapshot(
+        members.hasConfigurationEntry()
+            ? LogProtoUtils.toRaftConfiguration(members).getPeer(getId()) != null
+            : group.members().includeSelf());
+    snapshots.onReceived(request.getSnapshotChunk());
   }
 
   void onSatOut() {
@@ -238,14 +242,29 @@ final class GroupStateMachine extends BaseStateMachine {
     return getLastAppliedTermIndex().getIndex();
   }
 
-  /** See {@link LostLogGuard#admitElection}. The request may be this replica's own. */
+  /**
+   * Returns whether a candidate has all that this replica may have acknowledged, as far as Ratis
+   * cannot tell from the log. The request may be this replica's own.
+   */
   boolean admitElection(RequestVoteRequestProto request) {
     LostLogGuard guard = lostLog;
     // An empty candidate names no entry, or one of term 0.
     TermIndexProto last = request.getCandidateLastEntry();
     return guard != null
         && group.isStarted()
-        && guard.admitElection(last.getTerm() > 0 ? last.getIndex() : -1, request.getPreVote());
+        && guard.admitElection(last.getTerm() > 0 ? last.getIndex() : -1, request.getPreVote())
+        && group.cutLog().admits(TermIndex.valueOf(last))
+        && !lacksInstalledSnapshot(request);
+  }
+
+  /**
+   * Until the state has read an installed snapshot, Ratis compares candidates with an older one.
+   */
+  boolean lacksInstalledSnapshot(RequestVoteRequestProto request) {
+    return group.installer().isRestoring()
+        && TermIndex.valueOf(request.getCandidateLastEntry())
+                .compareTo(group.installer().lastEntry())
+            < 0;
   }
 
   long lastStoredIndex() {

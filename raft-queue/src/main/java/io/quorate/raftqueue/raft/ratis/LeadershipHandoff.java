@@ -1,13 +1,20 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.NotProposedException;
+import io.quorate.raftqueue.thread.DaemonThreads;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Both ends of a transfer of the leadership of one group. Clients wait during a transfer, so it
@@ -15,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * because the target's election needs the disks of a majority. Thread-safe.
  */
 final class LeadershipHandoff {
+  private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandoff.class);
+
   private static final int POLL_MS = 20;
 
   /** For how long a request of the leader exempts the target's election from the promises. */
@@ -32,6 +41,9 @@ final class LeadershipHandoff {
   private final AtomicInteger transfers = new AtomicInteger();
   private volatile @Nullable Request request;
 
+  /** The last term in which this replica has asked another one to stand. */
+  private volatile long askedTerm = -1;
+
   LeadershipHandoff(RatisGroup group, RaftServer server) {
     this.group = group;
     this.server = server;
@@ -41,7 +53,19 @@ final class LeadershipHandoff {
    * Returns whether another member may act on a request of this leader, which has no lease then.
    */
   boolean isTransferring() {
-    return transfers.get() > 0;
+    return transfers.get() > 0 || askedTerm >= group.currentTerm();
+  }
+
+  /**
+   * Returns whether this leader may ask the target to stand. If so, it never has a lease in its
+   * term again: the target may get the request at any later time.
+   */
+  synchronized boolean mayAsk(long term) {
+    if (transfers.get() == 0) {
+      return false;
+    }
+    askedTerm = Math.max(askedTerm, term);
+    return true;
   }
 
   /** Transfers the leadership to another member. */
@@ -74,25 +98,69 @@ final class LeadershipHandoff {
     transfers.incrementAndGet();
     // This replica can learn of the new term before the target's vote request, and must not stand.
     group.timeouts().onElection(group.currentTerm() + 1);
-    submit(toNode)
+    submit(RatisGroup.peerId(toNode))
         .whenComplete(
             (reply, failure) -> {
+              onEnd();
               if (failure == null && reply.isSuccess()) {
-                transfers.decrementAndGet();
                 result.complete(null);
               } else {
-                // The other member may still receive the request to start an election. This leader
-                // has no lease until that request has expired.
-                group.runLater(
-                    transfers::decrementAndGet,
-                    RatisProperties.REQUEST_TIMEOUT_MS + RaftRpcServices.STALE_CHANNEL_MS);
                 result.completeExceptionally(
                     new NotProposedException(RatisCalls.failureReason(reply, failure)));
               }
             });
   }
 
-  private CompletableFuture<RaftClientReply> submit(int toNode) {
+  private synchronized void onEnd() {
+    if (transfers.decrementAndGet() == 0) {
+      group.runLater(this::leaveAskedTerm, 0);
+    }
+  }
+
+  /** After a failed transfer, this leader gets a lease only in a new term. */
+  private void leaveAskedTerm() {
+    long term = askedTerm;
+    if (!group.isClosed()
+        && group.machine().division().getInfo().isLeader()
+        && group.currentTerm() == term) {
+      stepDown()
+          .whenComplete(
+              (reply, failure) -> {
+                if (failure == null && reply.isSuccess()) {
+                  DaemonThreads.of(() -> standAgain(term), "raft-new-term").start();
+                } else {
+                  group.runLater(this::leaveAskedTerm, POLL_MS);
+                }
+              });
+    }
+  }
+
+  /** Makes this replica the target of its own transfer. Waits for the disk. */
+  private void standAgain(long term) {
+    if (group.isSittingOut()) {
+      return;
+    }
+    try {
+      TermIndex last = group.machine().division().getRaftLog().getLastEntryTermIndex();
+      if (last != null && last.getTerm() == term) {
+        recordRequest(term);
+        server.startLeaderElection(
+            StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(group.header(server.getId(), server.getId()))
+                .setLeaderLastEntry(last.toProto())
+                .build());
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("group {}: the election is left to the timer: {}", group.id(), e.toString());
+    }
+  }
+
+  /** Makes this leader a follower, without a successor. */
+  CompletableFuture<RaftClientReply> stepDown() {
+    return submit(null);
+  }
+
+  private CompletableFuture<RaftClientReply> submit(@Nullable RaftPeerId target) {
     return RatisCalls.send(
         () ->
             server.transferLeadershipAsync(
@@ -101,7 +169,7 @@ final class LeadershipHandoff {
                     server.getId(),
                     group.groupId(),
                     group.calls().next(),
-                    RatisGroup.peerId(toNode),
+                    target,
                     group.timeouts().requestMs())));
   }
 

@@ -8,11 +8,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
 import org.apache.ratis.util.PureJavaCrc32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +28,10 @@ import org.slf4j.LoggerFactory;
  * <p>Its last complete entry may be followed by a part of an entry that was never forced, and by
  * entries of the segment that it was written over ({@link SpareSegments}). Ratis expects zeros
  * there, so a start removes both before it starts Ratis.
+ *
+ * <p>Each write ends with zeros. If they are missing, or if intact entries follow them, then a
+ * write is torn or the disk has damaged it. The start says so, keeps a copy, and tells the {@link
+ * CutLogGuard}.
  */
 final class OpenSegment {
   private static final Logger LOG = LoggerFactory.getLogger(OpenSegment.class);
@@ -34,11 +44,19 @@ final class OpenSegment {
 
   private static final int INDEX_TAG = LogEntryProto.INDEX_FIELD_NUMBER << 3;
 
+  /** A power cut leaves each sector with its old or its new content. */
+  private static final int SECTOR_BYTES = 512;
+
+  /** Ratis forces the log after this many entries at the latest. */
+  private static final int MAX_UNFORCED_ENTRIES = RaftServerConfigKeys.Log.FORCE_SYNC_NUM_DEFAULT;
+
+  private static final long UNKNOWN = Long.MAX_VALUE;
+
+  /** An intact entry, and its place in the file. */
+  private record Entry(long term, long index, int start, int end) {}
+
   private final byte[] bytes;
   private final PureJavaCrc32C checksum = new PureJavaCrc32C();
-
-  /** Index of the entry that was read last. */
-  private long index;
 
   /** Position after what was read last. */
   private int next;
@@ -62,37 +80,127 @@ final class OpenSegment {
     for (Path file : DurableFiles.list(logDirectory)) {
       Matcher matcher = NAME.matcher(file.getFileName().toString());
       if (matcher.matches() && matcher.group(1) != null) {
-        cut(file, firstIndex(file));
+        new OpenSegment(Files.readAllBytes(file)).cutFile(logDirectory, file);
       }
     }
   }
 
-  private static void cut(Path file, long firstIndex) throws IOException {
-    OpenSegment segment = new OpenSegment(Files.readAllBytes(file));
-    int end = SegmentedRaftLogFormat.getHeaderLength();
-    long index = firstIndex;
-    while (segment.hasEntry(end) && segment.index == index) {
-      end = segment.next;
-      index++;
+  /**
+   * Returns the term of a segment, which all its entries share; -1 if its first one is not intact.
+   */
+  static long term(Path file) throws IOException {
+    Entry first =
+        new OpenSegment(Files.readAllBytes(file)).entryAt(SegmentedRaftLogFormat.getHeaderLength());
+    return first == null ? -1 : first.term();
+  }
+
+  /** Returns the last index of a segment; that before its first one if it is empty. */
+  static long lastIndex(Path file) throws IOException {
+    String name = file.getFileName().toString();
+    return name.contains("-")
+        ? Long.parseLong(name.substring(name.indexOf('-') + 1))
+        : new OpenSegment(Files.readAllBytes(file)).lastInOrder(firstIndex(file)).index();
+  }
+
+  /**
+   * Returns the last entry before the first gap. The header stands for the entry before the first.
+   */
+  private Entry lastInOrder(long firstIndex) {
+    Entry last = new Entry(UNKNOWN, firstIndex - 1, 0, SegmentedRaftLogFormat.getHeaderLength());
+    for (Entry entry = entryAt(last.end());
+        entry != null && entry.index() == last.index() + 1;
+        entry = entryAt(last.end())) {
+      last = entry;
     }
-    if (end >= segment.bytes.length) {
-      return;
-    }
-    if (!segment.endsAt(end) && segment.hasLaterEntry(end, index)) {
-      LOG.error("{}: entry {} at byte {} is damaged, later ones are not", file, index, end);
-      return; // Ratis refuses to start the group.
+    return last;
+  }
+
+  private void cutFile(Path logDirectory, Path file) throws IOException {
+    Entry last = lastInOrder(firstIndex(file));
+    List<Entry> later = findLaterEntries(last);
+    if (!later.isEmpty() || !endsAt(last.end())) {
+      String damage =
+          "%s: entry %d at byte %d is damaged or was written in part, and %d intact entries follow"
+              .formatted(file, last.index() + 1, last.end(), later.size());
+      if (!canBeTorn(last, later) && !VoteFiles.hasSeveralMembers(logDirectory)) {
+        throw new IOException(
+            damage
+                + ". A power cut does not explain this, and there is no other replica. Restore a backup, or truncate the file at that byte to give these entries up");
+      }
+      Path copy = DiscardedLog.keep(logDirectory, file);
+      CutLogGuard.record(
+          Objects.requireNonNull(logDirectory.getParent()),
+          lastInDoubt(later.isEmpty() ? last : later.get(later.size() - 1)));
+      LOG.warn("{}. The log is cut there, and {} has the whole file", damage, copy);
     }
     FileTime lastWrite = Files.getLastModifiedTime(file); // an operator may ask for it
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.truncate(end);
-      channel.force(true);
+      channel.truncate(last.end());
+      channel.force(true); // Ratis counts all that it reads as forced
     }
     Files.setLastModifiedTime(file, lastWrite);
   }
 
+  /** Returns the intact entries of this segment behind a gap. */
+  private List<Entry> findLaterEntries(Entry last) {
+    List<Entry> later = new ArrayList<>();
+    int position = last.end();
+    while (position < bytes.length) {
+      Entry entry = bytes[position] == 0 ? null : entryAt(position);
+      if (entry != null
+          && entry.index() > last.index()
+          && (last.term() == UNKNOWN || entry.term() == last.term())) {
+        later.add(entry);
+      }
+      position = entry == null ? position + 1 : entry.end();
+    }
+    return later;
+  }
+
+  /** Returns the highest entry that the segment may have had. */
+  private TermIndex lastInDoubt(Entry lastIntact) {
+    if (endsAt(lastIntact.end())) {
+      return TermIndex.valueOf(lastIntact.term(), lastIntact.index());
+    }
+    next = lastIntact.end();
+    long size = readVarint();
+    boolean isOneEntry =
+        size > 0
+            && size <= bytes.length - next - CHECKSUM_BYTES
+            && endsAt(next + (int) size + CHECKSUM_BYTES);
+    return TermIndex.valueOf(lastIntact.term(), isOneEntry ? lastIntact.index() + 1 : UNKNOWN);
+  }
+
+  /** Returns whether a power cut during one force can have left the gap behind an entry. */
+  private boolean canBeTorn(Entry last, List<Entry> later) {
+    if (later.isEmpty()) {
+      return true;
+    }
+    Entry latest = later.get(later.size() - 1);
+    if (latest.index() - last.index() > MAX_UNFORCED_ENTRIES) {
+      return false;
+    }
+    if (!areZeros(latest.end(), bytes.length)) {
+      return true; // the file was used before, so a sector that was not written can have any
+      // content
+    }
+    for (int sector = last.end() / SECTOR_BYTES * SECTOR_BYTES;
+        sector < later.get(0).start();
+        sector += SECTOR_BYTES) {
+      if (areZeros(Math.max(sector, last.end()), sector + SECTOR_BYTES)) {
+        return true;
+      }
+    }
+    return endsAt(last.end());
+  }
+
   /** Returns whether the zeros after the last entry of a write are at a position. */
   private boolean endsAt(int position) {
-    for (int i = position; i < Math.min(position + Long.BYTES, bytes.length); i++) {
+    return areZeros(position, position + Long.BYTES);
+  }
+
+  private boolean areZeros(int from, int to) {
+    for (int i = from; i < Math.min(to, bytes.length); i++) {
       if (bytes[i] != 0) {
         return false;
       }
@@ -100,27 +208,28 @@ final class OpenSegment {
     return true;
   }
 
-  /**
-   * Returns whether a complete entry begins at a position. Sets {@link #index} and {@link #next}.
-   */
-  private boolean hasEntry(int position) {
+  /** Returns the intact entry that begins at a position, or null. */
+  private @Nullable Entry entryAt(int position) {
     next = position;
     long size = readVarint();
-    long end = next + size;
-    if (size <= 0 || end > bytes.length - CHECKSUM_BYTES || bytes[next] != TERM_TAG) {
-      return false;
+    if (size <= 0 || size > bytes.length - next - CHECKSUM_BYTES || bytes[next] != TERM_TAG) {
+      return null;
     }
+    int end = next + (int) size;
     next++;
-    readVarint();
-    index = 0;
+    long term = readVarint();
+    long index = 0;
     if (next < end && bytes[next] == INDEX_TAG) {
       next++;
       index = readVarint();
+    } else if (position != SegmentedRaftLogFormat.getHeaderLength()) {
+      return null;
     }
-    next = (int) end + CHECKSUM_BYTES;
     checksum.reset();
-    checksum.update(bytes, position, (int) end - position);
-    return ByteBuffer.wrap(bytes).getInt((int) end) == (int) checksum.getValue();
+    checksum.update(bytes, position, end - position);
+    return ByteBuffer.wrap(bytes).getInt(end) == (int) checksum.getValue()
+        ? new Entry(term, index, position, end + CHECKSUM_BYTES)
+        : null;
   }
 
   /** Returns the number at {@link #next}, and moves on; -1 if there is none. */
@@ -134,15 +243,5 @@ final class OpenSegment {
       }
     }
     return -1;
-  }
-
-  /** Returns whether a complete entry with a higher index follows somewhere: bits have flipped. */
-  private boolean hasLaterEntry(int from, long missing) {
-    for (int position = from + 1; position < bytes.length - CHECKSUM_BYTES; position++) {
-      if (hasEntry(position) && index > missing) {
-        return true;
-      }
-    }
-    return false;
   }
 }

@@ -109,8 +109,15 @@ final class RaftRpcInterceptor implements ServerInterceptor {
     if (group != null && group.isSittingOut()) {
       return Status.ABORTED.withDescription("the replica sits out");
     }
+    boolean isSurvey = CutLogGuard.isSurvey(header);
+    if (group != null
+        && (isSurvey || message instanceof StartLeaderElectionRequestProto)
+        && group.installer().isRestoring()) {
+      return Status.ABORTED.withDescription(SnapshotInstaller.RESTORES);
+    }
     if (group != null
         && message instanceof RequestVoteRequestProto request
+        && !isSurvey
         && !group.machine().admitElection(request)) {
       return Status.ABORTED.withDescription("the replica does not have its log yet");
     }
@@ -202,6 +209,7 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       }
       return !reply.getServerReply().getSuccess()
           || (group.members().areKnown()
+              && !group.machine().lacksInstalledSnapshot(request)
               && group
                   .voting()
                   .guard()

@@ -64,8 +64,8 @@ final class RaftRpcServices implements GrpcServices {
   }
 
   /** Asks another member whether it would vote for this replica. */
-  RequestVoteReplyProto requestPreVote(RequestVoteRequestProto request) {
-    return channels.requestVote(request).join();
+  CompletableFuture<RequestVoteReplyProto> requestPreVote(RequestVoteRequestProto request) {
+    return channels.requestVote(request);
   }
 
   @Override
@@ -131,11 +131,15 @@ final class RaftRpcServices implements GrpcServices {
    *
    * <p>If the first request of a transfer throws, Ratis's leader never completes the transfer: it
    * refuses all proposals but continues to send heartbeats. If the request is refused, the transfer
-   * ends after its timeout and the leader continues.
+   * ends after its timeout and the leader begins a new term.
    */
   @Override
   public StartLeaderElectionReplyProto startLeaderElection(
       StartLeaderElectionRequestProto request) {
+    RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
+    if (group == null || !group.handoff().mayAsk(request.getLeaderLastEntry().getTerm())) {
+      return refuse(request, new IOException("the transfer has ended"));
+    }
     long startNanos = System.nanoTime();
     try {
       return channels.startElection(request).join();

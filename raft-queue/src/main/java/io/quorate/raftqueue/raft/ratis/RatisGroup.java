@@ -3,6 +3,7 @@ package io.quorate.raftqueue.raft.ratis;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.RaftGroup.Standing;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -22,6 +24,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +55,9 @@ final class RatisGroup implements RaftGroup {
 
   private final AppendTurns appendTurns = new AppendTurns();
 
+  private final FollowerAppends appends = new FollowerAppends(this);
+  private final CutLogGuard cutLog = new CutLogGuard(this);
+  private final SnapshotInstaller installer;
   private final RatisCalls calls = new RatisCalls();
   private final GroupSleep sleep = new GroupSleep(this);
   private final AtomicBoolean logFailed = new AtomicBoolean();
@@ -62,6 +68,7 @@ final class RatisGroup implements RaftGroup {
   private volatile RaftServer.@Nullable Division division;
   private volatile @Nullable LogDirectory logDirectory;
   private volatile @Nullable FailedElection failedElection;
+  private volatile @Nullable UpdaterSignal updaterSignal;
   private volatile boolean sitsOut;
   private volatile Set<Integer> absentMembers = Set.of();
 
@@ -102,6 +109,7 @@ final class RatisGroup implements RaftGroup {
     this.handoff = new LeadershipHandoff(this, server);
     this.voting = new Voting(this, limits);
     SnapshotStore snapshots = new SnapshotStore();
+    this.installer = new SnapshotInstaller(this, snapshots);
     this.machine = new GroupStateMachine(this, leadership, snapshots);
     this.applier = new Applier(leadership, machine::updaterIndex, machine::reportLogFailure);
     this.snapshotTaker = new SnapshotTaker(this, server, machine, snapshots, background);
@@ -143,6 +151,15 @@ final class RatisGroup implements RaftGroup {
 
   RaftGroupId groupId() {
     return groupId;
+  }
+
+  /** Returns the header of a request within this group. */
+  RaftRpcRequestProto header(RaftPeerId from, RaftPeerId to) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(from.toByteString())
+        .setReplyId(to.toByteString())
+        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(groupId))
+        .build();
   }
 
   GroupStateMachine machine() {
@@ -245,6 +262,40 @@ final class RatisGroup implements RaftGroup {
     return appendTurns;
   }
 
+  FollowerAppends appends() {
+    return appends;
+  }
+
+  SnapshotInstaller installer() {
+    return installer;
+  }
+
+  CutLogGuard cutLog() {
+    return cutLog;
+  }
+
+  /**
+   * Stops the replica unless the {@link LogInvariants} hold. Called by the thread that has changed
+   * the log.
+   *
+   * @param changedIndex the first entry that may have changed
+   */
+  void checkLog(long changedIndex) throws IOException {
+    RaftServer.Division current = machine.division();
+    String violation =
+        LogInvariants.findSnapshotConflict(current.getRaftLog(), installer.lastEntry());
+    if (violation == null) {
+      violation =
+          LogInvariants.findWrongMembers(current.getRaftLog(), current.getRaftConf(), changedIndex);
+    }
+    if (violation != null) {
+      IOException failure = new IOException(violation);
+      sitOutForGood();
+      reportLogFailure(failure);
+      throw failure;
+    }
+  }
+
   RatisCalls calls() {
     return calls;
   }
@@ -255,11 +306,13 @@ final class RatisGroup implements RaftGroup {
   void setStarted() throws IOException {
     RaftServer.Division current = machine.division();
     UpdaterSignal updater = RatisInternals.replaceUpdaterSignal(current);
+    updaterSignal = updater;
     if (id != CATALOG) {
       shortCommit = new ShortCommit(current, updater, leadership, followers, applier);
     }
     RatisInternals.wrapFlushListener(current, ratis -> ShortCommit.onForce(shortCommit, ratis));
     started = true;
+    cutLog.watch();
   }
 
   /** See {@link ShortCommit#advance}. */
@@ -268,11 +321,11 @@ final class RatisGroup implements RaftGroup {
     return current != null && current.advance();
   }
 
-  /** Makes Ratis catch up with the entries that took the short path. */
+  /** Makes Ratis catch up with the entries that were committed without it. */
   void wakeUpdater() {
-    ShortCommit current = shortCommit;
+    UpdaterSignal current = updaterSignal;
     if (current != null) {
-      current.wakeUpdater();
+      current.signal();
     }
   }
 

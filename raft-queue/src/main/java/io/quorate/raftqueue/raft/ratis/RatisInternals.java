@@ -3,15 +3,21 @@ package io.quorate.raftqueue.raft.ratis;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.apache.ratis.util.AutoCloseableLock;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.JvmPauseMonitor;
@@ -51,11 +57,40 @@ final class RatisInternals {
 
   /** Gives another signal to the thread which applies entries. The division must have started. */
   static UpdaterSignal replaceUpdaterSignal(RaftServer.Division division) throws IOException {
-    Object state = read(division, "state", Object.class);
-    Object updater = read(state, "stateMachineUpdater", Supplier.class).get();
     UpdaterSignal signal = new UpdaterSignal();
-    replace(updater, "awaitForSignal", AwaitForSignal.class, old -> signal);
+    replace(updater(division), "awaitForSignal", AwaitForSignal.class, old -> signal);
     return signal;
+  }
+
+  /** Registers the members of an entry. Ratis uses those with the highest index. */
+  static void addMembers(RaftServer.Division division, LogEntryProto entry) throws IOException {
+    call(read(division, "state", Object.class), "setRaftConf", LogEntryProto.class, entry);
+  }
+
+  static void forgetMembersFrom(RaftServer.Division division, long index) throws IOException {
+    call(read(division, "state", Object.class), "truncate", long.class, index);
+  }
+
+  /** Returns whether the thread which applies entries has an open request to load a snapshot. */
+  static boolean isReloading(RaftServer.Division division) throws IOException {
+    return read(updater(division), "state", Enum.class).name().equals("RELOAD");
+  }
+
+  private static Object updater(RaftServer.Division division) throws IOException {
+    return read(read(division, "state", Object.class), "stateMachineUpdater", Supplier.class).get();
+  }
+
+  /** Ends the start of a division that waits for a leader. The caller holds the division's lock. */
+  static void startAsFollower(RaftServer.Division division) throws IOException {
+    call(division, "startAsPeer", RaftPeerRole.class, RaftPeerRole.FOLLOWER);
+  }
+
+  /** Wraps the file with the term and the vote, before the division starts. */
+  @SuppressWarnings("unchecked") // Ratis reads the reference as this interface only
+  static void wrapVoteFile(RaftStorage storage, UnaryOperator<RaftStorageMetadataFile> wrapper)
+      throws IOException {
+    read(read(storage, "metaFile", Object.class), "ref", AtomicReference.class)
+        .updateAndGet(wrapper);
   }
 
   /** Makes a leader count a follower as one that it has added. */
@@ -84,6 +119,17 @@ final class RatisInternals {
       Object onDisk = method(worker, "getSafeCacheEvictIndex").invoke(worker);
       method(cache, "evictCache", long[].class, long.class, long.class)
           .invoke(cache, new long[0], onDisk, division.getInfo().getLastAppliedIndex());
+    } catch (ReflectiveOperationException e) {
+      throw unsupported(e);
+    }
+  }
+
+  private static void call(Object owner, String name, Class<?> parameter, Object argument)
+      throws IOException {
+    try {
+      method(owner, name, parameter).invoke(owner, argument);
+    } catch (InvocationTargetException e) {
+      throw new IOException("Ratis has failed in " + name + ": " + e.getCause(), e);
     } catch (ReflectiveOperationException e) {
       throw unsupported(e);
     }

@@ -214,10 +214,12 @@ public final class RatisNode implements RaftNode {
       throw new IOException(
           "cannot start group " + group.id() + ": " + RatisCalls.failureReason(reply, null));
     }
+    ElectionCandidate candidate =
+        new ElectionCandidate(group, server.getDivision(group.groupId()), config, pings);
+    candidate.start();
     group.setStarted();
     groups.add(group);
-    candidates.add(
-        new ElectionCandidate(group, server.getDivision(group.groupId()), config, pings));
+    candidates.add(candidate);
   }
 
   @Override
@@ -261,8 +263,9 @@ public final class RatisNode implements RaftNode {
 
   @Override
   public StoredReplica readStored(int id) throws IOException {
+    StoredReplica replica = files(id).read();
     files(id).acceptLoss(); // only the recovery after cluster.lost reads a replica
-    return files(id).read();
+    return replica;
   }
 
   @Override

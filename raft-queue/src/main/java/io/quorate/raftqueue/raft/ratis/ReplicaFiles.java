@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -49,11 +51,32 @@ final class ReplicaFiles {
     new VoteFiles(log).restore();
     OpenSegment.cut(log);
     SpareSegments.clear(log);
+    restoreSnapshotDirectory();
+    for (TermIndex snapshot : snapshots()) {
+      StaleSegments.remove(log, snapshot);
+    }
+  }
+
+  /** Ratis installs a snapshot with two renames, and a crash between them leaves no snapshot. */
+  private void restoreSnapshotDirectory() throws IOException {
+    List<Path> paths = new ArrayList<>(DurableFiles.list(directory));
+    Collections.reverse(paths); // the names end with the time
+    for (Path path : paths) {
+      if (!path.getFileName().toString().startsWith("sm.tmp")) {
+        continue;
+      }
+      if (Files.exists(directory.resolve("sm"))) {
+        DurableFiles.delete(path);
+      } else {
+        Files.move(path, directory.resolve("sm"), StandardCopyOption.ATOMIC_MOVE);
+      }
+    }
   }
 
   /** Lets the replica vote with whatever it has, because the members that had more are gone. */
   void acceptLoss() throws IOException {
     Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
+    Files.deleteIfExists(directory.resolve(CutLogGuard.FILE));
   }
 
   boolean exist() throws IOException {
@@ -66,7 +89,7 @@ final class ReplicaFiles {
   /** Reads the end of the log and the members. Reads the whole log. */
   StoredReplica read() throws IOException {
     repair();
-    last = lastOfSnapshots();
+    last = snapshots().stream().max(Comparator.naturalOrder()).orElse(TermIndex.INITIAL_VALUE);
     Path file = log.resolve(VoteFiles.MEMBERS);
     members = Files.exists(file) ? LogEntryProto.parseFrom(Files.readAllBytes(file)) : null;
     long writtenMs = 0;
@@ -102,8 +125,9 @@ final class ReplicaFiles {
         writtenMs);
   }
 
-  private TermIndex lastOfSnapshots() throws IOException {
-    TermIndex found = TermIndex.INITIAL_VALUE;
+  /** Returns the last entry of each snapshot. */
+  private List<TermIndex> snapshots() throws IOException {
+    List<TermIndex> found = new ArrayList<>();
     for (Path file : DurableFiles.list(directory.resolve("sm"))) {
       Matcher name =
           SimpleStateMachineStorage.SNAPSHOT_REGEX.matcher(file.getFileName().toString());
@@ -111,7 +135,7 @@ final class ReplicaFiles {
           && Files.exists(MD5FileUtil.getDigestFileForFile(file.toFile()).toPath())) {
         TermIndex end =
             TermIndex.valueOf(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)));
-        found = end.compareTo(found) > 0 ? end : found;
+        found.add(end);
       }
     }
     return found;
@@ -147,15 +171,7 @@ final class ReplicaFiles {
             .setConfigurationEntry(
                 RaftConfigurationProto.newBuilder().addPeers(self.getRaftPeerProto()))
             .build();
-    Path fresh = log.resolve(VoteFiles.MEMBERS + ".new");
-    Files.write(fresh, entry.toByteArray());
-    DurableFiles.forceFile(fresh);
-    Files.move(
-        fresh,
-        log.resolve(VoteFiles.MEMBERS),
-        StandardCopyOption.ATOMIC_MOVE,
-        StandardCopyOption.REPLACE_EXISTING);
-    DurableFiles.forceDirectory(log);
+    VoteFiles.writeMembers(log, entry);
   }
 
   /**

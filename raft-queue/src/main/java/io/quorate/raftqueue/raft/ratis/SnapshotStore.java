@@ -51,6 +51,8 @@ final class SnapshotStore implements StateMachineStorage {
   /** Prefix of the directories in which Ratis stores received snapshots. */
   private static final String RECEIVED_PREFIX = "snapshot-";
 
+  private static final String HELD = "restoring";
+
   private @Nullable Path root;
   private volatile @Nullable GroupSnapshot latest;
 
@@ -263,12 +265,32 @@ final class SnapshotStore implements StateMachineStorage {
         .toList();
   }
 
-  /** Loads a received snapshot that Ratis has moved into the snapshot directory. */
-  void loadInstalled() throws IOException {
+  /**
+   * Loads a received snapshot that Ratis has moved into the snapshot directory.
+   *
+   * @return hard links to its files, since the next received snapshot deletes that directory
+   */
+  GroupSnapshot holdInstalled() throws IOException {
     DurableFiles.forceDirectory(directory());
     DurableFiles.forceDirectory(root());
-    Files.createDirectories(temporaryDirectory());
     loadLatest();
+    GroupSnapshot snapshot = latest;
+    if (snapshot == null) {
+      throw new IOException("the received snapshot in " + directory() + " is damaged");
+    }
+    Path held = Files.createDirectories(clearTemporary(HELD));
+    Path file = Files.createLink(held.resolve(snapshot.file().getFileName()), snapshot.file());
+    for (Path attachment : DurableFiles.list(snapshot.attachments())) {
+      Files.createLink(
+          Files.createDirectories(attachmentsOf(file)).resolve(attachment.getFileName()),
+          attachment);
+    }
+    return open(file, snapshot.digest(), snapshot.getTermIndex());
+  }
+
+  /** Deletes the links of {@link #holdInstalled}. */
+  void releaseInstalled() throws IOException {
+    clearTemporary(HELD);
   }
 
   @Override

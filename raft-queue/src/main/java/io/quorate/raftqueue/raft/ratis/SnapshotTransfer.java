@@ -105,8 +105,8 @@ final class SnapshotTransfer {
   }
 
   /**
-   * A follower writes and forces the members with each chunk that has them. The first and the last
-   * are enough.
+   * A follower of release 0.2.0 writes and forces the members with each chunk that has them. The
+   * first and the last are enough.
    */
   private static InstallSnapshotRequestProto withoutMembers(InstallSnapshotRequestProto chunk) {
     return chunk.toBuilder().clearLastRaftConfigurationLogEntryProto().build();

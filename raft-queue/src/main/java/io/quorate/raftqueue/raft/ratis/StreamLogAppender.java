@@ -70,6 +70,7 @@ final class StreamLogAppender extends LogAppenderBase
   private final SideHeartbeats sideHeartbeats;
   private final FollowerPromises promises;
   private final SnapshotGate gate;
+  private final EmptyFollowerGuard emptyGuard;
   private final RatisConfig config;
   private final KeptSignal signal = new KeptSignal();
   private final PendingAppends pending = new PendingAppends();
@@ -116,6 +117,7 @@ final class StreamLogAppender extends LogAppenderBase
     this.promises = new FollowerPromises(group, lease, config);
     int node = Objects.requireNonNull(RatisGroup.nodeOf(follower.getId()));
     this.gate = new SnapshotGate(group, node, this::triggerHeartbeat);
+    this.emptyGuard = new EmptyFollowerGuard(group, division, follower.getId());
     this.maxBytesInFlight = config.limits().appendBytesInFlight();
     this.config = config;
   }
@@ -185,6 +187,7 @@ final class StreamLogAppender extends LogAppenderBase
     }
     current = connector.connect(this);
     synchronized (lock) {
+      emptyGuard.onConnect();
       hasReplied = false;
       stream = current;
     }
@@ -254,7 +257,7 @@ final class StreamLogAppender extends LogAppenderBase
       if (stream != current) {
         return;
       }
-      request = newAppendEntriesRequest(promises.beginCall(), heartbeat);
+      request = newAppendEntriesRequest(promises.beginCall(), heartbeat || mustStayEmpty());
       if (request == null) {
         return;
       }
@@ -325,7 +328,7 @@ final class StreamLogAppender extends LogAppenderBase
   @Override
   public @Nullable SnapshotInfo shouldInstallSnapshot() {
     long silentMs = getFollower().getLastRpcResponseTime().elapsedTimeMs();
-    return silentMs > 2L * config.limits().electionTimeoutMaxMs()
+    return !emptyGuard.mayFill() || silentMs > 2L * config.limits().electionTimeoutMaxMs()
         ? null
         : super.shouldInstallSnapshot();
   }
@@ -343,7 +346,15 @@ final class StreamLogAppender extends LogAppenderBase
    */
   private boolean isNextInLog() {
     long first = getRaftLog().getStartIndex();
-    return first >= 0 && getFollower().getNextIndex() >= first;
+    long next = getFollower().getNextIndex();
+    // An append also names the entry before its first one.
+    return first >= 0
+        && !mustStayEmpty()
+        && (next > first || (next == first && (next == 0 || getPrevious(next) != null)));
+  }
+
+  private boolean mustStayEmpty() {
+    return getFollower().getNextIndex() == 0 && !emptyGuard.mayFill();
   }
 
   /** Returns whether no more entries may be sent until the follower replies. */
@@ -408,7 +419,9 @@ final class StreamLogAppender extends LogAppenderBase
       return;
     }
     getFollower().updateLastRpcResponseTime();
-    promises.onReply(reply);
+    if (!EmptyFollowerGuard.isFromEmptyLog(reply)) {
+      promises.onReply(reply);
+    }
     if (reply.getResult() == AppendResult.NOT_LEADER) {
       onFollowerTerm(reply.getTerm());
     }
@@ -423,6 +436,13 @@ final class StreamLogAppender extends LogAppenderBase
     }
     long call = reply.getServerReply().getCallId();
     PendingAppend request = pending.remove(call);
+    if (!counts(from, reply)) {
+      group.sleep().use(); // for the heartbeats to the other members
+      if (reply.getResult() == AppendResult.INCONSISTENCY) {
+        decreaseNextIndex(from, reply, request);
+      }
+      return;
+    }
     getFollower().updateLastRpcResponseTime();
     if (request != null) {
       getFollower().updateLastRespondedAppendEntriesSendTime(request.sent());
@@ -436,6 +456,17 @@ final class StreamLogAppender extends LogAppenderBase
     getLeaderState().onAppendEntriesReply(this, reply);
     sendAnnouncedCommit();
     notifyLogAppender();
+  }
+
+  /** See {@link EmptyFollowerGuard}. */
+  private boolean counts(LeaderStream from, AppendEntriesReplyProto reply) {
+    boolean isEmpty = EmptyFollowerGuard.isFromEmptyLog(reply);
+    if (!isEmpty && emptyGuard.mayFill()) {
+      return true;
+    }
+    synchronized (lock) {
+      return stream == from ? emptyGuard.admit(reply) : !isEmpty;
+    }
   }
 
   /** Closes a stream on which another node than the follower replies. Returns whether it did. */

@@ -1,8 +1,11 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Properties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
@@ -36,6 +39,26 @@ final class VoteFiles {
   void restore() throws IOException {
     vote.restore();
     members.restore();
+  }
+
+  /** Replaces the stored members. Atomic and durable. */
+  static void writeMembers(Path directory, LogEntryProto entry) throws IOException {
+    Path fresh = directory.resolve(MEMBERS + ".new");
+    Files.write(fresh, entry.toByteArray());
+    DurableFiles.forceFile(fresh);
+    Files.move(
+        fresh,
+        directory.resolve(MEMBERS),
+        StandardCopyOption.ATOMIC_MOVE,
+        StandardCopyOption.REPLACE_EXISTING);
+    DurableFiles.forceDirectory(directory);
+  }
+
+  static boolean hasSeveralMembers(Path directory) throws IOException {
+    Path file = directory.resolve(MEMBERS);
+    return Files.exists(file)
+        && LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry().getPeersCount()
+            > 1;
   }
 
   private static boolean isVote(byte[] content) {

@@ -38,6 +38,9 @@ final class Voting {
     if (group.isSittingOut()) {
       throw new IOException(RatisGroup.SITS_OUT);
     }
+    if (group.installer().isRestoring()) {
+      throw new IOException(SnapshotInstaller.RESTORES);
+    }
     if (preVote) {
       if (guard.isBound(System.nanoTime())) {
         throw new IOException(LEASE_HOLDS);

@@ -26,6 +26,8 @@ final class ListState implements ReplicatedState {
   private int restores;
   private int snapshots;
 
+  volatile Runnable beforeRestore = () -> {};
+
   static String text(ByteBuffer bytes) {
     return bytes.remaining() > 200
         ? bytes.remaining() + " bytes"
@@ -84,8 +86,14 @@ final class ListState implements ReplicatedState {
   }
 
   @Override
-  public synchronized void restore(
-      @Nullable Path file, @Nullable Path attachments, long term, long index) throws IOException {
+  public void restore(@Nullable Path file, @Nullable Path attachments, long term, long index)
+      throws IOException {
+    beforeRestore.run();
+    read(file, attachments, index);
+  }
+
+  private synchronized void read(@Nullable Path file, @Nullable Path attachments, long index)
+      throws IOException {
     restores++;
     entries.clear();
     lastIndex = -1;

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -167,10 +168,61 @@ class OpenSegmentTest {
     bytes[second + bit / 8] ^= (byte) (1 << bit % 8);
     Files.write(path, bytes);
 
-    OpenSegment.cut(log);
+    assertThatThrownBy(() -> OpenSegment.cut(log)).hasMessageContaining("no other replica");
 
     assertThat(path).hasBinaryContent(bytes);
     assertThatThrownBy(() -> read(path)).isInstanceOf(IOException.class);
+  }
+
+  /** The only replica must start by itself, and has forced nothing that it cuts off. */
+  @Test
+  void aPowerCutWithinAForceOfSeveralEntriesNeedsNoOperator() throws Exception {
+    for (int seed = 0; seed < 40; seed++) {
+      Random random = new Random(seed);
+      long first = seed % 2 == 0 ? purgedSegment(0, 300, random) : 0;
+      byte[] before;
+      byte[] after;
+      try (SegmentedRaftLogOutputStream segment = start(first)) {
+        segment.write(entry(2, first, 300, random));
+        segment.flush();
+        before = Files.readAllBytes(open(first));
+        for (int i = 1; i <= 10; i++) {
+          segment.write(entry(2, first + i, 300, random));
+        }
+        segment.flush();
+        after = Files.readAllBytes(open(first));
+      }
+      int lost = random.nextInt(5) * SECTOR;
+      System.arraycopy(before, lost, after, lost, SECTOR);
+      Files.write(open(first), after);
+
+      OpenSegment.cut(log);
+
+      assertThat(read(open(first))).as("seed %d", seed).hasSizeBetween(1, 10);
+      assertThat(group.resolve(CutLogGuard.FILE)).hasContent("2 " + (first + 10));
+      assertThat(DurableFiles.list(group.resolve(DiscardedLog.DIRECTORY)).get(0))
+          .hasBinaryContent(after);
+      DurableFiles.deleteContents(group);
+      createLogDirectory();
+    }
+  }
+
+  @Test
+  void theOnlyReplicaDoesNotStartWithoutAWriteThatWasForced() throws Exception {
+    Random random = new Random(5);
+    try (SegmentedRaftLogOutputStream segment = start(0)) {
+      for (int i = 0; i < 200; i++) {
+        segment.write(entry(1, i, 100, random));
+      }
+    }
+    byte[] bytes = Files.readAllBytes(open(0));
+    Arrays.fill(bytes, 8, SECTOR, (byte) 0);
+    Files.write(open(0), bytes);
+
+    assertThatThrownBy(() -> OpenSegment.cut(log))
+        .hasMessageContaining("entry 0 at byte 8 is damaged");
+
+    assertThat(open(0)).hasBinaryContent(bytes);
   }
 
   @Test

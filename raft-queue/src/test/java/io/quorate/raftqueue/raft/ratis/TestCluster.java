@@ -82,6 +82,7 @@ final class TestCluster implements AutoCloseable {
   static TestCluster started(Path directory, int nodes) throws IOException {
     TestCluster cluster = new TestCluster(directory, nodes);
     cluster.startAll();
+    cluster.awaitCaughtUp();
     return cluster;
   }
 

@@ -14,6 +14,7 @@ import java.util.concurrent.ExecutorService;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.PureJavaCrc32C;
 
 /**
@@ -26,6 +27,9 @@ import org.apache.ratis.util.PureJavaCrc32C;
  */
 public class SegmentedRaftLogOutputStream implements Closeable {
 
+  /** Where a test delays a force or lets it fail. Its code gets the path of the segment. */
+  public static final String FORCE = "quorate.force";
+
   /** What follows the last entry. The size of an entry, with which it begins, is never zero. */
   private static final long END = 0;
 
@@ -36,6 +40,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(1 << 20).asReadOnlyBuffer();
 
   private final String name;
+  private final Path path;
   private final FileChannel file;
   private final long maxBytes;
   private final long extensionBytes;
@@ -50,6 +55,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
   /** Where the content of the buffer goes. */
   private long position;
 
+  private long forcedPosition;
   private boolean forced = true;
   private CompletableFuture<Void> forcing = CompletableFuture.completedFuture(null);
 
@@ -67,7 +73,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     this.maxBytes = maxBytes;
     this.extensionBytes = extensionBytes;
     PlatformDependent.freeDirectBuffer(unused);
-    Path path = segment.toPath();
+    this.path = segment.toPath();
     Path spare = append ? null : SpareSegments.find(path);
     file =
         FileChannel.open(
@@ -78,6 +84,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     size = file.size();
     if (append) {
       position = size;
+      forcedPosition = size;
       return;
     }
     buffer.put(SegmentedRaftLogFormat.getHeaderBytebuffer());
@@ -189,8 +196,27 @@ public class SegmentedRaftLogOutputStream implements Closeable {
   public void flush() throws IOException {
     writeBuffer();
     if (!forced) {
-      file.force(false);
+      try {
+        CodeInjectionForTesting.execute(FORCE, path, null);
+        file.force(false);
+      } catch (IOException e) {
+        dropUnforced(e);
+        throw e;
+      }
       forced = true;
+      forcedPosition = position;
+    }
+  }
+
+  /**
+   * After a failed force, Linux keeps the entries in its cache and never writes them. The next
+   * start would read them from there, and acknowledge them.
+   */
+  private void dropUnforced(IOException failure) {
+    try (file) {
+      file.truncate(forcedPosition);
+    } catch (IOException e) {
+      failure.addSuppressed(e);
     }
   }
 

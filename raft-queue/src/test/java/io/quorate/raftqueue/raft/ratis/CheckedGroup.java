@@ -1,0 +1,199 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import org.apache.ratis.server.raftlog.RaftLog;
+
+/**
+ * One group on real nodes, with the steps that schedules are made of. Nodes 1 to 3 found it. It
+ * remembers what was confirmed, and what each replica has applied in each of its lives.
+ */
+final class CheckedGroup implements AutoCloseable {
+  static final List<Integer> FOUNDERS = List.of(1, 2, 3);
+  private static final RatisConfig.Limits LIMITS =
+      new RatisConfig.Limits(200, 400, 8 << 20, 1 << 30, 64 << 10);
+  private static final Duration LIMIT = Duration.ofSeconds(40);
+
+  final TestCluster cluster;
+  private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
+  private final List<ListState> lives = new ArrayList<>();
+  private int proposals;
+
+  CheckedGroup(Path directory) throws IOException {
+    cluster = new TestCluster(directory, 4, List.of(TestCluster.GROUP), LIMITS);
+  }
+
+  /** Starts the founders. Node 1 leads, and all have an entry. */
+  void found() throws IOException {
+    start(1, 2, 3);
+    check();
+    lead(1);
+    check();
+  }
+
+  void start(int... nodes) throws IOException {
+    for (int node : nodes) {
+      lives.add(cluster.start(node, FOUNDERS.contains(node) ? FOUNDERS : List.of()).state());
+    }
+  }
+
+  void stop(int... nodes) {
+    Arrays.stream(nodes).forEach(cluster::stop);
+  }
+
+  List<Integer> running() {
+    return cluster.running.keySet().stream().sorted().toList();
+  }
+
+  RatisGroup replica(int node) {
+    return (RatisGroup) cluster.running.get(node).group();
+  }
+
+  ListState state(int node) {
+    return cluster.running.get(node).state();
+  }
+
+  RaftLog log(int node) {
+    return replica(node).machine().division().getRaftLog();
+  }
+
+  Path files(int node) {
+    return cluster
+        .config(node)
+        .dataDirectory()
+        .resolve(GroupFounder.directoryName("test", TestCluster.GROUP));
+  }
+
+  void isolate(int node) {
+    cluster.running.forEach(
+        (other, member) -> member.node.refuse(other == node ? Set.of(1, 2, 3, 4) : Set.of(node)));
+  }
+
+  void heal() {
+    cluster.running.values().forEach(member -> member.node.refuse(Set.of()));
+  }
+
+  /** Returns the node with the lease, or 0. */
+  int leader() {
+    return running().stream().filter(node -> replica(node).leaseValid()).findAny().orElse(0);
+  }
+
+  void lead(int node) {
+    until(
+        () -> {
+          int leader = leader();
+          if (leader != 0 && leader != node) {
+            succeeds(replica(leader).transferLeadership(node));
+          }
+          return leader == node;
+        });
+  }
+
+  /** Proposes an entry that differs from all others. */
+  CompletableFuture<Void> propose(int node) {
+    String text = "entry " + proposals++;
+    return replica(node)
+        .propose(text.getBytes(StandardCharsets.UTF_8), null)
+        .thenRun(() -> confirmed.add(text));
+  }
+
+  void confirm() {
+    atLeader(this::propose);
+  }
+
+  /** Makes the log larger than a snapshot, so that it is not kept for an absent member. */
+  void fill() {
+    atLeader(node -> replica(node).propose(new byte[150_000], null));
+  }
+
+  void changeMembers(List<Integer> members) {
+    atLeader(node -> replica(node).changeMembers(replica(node).members().all(), members));
+  }
+
+  private void atLeader(IntFunction<CompletableFuture<Void>> step) {
+    until(
+        () -> {
+          int leader = leader();
+          return leader != 0 && succeeds(step.apply(leader));
+        });
+  }
+
+  private static boolean succeeds(CompletableFuture<Void> step) {
+    return step.orTimeout(15, TimeUnit.SECONDS).handle((done, failure) -> failure == null).join();
+  }
+
+  void snapshot(int node) {
+    until(
+        () -> {
+          replica(node).takeSnapshot();
+          return replica(node).bytesSinceSnapshot() == 0;
+        });
+  }
+
+  /** Gives time to something that must not happen. On a slow machine it may miss, but not fail. */
+  void assertNever(BooleanSupplier wrong) throws InterruptedException {
+    for (int look = 0; look < 100; look++) {
+      assertThat(wrong.getAsBoolean()).as("%s", this).isFalse();
+      Thread.sleep(15);
+    }
+  }
+
+  /** Commits an entry, and checks that all running replicas agree and have lost nothing. */
+  void check() {
+    confirm();
+    String last = "entry " + (proposals - 1);
+    running().forEach(node -> replica(node).announceCommit());
+    until(() -> running().stream().allMatch(node -> state(node).entries().contains(last)));
+    List<String> history = state(running().get(0)).entries();
+    assertThat(history).containsAll(confirmed);
+    for (ListState life : lives) {
+      List<String> applied = life.entries();
+      assertThat(applied).isEqualTo(history.stream().limit(applied.size()).toList());
+    }
+    until(
+        () ->
+            running().stream().map(node -> replica(node).members().all()).distinct().count() == 1);
+  }
+
+  /** Waits for a condition. No replica may fail meanwhile, unless its disk was made to. */
+  void until(BooleanSupplier condition) {
+    try {
+      await(
+          LIMIT,
+          () -> {
+            for (ListState life : lives) {
+              assertThat(life.events())
+                  .noneMatch(
+                      event -> event.startsWith("failed") && !event.contains(FaultyDisk.FAILURE));
+            }
+            return condition.getAsBoolean();
+          });
+    } catch (AssertionError e) {
+      throw new AssertionError(e.getMessage() + " with " + this, e);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return running().stream().map(node -> node + ": " + replica(node).status()).toList().toString();
+  }
+
+  @Override
+  public void close() {
+    cluster.close();
+  }
+}

@@ -1,0 +1,168 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.raftqueue.raft.NotProposedException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Who may vote and lead after damage, a lost disk, a restart or a failed transfer. */
+@Tag("replication")
+class SafeElectionsTest {
+  @TempDir Path directory;
+  private CheckedGroup group;
+
+  @BeforeEach
+  void create() throws IOException {
+    group = new CheckedGroup(directory);
+  }
+
+  @AfterEach
+  void stop() {
+    group.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FLIPPED_LAST_ENTRY", "LOST_WRITE"})
+  void aReplicaThatHasCutItsLogWaitsForTheIntactCopy(LogDamage damage) throws Exception {
+    group.found();
+    group.stop(3);
+    group.confirm();
+    group.confirm();
+    group.close();
+    damage.apply(group.files(2));
+    group.start(2);
+    group.stop(2); // the next start finds an intact log
+
+    group.start(2, 3);
+    group.assertNever(() -> group.leader() != 0);
+
+    group.start(1);
+    group.check();
+    assertThat(group.files(2).resolve(DiscardedLog.DIRECTORY)).isNotEmptyDirectory();
+    group.until(() -> !Files.exists(group.files(2).resolve(CutLogGuard.FILE)));
+  }
+
+  @Test
+  void aReplicaThatHasCutItsLogElectsOneThatHasTheEntry() throws Exception {
+    group.found();
+    group.stop(2, 1, 3);
+    LogDamage.FLIPPED_LAST_ENTRY.apply(group.files(2));
+
+    group.start(1, 2);
+
+    group.check();
+  }
+
+  @Test
+  void anEmptiedMemberDoesNotServeADeposedLeader() throws Exception {
+    group.cluster.ownLimits.put(1, new RatisConfig.Limits(200, 20_000, 8 << 20, 1 << 30));
+    group.found();
+    group.isolate(1); // with its timeout it stays the leader, as a frozen one does
+    group.until(() -> group.leader() > 1);
+    group.confirm();
+    group.stop(2, 3);
+    LogDamage.EMPTY_DISK.apply(group.files(3));
+    group.start(3);
+
+    group.propose(1);
+    group.assertNever(() -> group.leader() != 0 || group.log(3).getNextIndex() > 0);
+
+    group.heal();
+    group.start(2);
+    group.check();
+  }
+
+  @Test
+  void aFailedTransferEndsTheTermInWhichTheTargetWasAsked() throws Exception {
+    group.found();
+    group.lead(1);
+    long term = group.replica(1).currentTerm();
+    String point = "RaftServerImpl.startLeaderElection";
+    CompletableFuture<Boolean> thawed = new CompletableFuture<>();
+    CodeInjectionForTesting.put(
+        point, (local, remote, request) -> RatisGroup.peerId(2).equals(local) && thawed.join());
+    try {
+      assertThatThrownBy(() -> group.replica(1).transferLeadership(2).join())
+          .hasCauseInstanceOf(NotProposedException.class);
+      group.confirm();
+      group.until(() -> group.replica(1).currentTerm() > term);
+    } finally {
+      thawed.complete(true);
+      CodeInjectionForTesting.remove(point);
+    }
+    group.check();
+  }
+
+  @Test
+  void anElectionWritesItsVoteUnderTheLockOfTheReplica() throws Exception {
+    group.start(1);
+    RaftServer.Division division = group.replica(1).machine().division();
+    RaftLog log = group.log(1);
+    RaftStorageMetadata granted = RaftStorageMetadata.valueOf(6, RatisGroup.peerId(2));
+    FutureTask<Boolean> ownVote =
+        new FutureTask<>(
+            () -> {
+              log.persistMetadata(RaftStorageMetadata.valueOf(5, RatisGroup.peerId(1)));
+              return true;
+            });
+    Thread election = new Thread(ownVote);
+
+    synchronized (division) {
+      election.start();
+      await(() -> election.getState() == Thread.State.BLOCKED || ownVote.isDone());
+      assertThat(ownVote).isNotDone();
+      log.persistMetadata(granted);
+    }
+
+    ownVote.get();
+    assertThat(log.loadMetadata()).isEqualTo(granted);
+  }
+
+  @Test
+  void aNewLeaderThatAppliesNothingStepsDown() throws Exception {
+    group.found();
+    group.lead(1);
+    RatisGroup stalled = group.replica(2);
+
+    stalled
+        .applier()
+        .betweenEntries(
+            () -> {
+              group.confirm();
+              group.until(
+                  () -> {
+                    int leader = group.leader();
+                    if (leader != 0) {
+                      group
+                          .replica(leader)
+                          .transferLeadership(2)
+                          .exceptionally(failure -> null)
+                          .join();
+                    }
+                    return stalled.status().role().equals("LEADER");
+                  });
+              long term = stalled.currentTerm();
+              group.until(() -> stalled.currentTerm() > term);
+              return true;
+            });
+
+    group.check();
+  }
+}

@@ -1,0 +1,374 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.ProtoUtils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One real replica, to which the test sends what leaders would send, in an exact order. */
+@Tag("replication")
+class ScriptedLeaderTest {
+  private static final List<Integer> THREE = List.of(1, 2, 3);
+  private static final List<Integer> FOUR = List.of(1, 2, 3, 4);
+
+  @TempDir Path directory;
+  private TestCluster cluster;
+  private RatisGroup replica;
+  private ListState state;
+  private RaftLog log;
+  private AppendReceiver receiver;
+  private Path files;
+
+  /** The replica has the entries 0 to 5 of term 1, and knows of no commit. */
+  @BeforeEach
+  void startWithEntries() throws Exception {
+    cluster =
+        new TestCluster(directory, 4, List.of(TestCluster.GROUP), TestCluster.NEVER_A_CANDIDATE);
+    start();
+    append(
+        1,
+        0,
+        members(1, 0, THREE),
+        entry(1, 1),
+        entry(1, 2),
+        entry(1, 3),
+        entry(1, 4),
+        entry(1, 5));
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void aSnapshotDiscardsALogThatDisagrees() throws Exception {
+    install(2, 3, members(2, 2, THREE));
+
+    assertThat(log.getLastEntryTermIndex()).isNull();
+    append(2, 2, entry(2, 4));
+    restart();
+    assertThat(log.getStartIndex()).isEqualTo(4);
+  }
+
+  @Test
+  void aSnapshotLeavesALogThatAgrees() throws Exception {
+    assertThat(install(1, 3, members(1, 0, THREE)))
+        .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
+
+    append(1, 1, entry(1, 6));
+    await(() -> state.size() == 3);
+  }
+
+  @Test
+  void aStartRemovesAStaleTailThatAnEarlierReleaseHasLeft() throws Exception {
+    restartWithSnapshot(2, 3);
+
+    assertThat(log.getLastEntryTermIndex()).isNull();
+    assertThat(files.resolve(DiscardedLog.DIRECTORY)).isNotEmptyDirectory();
+    append(2, 2, entry(2, 4));
+  }
+
+  @Test
+  void aStartKeepsWhatWasAcknowledgedBehindStaleEntries() throws Exception {
+    append(2, 1, entry(2, 4), entry(2, 5));
+
+    restartWithSnapshot(2, 3);
+
+    assertThat(log.getStartIndex()).isEqualTo(4);
+    assertThat(log.getLastEntryTermIndex()).isEqualTo(TermIndex.valueOf(2, 5));
+  }
+
+  @Test
+  void aCrashWithinAnInstallationLeavesAReplicaThatWorks() throws Exception {
+    restartWithSnapshot(2, 9); // before the purge
+    append(2, 2, entry(2, 10));
+
+    cluster.stop(1);
+    Files.move(files.resolve("sm"), files.resolve("sm.tmp20260101")); // between the two renames
+    start();
+    assertThat(state.entries()).containsExactly("snapshot 9");
+  }
+
+  @Test
+  void anAppendThatReplacesEntriesKeepsItsMembers() throws Exception {
+    append(2, 1, members(2, 3, THREE), members(2, 4, FOUR));
+
+    assertThat(replica.members().all()).isEqualTo(FOUR);
+  }
+
+  @Test
+  void aRepeatedAppendKeepsTheMembersOfLaterEntries() throws Exception {
+    append(1, 1, members(1, 6, FOUR));
+
+    append(1, 1, entry(1, 5));
+
+    assertThat(replica.members().all()).isEqualTo(FOUR);
+  }
+
+  @Test
+  void theMembersOfASnapshotHoldUntilTheLogNamesOthers() throws Exception {
+    install(2, 9, members(2, 200, FOUR));
+
+    append(2, 2, entry(2, 10));
+    assertThat(replica.members().all()).isEqualTo(FOUR);
+    restart();
+    append(2, 2, entry(2, 11));
+    assertThat(replica.members().all()).isEqualTo(FOUR);
+  }
+
+  @Test
+  void storedMembersThatAreAheadOfTheLogOutlastAnAppend() throws Exception {
+    VoteFiles.writeMembers(files.resolve("current"), members(2, 200, FOUR));
+    restartWithSnapshot(2, 9);
+
+    append(2, 2, entry(2, 10));
+
+    assertThat(replica.members().all()).isEqualTo(FOUR);
+  }
+
+  @Test
+  void theSnapshotOfADeposedLeaderChangesNoMembers() throws Exception {
+    append(2, 1, members(2, 6, FOUR));
+
+    assertThat(install(1, 3, members(1, 0, THREE))).isEqualTo(InstallSnapshotResult.NOT_LEADER);
+
+    assertThat(replica.members().all()).isEqualTo(FOUR);
+  }
+
+  @Test
+  void aSnapshotThatArrivesDuringARestoreIsReadAfterwards() throws Exception {
+    CompletableFuture<Void> begun = new CompletableFuture<>();
+    CompletableFuture<Void> mayRead = new CompletableFuture<>();
+    state.beforeRestore =
+        () -> {
+          begun.complete(null);
+          mayRead.join();
+        };
+    try {
+      install(2, 9, members(2, 6, THREE));
+      begun.get(20, TimeUnit.SECONDS);
+      install(2, 20, members(2, 6, THREE));
+      assertThat(replica.machine().admitElection(vote(2, 19))).isFalse();
+      assertThat(replica.machine().admitElection(vote(2, 20))).isTrue();
+    } finally {
+      mayRead.complete(null);
+    }
+
+    await(() -> state.entries().contains("snapshot 20"));
+    assertThat(state.events()).isEmpty();
+  }
+
+  /** With one old member, this is a cluster of one node that grows to two. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void aMemberThatRestartsDuringItsAdditionVotes(int oldMembers) throws Exception {
+    LogEntryProto.Builder joint = members(1, 6, FOUR.subList(0, oldMembers + 1)).toBuilder();
+    joint.getConfigurationEntryBuilder().addAllOldPeers(peers(FOUR.subList(1, oldMembers + 1)));
+    append(1, 1, joint.build());
+
+    restart();
+
+    assertThat(
+            replica
+                .machine()
+                .division()
+                .getRaftServer()
+                .requestVote(vote(1, 7))
+                .getServerReply()
+                .getSuccess())
+        .isTrue();
+  }
+
+  @Test
+  void entriesThatReplaceOthersAreAcknowledgedOnlyWhenForced() throws Exception {
+    Semaphore forces = new Semaphore(0);
+    try (FaultyDisk unused = new FaultyDisk(files, () -> forces.tryAcquire(20, TimeUnit.SECONDS))) {
+      CompletableFuture<AppendEntriesReplyProto> first = send(2, 1, entry(2, 2));
+      send(2, 2, entry(2, 3));
+      forces.release(); // for the header of the new segment
+      await(() -> forces.availablePermits() == 0 && first.isDone());
+      forces.release(100);
+
+      assertThat(first).isCompletedExceptionally();
+    }
+  }
+
+  @Test
+  void aStartDoesNotFindAnEntryWhoseForceHasFailed() throws Exception {
+    try (FaultyDisk unused = FaultyDisk.failing(files)) {
+      assertThatThrownBy(() -> append(1, 1, entry(1, 6))).hasMessageContaining(FaultyDisk.FAILURE);
+      assertThat(state.events().toString()).contains(FaultyDisk.FAILURE);
+    }
+
+    restart();
+
+    assertThat(log.getLastEntryTermIndex()).isEqualTo(TermIndex.valueOf(1, 5));
+  }
+
+  @Test
+  void aReplicaThatBreaksAnInvariantStops() throws Exception {
+    assertThat(LogInvariants.findSnapshotConflict(log, TermIndex.valueOf(2, 3)))
+        .contains("differs");
+    assertThat(LogInvariants.findSnapshotConflict(log, TermIndex.valueOf(1, 9)))
+        .contains("ends before");
+    RatisInternals.forgetMembersFrom(replica.machine().division(), 0);
+
+    assertThatThrownBy(() -> replica.checkLog(0)).hasMessageContaining("wrong members");
+
+    assertThat(state.events().toString()).contains("wrong members");
+    assertThatThrownBy(() -> send(1, 1, entry(1, 6))).hasMessageContaining("sits out");
+  }
+
+  private void start() throws IOException {
+    TestCluster.Member member = cluster.start(1, THREE);
+    replica = (RatisGroup) member.group();
+    state = member.state();
+    log = replica.machine().division().getRaftLog();
+    files = cluster.directory(1);
+    GroupRegistry groups = new GroupRegistry();
+    groups.add(replica);
+    receiver = new AppendReceiver(groups, new RaftIdentity(cluster.config(1)), new PeerPings());
+    receiver.setServer(replica.machine().division().getRaftServer());
+  }
+
+  private void restart() throws IOException {
+    cluster.stop(1);
+    start();
+  }
+
+  /** Puts a snapshot beside the log, which stays as it is. */
+  private void restartWithSnapshot(long term, long index) throws IOException {
+    cluster.stop(1);
+    storeSnapshot(files, term, index);
+    start();
+  }
+
+  private static GroupSnapshot storeSnapshot(Path root, long term, long index) throws IOException {
+    SnapshotStore store = new SnapshotStore();
+    store.open(root);
+    Path file = store.newFile();
+    Path attachments = store.newAttachments();
+    ListState content = new ListState();
+    content.apply(term, index, StandardCharsets.UTF_8.encode("snapshot " + index), null);
+    content.writeSnapshot(file, attachments).join();
+    return store.add(file, attachments, TermIndex.valueOf(term, index));
+  }
+
+  private InstallSnapshotResult install(long term, long index, LogEntryProto members)
+      throws IOException {
+    Path leader = Files.createTempDirectory(directory, "leader");
+    SnapshotChunkProto.Builder chunk =
+        SnapshotChunkProto.newBuilder()
+            .setRequestId(UUID.randomUUID().toString())
+            .setTermIndex(TermIndex.valueOf(term, index).toProto())
+            .setDone(true);
+    for (FileInfo file : storeSnapshot(leader, term, index).getFiles()) {
+      chunk
+          .addFileChunksBuilder()
+          .setFilename(leader.relativize(file.getPath()).toString())
+          .setData(ByteString.copyFrom(Files.readAllBytes(file.getPath())))
+          .setFileDigest(ByteString.copyFrom(FileDigests.md5(file.getPath()).getDigest()))
+          .setDone(true);
+    }
+    return receiver
+        .install(
+            InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(header())
+                .setLeaderTerm(term)
+                .setSnapshotChunk(chunk)
+                .setLastRaftConfigurationLogEntryProto(members)
+                .build())
+        .getResult();
+  }
+
+  private void append(long term, long previousTerm, LogEntryProto... entries) throws Exception {
+    assertThat(send(term, previousTerm, entries).get(20, TimeUnit.SECONDS).getResult())
+        .isEqualTo(AppendResult.SUCCESS);
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> send(
+      long term, long previousTerm, LogEntryProto... entries) throws IOException {
+    AppendEntriesRequestProto.Builder request =
+        AppendEntriesRequestProto.newBuilder()
+            .setServerRequest(header())
+            .setLeaderTerm(term)
+            .setLeaderCommit(-1)
+            .addAllEntries(List.of(entries));
+    if (entries[0].getIndex() > 0) {
+      request.setPreviousLog(TermIndex.valueOf(previousTerm, entries[0].getIndex() - 1).toProto());
+    }
+    return receiver.append(request.build());
+  }
+
+  private RequestVoteRequestProto vote(long lastTerm, long lastIndex) {
+    return RequestVoteRequestProto.newBuilder()
+        .setServerRequest(header())
+        .setCandidateTerm(lastTerm + 1)
+        .setCandidateLastEntry(TermIndex.valueOf(lastTerm, lastIndex).toProto())
+        .build();
+  }
+
+  private RaftRpcRequestProto header() {
+    return replica.header(RatisGroup.peerId(2), RatisGroup.peerId(1));
+  }
+
+  private static LogEntryProto entry(long term, long index) {
+    return LogEntryProto.newBuilder()
+        .setTerm(term)
+        .setIndex(index)
+        .setStateMachineLogEntry(
+            StateMachineLogEntryProto.newBuilder()
+                .setClientId(ClientId.randomId().toByteString())
+                .setLogData(ByteString.copyFromUtf8("entry " + index)))
+        .build();
+  }
+
+  private LogEntryProto members(long term, long index, List<Integer> nodes) {
+    return LogEntryProto.newBuilder()
+        .setTerm(term)
+        .setIndex(index)
+        .setConfigurationEntry(RaftConfigurationProto.newBuilder().addAllPeers(peers(nodes)))
+        .build();
+  }
+
+  private Iterable<RaftPeerProto> peers(List<Integer> nodes) {
+    PeerAddresses addresses = new PeerAddresses();
+    nodes.forEach(node -> addresses.put(node, "127.0.0.1", cluster.port(node)));
+    return ProtoUtils.toRaftPeerProtos(addresses.members(nodes));
+  }
+}
