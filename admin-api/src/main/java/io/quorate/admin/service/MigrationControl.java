@@ -97,7 +97,11 @@ public record MigrationControl(Services services) {
     }
     List<QueueDefinition> queues =
         services.catalog().queues().stream()
-            .filter(queue -> !queue.isInternal() && state.vhosts().contains(queue.vhost()))
+            .filter(
+                queue ->
+                    !queue.isInternal()
+                        && !queue.isRemnant()
+                        && state.vhosts().contains(queue.vhost()))
             .toList();
     var reports = services.reports().all(REPORT, statsMs).thenApply(MigrationControl::decode);
     var bridges = services.bridges().statusOfAll();

@@ -36,7 +36,8 @@ record QuorateSide(Broker broker) implements Side {
   List<QueueDefinition> queues(List<String> vhosts) {
     Set<String> chosen = Set.copyOf(vhosts);
     return broker.catalog().queues().stream()
-        .filter(queue -> chosen.contains(queue.vhost()) && !queue.isInternal())
+        .filter(
+            queue -> chosen.contains(queue.vhost()) && !queue.isInternal() && !queue.isRemnant())
         .filter(queue -> TransitQueue.source(queue.arguments()) == null)
         .toList();
   }

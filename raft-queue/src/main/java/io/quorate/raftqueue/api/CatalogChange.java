@@ -50,6 +50,14 @@ public sealed interface CatalogChange {
    */
   record DeleteReplacedQueue(long id) implements CatalogChange {}
 
+  /** As {@link DeleteQueue}, but a {@link Remnant} stays. Needs feature level 3. */
+  record LeaveRemnant(long id) implements CatalogChange {}
+
+  /**
+   * Deletes a {@link Remnant}. Other deletions spare it: they were meant for the queue that it was.
+   */
+  record DeleteRemnant(long id) implements CatalogChange {}
+
   /** Adds a binding. */
   sealed interface Bind extends CatalogChange {
     BindingDefinition binding();

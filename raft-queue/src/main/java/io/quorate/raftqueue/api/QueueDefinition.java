@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api;
 
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,5 +45,15 @@ public record QueueDefinition(
   /** Whether the broker keeps its own state in it: see {@link InternalQueues}. */
   public boolean isInternal() {
     return InternalQueues.includes(name, arguments);
+  }
+
+  /** Whether it is the {@link Remnant} of a deleted queue. */
+  public boolean isRemnant() {
+    return Remnant.formerName(this) != null;
+  }
+
+  /** The name for policies and for the headers of dead letters, which a {@link Remnant} keeps. */
+  public String declaredName() {
+    return Objects.requireNonNullElse(Remnant.formerName(this), name);
   }
 }

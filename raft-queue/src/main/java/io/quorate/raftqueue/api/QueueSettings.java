@@ -170,6 +170,11 @@ public record QueueSettings(
     return overflow == Overflow.DROP_HEAD && (messages > maxLength || bytes > maxBytes);
   }
 
+  /** Whether messages that leave the queue are forwarded. */
+  public boolean makesLetters() {
+    return deadLetterExchange != null || historyStream != null;
+  }
+
   public boolean limitsLength() {
     return maxLength != UNLIMITED || maxBytes != UNLIMITED;
   }

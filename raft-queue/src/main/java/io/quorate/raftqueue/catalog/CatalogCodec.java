@@ -113,6 +113,10 @@ public final class CatalogCodec {
     } else if (change instanceof DeleteReplacedQueue c) {
       operation.setDeleteQueue(
           CatalogOperation.DeleteQueue.newBuilder().setQueueId(c.id()).setKeepExchanges(true));
+    } else if (change instanceof CatalogChange.LeaveRemnant c) {
+      operation.getDeleteQueueBuilder().setQueueId(c.id()).setLeavesRemnant(true);
+    } else if (change instanceof CatalogChange.DeleteRemnant c) {
+      operation.getDeleteQueueBuilder().setQueueId(c.id()).setIsOfRemnant(true);
     } else if (change instanceof Bind c) {
       operation.setBind(DefinitionCodec.encode(c.binding()));
     } else if (change instanceof Unbind c) {
@@ -183,6 +187,11 @@ public final class CatalogCodec {
       }
       case DELETE_QUEUE -> {
         CatalogOperation.DeleteQueue c = operation.getDeleteQueue();
+        if (c.getLeavesRemnant()) {
+          yield new CatalogChange.LeaveRemnant(c.getQueueId());
+        } else if (c.getIsOfRemnant()) {
+          yield new CatalogChange.DeleteRemnant(c.getQueueId());
+        }
         yield c.getKeepExchanges()
             ? new DeleteReplacedQueue(c.getQueueId())
             : new DeleteQueue(c.getQueueId());

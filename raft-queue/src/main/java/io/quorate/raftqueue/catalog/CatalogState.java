@@ -24,6 +24,7 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -132,9 +133,13 @@ final class CatalogState {
     } else if (change instanceof PutQueueArguments c) {
       return putArguments(c, verdict);
     } else if (change instanceof DeleteQueue c) {
-      return deleteQueue(queues.get(c.id()), Vhost::removeQueue);
+      return deleteQueue(queue(c.id(), false), Vhost::removeQueue);
     } else if (change instanceof DeleteReplacedQueue c) {
-      return deleteQueue(queues.get(c.id()), Vhost::removeReplacedQueue);
+      return deleteQueue(queue(c.id(), false), Vhost::removeReplacedQueue);
+    } else if (change instanceof CatalogChange.LeaveRemnant c) {
+      return leaveRemnant(queue(c.id(), false));
+    } else if (change instanceof CatalogChange.DeleteRemnant c) {
+      return deleteQueue(queue(c.id(), true), Vhost::removeQueue);
     } else if (change instanceof Bind c) {
       return inVhost(
           c.binding().vhost(), v -> BindingCommands.bind(v, c.binding(), verdict, changes));
@@ -255,7 +260,7 @@ final class CatalogState {
   }
 
   private CommandResult putArguments(PutQueueArguments command, Verdict verdict) {
-    QueueDestination queue = queues.get(command.id());
+    QueueDestination queue = queue(command.id(), false);
     if (queue == null) {
       return CommandResult.DONE;
     }
@@ -267,6 +272,30 @@ final class CatalogState {
       changes.addRedefinedQueue(after);
     }
     return refused == null ? CommandResult.DONE : refused;
+  }
+
+  private @Nullable QueueDestination queue(long id, boolean isRemnant) {
+    QueueDestination queue = queues.get(id);
+    return queue != null && queue.definition().isRemnant() == isRemnant ? queue : null;
+  }
+
+  private CommandResult leaveRemnant(@Nullable QueueDestination queue) {
+    if (queue == null) {
+      return CommandResult.DONE;
+    }
+    Vhost vhost = requireVhost(queue.definition().vhost());
+    QueueDestination remnant = new QueueDestination(Remnant.of(queue.definition()));
+    if (vhost.routes().queue(remnant.name()) != null) {
+      return Refusals.precondition(
+          "has dead letters, which need the name of the queue '%s'".formatted(remnant.name()));
+    }
+    queues.replace(queue, remnant);
+    vhost.removeQueue(queue);
+    vhost.routes().add(remnant);
+    changes.note(queue.definition(), null);
+    changes.note(null, remnant.definition());
+    changes.addRedefinedQueue(remnant.definition());
+    return CommandResult.DONE;
   }
 
   private CommandResult deleteQueues(List<QueueDestination> deleted) {

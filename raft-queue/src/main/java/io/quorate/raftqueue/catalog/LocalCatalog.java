@@ -559,4 +559,9 @@ public final class LocalCatalog implements Catalog {
       lock.unlockRead(stamp);
     }
   }
+
+  /** The exclusive queues of a connection. */
+  public List<QueueDefinition> queuesOwnedBy(String owner) {
+    return read(s -> s.queues().ownedBy(owner).stream().map(QueueDestination::definition).toList());
+  }
 }

@@ -97,7 +97,7 @@ final class Policies {
     List<String> targets = List.of("all", "queues", type.policyTarget());
     return find(
         queue.vhost(),
-        queue.name(),
+        queue.declaredName(),
         operator,
         policy -> targets.contains(policy.appliesTo()) && policy.fits(type));
   }

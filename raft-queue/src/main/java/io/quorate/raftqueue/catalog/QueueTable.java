@@ -83,6 +83,18 @@ final class QueueTable {
     byName.put(Name.of(queue.definition()), queue);
   }
 
+  /** The remnant of a queue takes its place in the order of ids. */
+  void replace(QueueDestination queue, QueueDestination remnant) {
+    QueueDefinition before = queue.definition();
+    byId.put(before.ref().id(), remnant);
+    of(before.ref().shard()).put(before.ref().id(), remnant);
+    byName.remove(Name.of(before));
+    byName.put(Name.of(remnant.definition()), remnant);
+    if (before.owner() != null) {
+      removeFrom(byOwner, before.owner(), queue);
+    }
+  }
+
   void remove(QueueDestination queue) {
     QueueDefinition definition = queue.definition();
     byId.remove(definition.ref().id());

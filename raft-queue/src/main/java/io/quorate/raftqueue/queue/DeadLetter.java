@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param queueId the queue that it was in
  * @param number rises in that queue
  * @param floor all dead letters of the queue below this number were forwarded
- * @param route that of the queue's settings, else {@link QueueState#letterRoute}
+ * @param route that of the queue's settings, else {@link QueueState#routeOfLetter}
  */
 public record DeadLetter(
     long queueId,

@@ -302,7 +302,8 @@ final class MessageApplier {
     if (queue == null) {
       return;
     }
-    if (drop.hasRoute()) {
+    boolean isForHistory = drop.getReason() == Drop.Reason.ACKED;
+    if (drop.hasRoute() && !isForHistory) {
       queue.setLetterRoute(drop.getRoute());
     }
     Removal removal = Removal.of(drop);
@@ -320,6 +321,9 @@ final class MessageApplier {
         }
         listener.of(queue).onDropped(queue, position, removal);
       }
+    }
+    if (drop.hasRoute() && isForHistory) {
+      queue.setHistoryRoute(drop.getRoute());
     }
     queue.messages().endRemoval();
   }
@@ -347,7 +351,7 @@ final class MessageApplier {
   void undoWithdrawal(DeliveredMessages held) {
     QueueState queue = reachMessages(held.getQueueId());
     for (long position : held.getPositionsList()) {
-      if (queue != null && queue.messages().has(position) && !queue.isDeadLetter(position)) {
+      if (queue != null && queue.messages().has(position)) {
         listener.of(queue).onWithdrawalUndone(queue, position);
       }
     }
@@ -367,7 +371,8 @@ final class MessageApplier {
       for (long chunk : queue.messages().chunksWith(Column.HISTORY)) { // they were acked before
         queue.messages().forEachValue(chunk, Column.HISTORY, (at, value) -> unacked.add(at));
       }
-      long purged = queue.messages().purge(purge.getUpToPosition(), unacked);
+      long purged =
+          queue.messages().purge(purge.getUpToPosition(), unacked, purge.getKeepsLetters());
       queue.annotations().removeIf(position -> !queue.messages().has(position));
       queue.releasePurgedKeys();
       state.ledger().add(queue.id(), Item.PURGED, purged);

@@ -25,6 +25,7 @@ public final class QueueState {
   static final int PAUSED_COLUMN = 200;
 
   static final int ROUTE_COLUMN = 201;
+  static final int HISTORY_ROUTE_COLUMN = 210;
 
   private final long id;
   private final QueueMessages messages;
@@ -48,6 +49,8 @@ public final class QueueState {
   private long lastLetter;
   private @Nullable LetterRoute letterRoute;
   private long routeHash;
+  private @Nullable LetterRoute historyRoute;
+  private long lastHistoryLetter;
 
   /** How many numbers up to {@link #lastLetter} belong to no new dead letter. */
   private long skippedLetters;
@@ -83,6 +86,8 @@ public final class QueueState {
     this.lastLetter = record.getLastLetter();
     this.letterRoute = record.hasLetterRoute() ? record.getLetterRoute() : null;
     this.routeHash = record.hasLetterRoute() ? hash(record.getLetterRoute()) : 0;
+    this.historyRoute = record.hasHistoryRoute() ? record.getHistoryRoute() : null;
+    this.lastHistoryLetter = record.getLastHistoryLetter();
     this.skippedLetters = record.getSkippedLetters();
     this.annotations = new Annotations(id, record.getAnnotatedList(), annotated, digest);
     this.producers = new Producers(id, record.getProducersList(), digest);
@@ -124,6 +129,9 @@ public final class QueueState {
     if (letterRoute != null) {
       record.setLetterRoute(letterRoute);
     }
+    if (historyRoute != null) {
+      record.setHistoryRoute(historyRoute).setLastHistoryLetter(lastHistoryLetter);
+    }
     if (!arrivals.isEmpty()) {
       record.setArrivals(arrivals.toRecord());
     }
@@ -133,7 +141,14 @@ public final class QueueState {
   private long hash() {
     return Digest.queue(id, deliveryWatermark, hadConsumer, closed)
         + (isPaused ? Digest.value(id, 0, PAUSED_COLUMN, 1) : 0)
-        + routeHash;
+        + routeHash
+        + (historyRoute == null
+            ? 0
+            : Digest.value(
+                id,
+                lastHistoryLetter,
+                HISTORY_ROUTE_COLUMN,
+                historyRoute.getRoutingKey().hashCode()));
   }
 
   private long hash(LetterRoute route) {
@@ -304,6 +319,23 @@ public final class QueueState {
       routeHash = hash(route);
       digest.add(hash());
     }
+  }
+
+  /** The acked messages that are letters by now are owed to this history. */
+  void setHistoryRoute(LetterRoute route) {
+    digest.add(-hash());
+    historyRoute = route;
+    lastHistoryLetter = lastLetter;
+    digest.add(hash());
+  }
+
+  /** Where a letter goes if the settings name no destination any more; null if that is unknown. */
+  public @Nullable LetterRoute routeOfLetter(long position) {
+    if (letterReason(position) != Drop.Reason.ACKED) {
+      return letterRoute;
+    }
+    long number = DeadLetter.number(messages.value(Column.DEAD_LETTER, position));
+    return number <= lastHistoryLetter ? historyRoute : null;
   }
 
   /** Why the message at a position is a letter. */

@@ -90,6 +90,8 @@ final class Commands {
             Combinators.combine(Arbitraries.longs().between(1, 12), queueArguments())
                 .as(PutQueueArguments::new)),
         Tuple.of(1, Arbitraries.longs().between(1, 12).map(DeleteReplacedQueue::new)),
+        Tuple.of(2, Arbitraries.longs().between(1, 6).map(CatalogChange.LeaveRemnant::new)),
+        Tuple.of(1, Arbitraries.longs().between(1, 6).map(CatalogChange.DeleteRemnant::new)),
         Tuple.of(8, bindings(QUEUE, BindQueue::new)),
         Tuple.of(2, bindings(QUEUE, UnbindQueue::new)),
         Tuple.of(5, bindings(EXCHANGE, BindExchange::new)),

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.catalog.routing.NaiveTopic;
@@ -80,7 +81,13 @@ final class Model {
     } else if (change instanceof PutQueueArguments c) {
       return putArguments(c);
     } else if (change instanceof DeleteQueue c) {
-      return deleteQueues(q -> q.ref().id() == c.id());
+      return deleteQueues(q -> q.ref().id() == c.id() && !q.isRemnant());
+    } else if (change instanceof CatalogChange.DeleteRemnant c) {
+      return deleteQueues(q -> q.ref().id() == c.id() && q.isRemnant());
+    } else if (change instanceof CatalogChange.LeaveRemnant c) {
+      queues.replaceAll(q -> q.ref().id() == c.id() && !q.isRemnant() ? Remnant.of(q) : q);
+      prune();
+      return "done";
     } else if (change instanceof DeleteReplacedQueue c) {
       return deleteLost(c.id());
     } else if (change instanceof BindQueue c) {
@@ -242,7 +249,7 @@ final class Model {
 
   private String putArguments(PutQueueArguments c) {
     for (int i = 0; i < queues.size(); i++) {
-      if (queues.get(i).ref().id() == c.id()) {
+      if (queues.get(i).ref().id() == c.id() && !queues.get(i).isRemnant()) {
         if (Objects.equals(integer(c.arguments().get("x-expires")), 0L)) {
           return "PRECONDITION_FAILED";
         }
@@ -265,7 +272,7 @@ final class Model {
 
   private String deleteLost(long id) {
     for (QueueDefinition queue : List.copyOf(queues)) {
-      if (queue.ref().id() == id) {
+      if (queue.ref().id() == id && !queue.isRemnant()) {
         queues.remove(queue);
         deleted.add(id);
         edges.removeIf(

@@ -200,8 +200,22 @@ class DiskAlarmTest {
       assertThat(publish(cluster, 2, brief, 1)).isEqualTo(Outcome.ACCEPTED);
       TestCluster.await(() -> broker.stats(brief).join().deadLetters() == 1);
 
+      // That of an exclusive queue outlives its connection.
+      declaration =
+          new CatalogChange.DeclareQueue(
+              "/", "own", false, true, false, "owner", broker.localShard(), expiring);
+      QueueRef own =
+          ((CatalogResult.Queue) broker.changeCatalog(declaration).get(20, TimeUnit.SECONDS))
+              .queue()
+              .ref();
+      assertThat(publish(cluster, 2, own, 1)).isEqualTo(Outcome.ACCEPTED);
+      TestCluster.await(() -> broker.stats(own).join().deadLetters() == 1);
+      broker.changeCatalog(new CatalogChange.ConnectionClosed("owner")).get(20, TimeUnit.SECONDS);
+      assertThat(broker.catalog().queue("/", "own")).isNull();
+
       cluster.freeSpace(1).set(2 * LIMIT);
-      TestCluster.await(() -> broker.stats(needy).join().ready() == 2);
+      TestCluster.await(() -> broker.stats(needy).join().ready() == 3);
+      TestCluster.await(() -> broker.catalog().queue(own.id()) == null);
     }
   }
 

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
@@ -274,5 +275,26 @@ class NoLossTest {
     Commit.Publish smaller =
         new Commit.Publish(message("target", 1), PublishOptions.NONE, List.of(target));
     await(broker.commit(new Commit(List.of(larger, smaller), List.of())));
+  }
+
+  @Test
+  void deadLettersOutliveTheDeletionOfTheirQueueAndARestart() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      Broker broker = cluster.broker(1);
+      QueueRef source = declare(broker, "source", 0, FORWARDS_ALL);
+      publish(broker, message("target", 1), List.of(source), 2_500);
+
+      await(broker.delete(source, DeleteCondition.NONE));
+      await(broker.delete(source, DeleteCondition.NONE)); // by a client that had found it too
+
+      assertThat(declare(broker, "source", 0, Map.of())).isNotEqualTo(source);
+      assertThat(broker.catalog().queue("/", "amq.deleted-" + source.id())).isNotNull();
+      assertThat(await(broker.stats(source)).deadLetters()).isEqualTo(2_500);
+      cluster.stop(1);
+      cluster.start(1);
+      cluster.awaitReady();
+      awaitReady(cluster.broker(1), declare(cluster.broker(1), "target", 1, Map.of()), 2_500);
+      TestCluster.await(() -> cluster.broker(1).catalog().queue(source.id()) == null);
+    }
   }
 }

@@ -331,6 +331,7 @@ final class BatchMaker {
               Purge.newBuilder()
                   .setQueueId(queue)
                   .setUpToPosition(position + 5)
+                  .setKeepsLetters(position % 2 == 0)
                   .addAllExceptPositions(positions)
                   .setRequest(request(position)));
       case WATERMARK ->

@@ -112,6 +112,8 @@ final class ShardModel {
     boolean closed;
     boolean paused;
     @Nullable LetterRoute route;
+    @Nullable String history;
+    long lastHistoryLetter;
     long letters;
     @Nullable StreamModel stream;
 
@@ -349,6 +351,7 @@ final class ShardModel {
                   m.position <= operation.getPurge().getUpToPosition()
                       && !isHeld(operation.getPurge().getQueueId(), m.position)
                       && !m.isHistory
+                      && !(m.letter != 0 && operation.getPurge().getKeepsLetters())
                       && !operation.getPurge().getExceptPositionsList().contains(m.position));
           addResult(operation.getPurge().getRequest(), before - queue.messages.size());
           count(operation.getPurge().getQueueId(), "purged", before - queue.messages.size());
@@ -468,7 +471,7 @@ final class ShardModel {
       case DROP -> {
         Queue queue = queues.get(operation.getDrop().getQueueId());
         Drop drop = operation.getDrop();
-        if (queue != null && drop.hasRoute()) {
+        if (queue != null && drop.hasRoute() && drop.getReason() != Drop.Reason.ACKED) {
           queue.route = drop.getRoute();
         }
         for (long position : queue == null ? List.<Long>of() : drop.getPositionsList()) {
@@ -495,6 +498,10 @@ final class ShardModel {
                     "acked");
             count(drop.getQueueId(), reasons.get(drop.getReasonValue()), 1);
           }
+        }
+        if (queue != null && drop.hasRoute() && drop.getReason() == Drop.Reason.ACKED) {
+          queue.history = drop.getRoute().getRoutingKey();
+          queue.lastHistoryLetter = queue.letters;
         }
       }
       case CONTINUE_CANCELLATIONS -> {
@@ -772,6 +779,14 @@ final class ShardModel {
       long bytes = 0;
       digest += Digest.queue(entry.getKey(), queue.watermark, queue.hadConsumer, queue.closed);
       digest += queue.paused ? Digest.value(entry.getKey(), 0, QueueState.PAUSED_COLUMN, 1) : 0;
+      if (queue.history != null) {
+        digest +=
+            Digest.value(
+                entry.getKey(),
+                queue.lastHistoryLetter,
+                QueueState.HISTORY_ROUTE_COLUMN,
+                queue.history.hashCode());
+      }
       if (queue.route != null) {
         int route = Arrays.hashCode(queue.route.toByteArray());
         digest += Digest.value(entry.getKey(), 0, QueueState.ROUTE_COLUMN, route);

@@ -213,6 +213,15 @@ final class Oracle implements ApplyListener, QueueListener {
     if (message == null) {
       return; // of the outbox
     }
+    if (SimOperator.isWithdrawal(applied)) {
+      sim.check(
+          sim.features().level() >= Release.LEVEL_3 && !message.isHistory,
+          message.tag(),
+          "a letter was withdrawn that is not movable");
+      message.deadLettered = false;
+      message.exit = sim.operator().onWithdrawn(message, applied.getTransaction());
+      return;
+    }
     message.deadLettered = !fromClient; // a new leader did not know that it was being acked
     message.exit = fromClient || message.isHistory ? Exit.RELEASED : Exit.FORWARDED;
     if (!fromClient) {
@@ -408,7 +417,11 @@ final class Oracle implements ApplyListener, QueueListener {
         .all()
         .filter(message -> message.deadLettered)
         .filter(message -> !sim.isDeleted(message.queue))
-        .filter(message -> message.isHistory || !purged.contains(message.queue))
+        .filter(
+            message ->
+                message.isHistory
+                    || sim.features().level() >= Release.LEVEL_3
+                    || !purged.contains(message.queue))
         .forEach(
             message ->
                 sim.check(

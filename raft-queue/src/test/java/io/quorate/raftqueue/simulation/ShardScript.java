@@ -169,6 +169,11 @@ final class ShardScript {
                   (int) number(words, "letter-span", Bounds.DEFAULT.letterSpan()),
                   (int) number(words, "burst-steps", Bounds.DEFAULT.burstSteps()),
                   Bounds.DEFAULT.idleMs()));
+      case "slow-letters" -> shard.areLettersSlow = true;
+      case "answer-letter" -> shard.answerLetter();
+      case "leave-remnant" -> shard.leaveRemnant();
+      case "history" ->
+          shard.useSettings(QueueSettings.of(Map.of(), Map.of("history-stream", first), Map.of()));
       case "lose-nodes" -> shard.loseNodes();
       case "show-ledger" -> events.add(shard.ledger().toString());
       case "message-groups" -> shard.useMessageGroups();

@@ -97,6 +97,7 @@ final class SimOperator {
             .filter(
                 one ->
                     isCareless
+                        || one.getIsLetterMovable()
                         || one.getState() == PeekedMessage.State.READY
                         || one.getState() == PeekedMessage.State.DELAYED)
             .filter(one -> time.oneIn(2))

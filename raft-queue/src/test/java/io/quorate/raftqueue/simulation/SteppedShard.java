@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.client.LeaderRoute;
@@ -85,6 +86,12 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   boolean hasStreams;
 
   boolean hasLease = true;
+
+  /** Whether the targets of dead letters wait for {@link #answerLetter}. */
+  boolean areLettersSlow;
+
+  private final ArrayDeque<Runnable> slowAnswers = new ArrayDeque<>();
+  private boolean isRemnant;
 
   /** How often the leader has told its followers of a commit. */
   int announcedCommits;
@@ -284,7 +291,10 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   public void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done) {
     String body = letter.message().getBody().toStringUtf8();
     if (letter.reason() == Drop.Reason.ACKED) {
-      events.accept(body + " is offered to the history");
+      events.accept(
+          body
+              + " is offered to the history"
+              + (letter.route() == null ? "" : " " + letter.route().getRoutingKey()));
       tasks.add(() -> done.accept(DeadLetter.Fate.TAKEN));
       return;
     }
@@ -292,7 +302,8 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     DeadLetter.Fate orphanFate =
         orphans.contains("unsettled") ? DeadLetter.Fate.UNSETTLED : DeadLetter.Fate.UNWANTED;
     events.accept("dead letter " + body + (isOrphan ? " has no destination" : ""));
-    tasks.add(() -> done.accept(isOrphan ? orphanFate : DeadLetter.Fate.TAKEN));
+    (areLettersSlow ? slowAnswers : tasks)
+        .add(() -> done.accept(isOrphan ? orphanFate : DeadLetter.Fate.TAKEN));
   }
 
   /** These dead letters have no destination. */
@@ -449,6 +460,15 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     replica.catalogChanged();
   }
 
+  void answerLetter() {
+    tasks.add(slowAnswers.remove());
+  }
+
+  void leaveRemnant() {
+    isRemnant = true;
+    replica.definitionChanged(1);
+  }
+
   void changeDefinition(long queue) {
     replica.definitionChanged(queue);
   }
@@ -493,8 +513,17 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   private QueueDefinition definition(long id) {
     Map<String, Object> arguments = hasStreams ? Map.of("x-queue-type", "stream") : Map.of();
-    return new QueueDefinition(
-        new QueueRef(id, SimRaft.SHARD), "/", "q" + id, true, false, autoDelete, null, arguments);
+    QueueDefinition queue =
+        new QueueDefinition(
+            new QueueRef(id, SimRaft.SHARD),
+            "/",
+            "q" + id,
+            true,
+            false,
+            autoDelete,
+            null,
+            arguments);
+    return isRemnant ? Remnant.of(queue) : queue;
   }
 
   @Override

@@ -154,6 +154,10 @@ public final class Access {
 
   public void deleteQueue(String queue) {
     requireQueue(Right.CONFIGURE, queue);
+    QueueDefinition found = catalog.queue(vhost, queue);
+    if (found != null && found.isRemnant()) {
+      requireQueue(Right.CONFIGURE, found.declaredName());
+    }
   }
 
   /** Pauses or resumes it, for all its consumers. */
@@ -197,9 +201,12 @@ public final class Access {
     return isGranted(Right.READ, queue) && isGranted(Right.READ, sourceOf(queue));
   }
 
-  /** The reader of a transit queue takes the messages of another queue. */
+  /** The reader of a transit queue or a remnant takes the messages of another queue. */
   private String sourceOf(String queue) {
     QueueDefinition found = catalog.queue(vhost, queue);
+    if (found != null && found.isRemnant()) {
+      return found.declaredName();
+    }
     String source = found == null ? null : TransitQueue.source(found.arguments());
     return source == null ? queue : source;
   }

@@ -251,6 +251,15 @@ public final class VhostOperations {
   /** With the user whom the event names. */
   public static CompletableFuture<Long> delete(
       Broker broker, QueueDefinition queue, DeleteCondition condition, @Nullable String user) {
+    if (queue.isRemnant()) {
+      return condition.ifEmpty()
+          ? RefusedException.future(
+              Reason.PRECONDITION_FAILED,
+              "queue '%s' in vhost '%s' not empty".formatted(queue.name(), queue.vhost()))
+          : broker
+              .changeCatalog(new CatalogChange.DeleteRemnant(queue.ref().id()), user)
+              .thenApply(done -> 0L);
+    }
     return broker
         .delete(queue.ref(), condition, user)
         .exceptionallyCompose(

@@ -33,6 +33,7 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.Streams;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -167,6 +168,10 @@ public final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<CatalogResult> changeCatalog(
       CatalogChange change, @Nullable String user) {
+    if (change instanceof CatalogChange.ConnectionClosed closed) {
+      return deleteQueuesWithLetters(closed.owner(), user)
+          .thenCompose(done -> withTimeout(catalog.changeCatalog(change, user)));
+    }
     return withTimeout(catalog.changeCatalog(change, user));
   }
 
@@ -379,20 +384,59 @@ public final class ClusterBroker implements Broker {
   public CompletableFuture<Long> delete(
       QueueRef queue, DeleteCondition condition, @Nullable String user) {
     return request(queue, client -> client.requests().delete(queue, condition, user))
-        .thenApply(QueueStats::ready)
-        .exceptionallyCompose(
-            failure -> {
-              boolean deletable =
-                  condition.equals(DeleteCondition.NONE)
-                      || (RefusedException.is(failure, Reason.NOT_FOUND) && !isLost(queue));
-              return deletable
-                  ? CompletableFuture.completedFuture(0L)
-                  : CompletableFuture.failedFuture(failure);
+        .handle(
+            (stats, failure) -> {
+              if (failure == null) {
+                return undefine(queue, stats.deadLetters() > 0, user)
+                    .thenApply(done -> stats.ready());
+              }
+              boolean isGone = RefusedException.is(failure, Reason.NOT_FOUND);
+              if (!condition.equals(DeleteCondition.NONE) && (!isGone || isLost(queue))) {
+                return CompletableFuture.<Long>failedFuture(failure);
+              }
+              return undefine(queue, !isGone && !isLost(queue) && makesLetters(queue), user)
+                  .thenApply(done -> 0L);
             })
+        .thenCompose(ready -> ready);
+  }
+
+  private boolean makesLetters(QueueRef queue) {
+    QueueDefinition definition = catalog().queue(queue.id());
+    return definition != null && catalog().settings(definition).makesLetters();
+  }
+
+  private CompletableFuture<CatalogResult> undefine(
+      QueueRef queue, boolean mayOweLetters, @Nullable String user) {
+    QueueDefinition definition = catalog().queue(queue.id());
+    boolean leavesRemnant =
+        mayOweLetters
+            && definition != null
+            && Remnant.isPossible(definition, catalog().membership().level());
+    return changeCatalog(
+        leavesRemnant
+            ? new CatalogChange.LeaveRemnant(queue.id())
+            : new CatalogChange.DeleteQueue(queue.id()),
+        user);
+  }
+
+  /** Only its leader knows what a queue owes. One change of the catalog then deletes the others. */
+  private CompletableFuture<Void> deleteQueuesWithLetters(String owner, @Nullable String user) {
+    return CompletableFuture.allOf(
+        catalog.catalog().queuesOwnedBy(owner).stream()
+            .filter(queue -> !queue.isInternal())
+            .map(queue -> deleteIfItMayOwe(queue.ref(), user))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<Long> deleteIfItMayOwe(QueueRef queue, @Nullable String user) {
+    return stats(queue)
+        .handle(
+            (stats, failure) -> makesLetters(queue) || (failure == null && stats.deadLetters() > 0))
         .thenCompose(
-            ready ->
-                changeCatalog(new CatalogChange.DeleteQueue(queue.id()), user)
-                    .thenApply(done -> ready));
+            mayOwe ->
+                mayOwe
+                    ? delete(queue, DeleteCondition.NONE, user)
+                    : CompletableFuture.completedFuture(0L));
   }
 
   @Override

@@ -111,8 +111,14 @@ public final class CatalogQueues implements QueueDefinitions {
 
   @Override
   public void delete(long queueId, @Nullable String user) {
+    QueueDefinition queue = catalog.queue(queueId);
+    boolean isRemnant = queue != null && queue.isRemnant();
     replica
-        .changeCatalog(new CatalogChange.DeleteQueue(queueId), user)
+        .changeCatalog(
+            isRemnant
+                ? new CatalogChange.DeleteRemnant(queueId)
+                : new CatalogChange.DeleteQueue(queueId),
+            user)
         .whenComplete(
             (done, failure) -> {
               if (failure != null) {

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
@@ -124,7 +125,7 @@ public final class DeadLetterForwarder {
         format.format(
             letter.message(),
             new DeadLetterFormat.Death(
-                source.name(),
+                source.declaredName(),
                 reason(letter.reason()),
                 clock.millis(),
                 exchange,
@@ -198,15 +199,16 @@ public final class DeadLetterForwarder {
   /** An acked message goes to the stream of its queue's policy as it was published. */
   private void forwardToHistory(DeadLetter letter, Consumer<Fate> done, boolean refreshed) {
     QueueDefinition source = catalog.queue(letter.queueId());
-    QueueSettings settings = source == null ? QueueSettings.NONE : catalog.settings(source);
-    String name = settings.historyStream();
+    LetterRoute owed = letter.route();
+    String present = source == null ? null : catalog.settings(source).historyStream();
+    String name = present == null && owed != null ? owed.getRoutingKey() : present;
     QueueDefinition stream =
         source == null || name == null ? null : catalog.queue(source.vhost(), name);
     if (source == null || stream == null || !stream.isStream()) {
       if (!refreshed) {
         afterRefresh(() -> forwardToHistory(letter, done, true), done);
       } else if (source == null || name == null) {
-        done.accept(Fate.UNROUTABLE); // nobody wants the history any more
+        done.accept(Fate.UNROUTABLE); // the queue has no history
       } else {
         done.accept(missHistory(source, name, "there is no stream of this name"));
       }
@@ -237,7 +239,7 @@ public final class DeadLetterForwarder {
     if (isTimeToLog()) {
       LOG.warn(
           "queue '{}': an acknowledged message is missing from its history '{}', since {}",
-          source.name(),
+          source.declaredName(),
           stream,
           reason);
     }
@@ -284,8 +286,8 @@ public final class DeadLetterForwarder {
 
   /** Whether the source's publishers, who go on, would otherwise fill a low disk. */
   private boolean waitsForDisk(QueueDefinition source, List<QueueRef> targets) {
-    // An exclusive queue ends with its connection, whatever it owes.
-    return !source.exclusive()
+    // Without a remnant, the letters of an exclusive queue would end with its connection.
+    return (!source.exclusive() || Remnant.isPossible(source, catalog.membership().level()))
         && !broker.get().isWritable(targets)
         && broker.get().isWritable(List.of(source.ref()));
   }
@@ -335,7 +337,7 @@ public final class DeadLetterForwarder {
     if (isTimeToLog()) {
       LOG.warn(
           "queue '{}': dropped a dead letter for exchange '{}', since {}; {} on this node so far",
-          source.name(),
+          source.declaredName(),
           exchange,
           reason,
           lost.sum());

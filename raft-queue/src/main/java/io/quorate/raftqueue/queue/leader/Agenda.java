@@ -78,7 +78,7 @@ public final class Agenda {
       return true;
     }
     QueueSettings settings = definitions.settings(id);
-    if (settings.expires() != QueueSettings.UNLIMITED) {
+    if (definition.isRemnant() || settings.expires() != QueueSettings.UNLIMITED) {
       return true;
     }
     if (queue == null) {

@@ -6,11 +6,14 @@ import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The dead letters of a queue, on their way to its dead-letter exchange or its history. */
@@ -27,7 +30,11 @@ final class DeadLetters extends Forwarder {
   /** A history gets all messages, and has to keep up with the consumers. */
   private static final int HISTORY_WINDOWS = 6;
 
+  /** After this time in flight, the target of a letter seems to have no leader. */
+  private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
   private final Budget budget;
+  private final LongPredicate withdrawn;
 
   // The route of the latest settings, so that not each dead letter builds one.
   private QueueSettings routeSource = QueueSettings.NONE;
@@ -35,8 +42,9 @@ final class DeadLetters extends Forwarder {
 
   private long departed;
 
-  DeadLetters(ScheduledQueue queue) {
+  DeadLetters(ScheduledQueue queue, LongPredicate withdrawn) {
     super(queue);
+    this.withdrawn = withdrawn;
 
     this.budget = queue.leaders.letterBudget;
   }
@@ -46,7 +54,7 @@ final class DeadLetters extends Forwarder {
     Drop.Builder drop = removal.toDrop(queue.id()).addAllPositions(positions);
     LetterRoute route = routeOf(queue.settings(current));
     drop.setDeadLetter(route != null);
-    return route != null && recordsRoutes() ? drop.setRoute(route) : drop;
+    return route != null && hasLevel3() ? drop.setRoute(route) : drop;
   }
 
   /** For a message that a length limit refuses. */
@@ -55,7 +63,7 @@ final class DeadLetters extends Forwarder {
     LetterRoute route = settings.deadLettersRefused() ? routeOf(settings) : null;
     Placement.Builder refusal =
         Placement.newBuilder().setRefused(true).setDeadLetter(route != null);
-    return (route != null && recordsRoutes() ? refusal.setRoute(route) : refusal).build();
+    return (route != null && hasLevel3() ? refusal.setRoute(route) : refusal).build();
   }
 
   @SuppressWarnings("ReferenceEquality") // the queue keeps its settings until they may have changed
@@ -67,7 +75,7 @@ final class DeadLetters extends Forwarder {
     return presentRoute;
   }
 
-  private boolean recordsRoutes() {
+  private boolean hasLevel3() {
     return context.definitions().level() >= Release.LEVEL_3;
   }
 
@@ -93,7 +101,12 @@ final class DeadLetters extends Forwarder {
       forward(
           messages,
           (letter, done) ->
-              context.forward(present == null ? letter : letter.withRoute(present), current, done));
+              context.forward(
+                  present == null || letter.reason() == Drop.Reason.ACKED
+                      ? letter
+                      : letter.withRoute(present),
+                  current,
+                  done));
     }
   }
 
@@ -115,5 +128,28 @@ final class DeadLetters extends Forwarder {
   /** How many letters have left the queue under this leader. */
   long departed() {
     return departed;
+  }
+
+  @Override
+  boolean isWithdrawn(long position) {
+    return withdrawn.test(position);
+  }
+
+  /**
+   * Whether an operator can take a letter, now or when its target has answered. An acked message
+   * was processed.
+   */
+  boolean isMovable(QueueState state, long position) {
+    return hasLevel3()
+        && state.letterReason(position) != Drop.Reason.ACKED
+        && nanosInFlight(position) < STALLED_NANOS;
+  }
+
+  /** An ack whose messages stay as letters until the history has them. */
+  Drop.Builder toHistory(@Nullable String stream) {
+    Drop.Builder drop = Removal.ACKED.toDrop(queue.id()).setDeadLetter(true);
+    return stream != null && hasLevel3()
+        ? drop.setRoute(LetterRoute.newBuilder().setRoutingKey(stream))
+        : drop;
   }
 }

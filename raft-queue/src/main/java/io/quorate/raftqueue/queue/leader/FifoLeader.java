@@ -62,7 +62,7 @@ final class FifoLeader extends ScheduledQueue
     this.statistics = new QueueStatistics(this, context);
     this.rate = new DeliveryRate(this, ROUND_ROBIN);
     this.rules = new QueueRules(this);
-    this.deadLetters = new DeadLetters(this);
+    this.deadLetters = new DeadLetters(this, this::isWithdrawnLetter);
     this.states = new MessageStates(this, rules.delays.passedUpToMs());
     QueueState state = state();
     if (state != null) {
@@ -107,6 +107,10 @@ final class FifoLeader extends ScheduledQueue
   void renewLease() {
     deletion.onUsed();
     rules.lease.renew();
+  }
+
+  private boolean isWithdrawnLetter(long position) {
+    return states.isWithdrawnLetter(position);
   }
 
   Dispatch dispatch() {
@@ -270,7 +274,8 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   public boolean hasExpired(CatalogProof current) {
-    return rules.lease.hasEnded(settings(current));
+    QueueSettings settings = settings(current);
+    return !isRemnant() && rules.lease.hasEnded(settings);
   }
 
   // ---- deliver
@@ -295,6 +300,10 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   int deliver(int maxSteps) {
+    if (isRemnant() && !isSetAside()) {
+      windUp();
+      return 0;
+    }
     QueueState state = state();
     if (state == null) {
       deliverer.replyEmpty();
@@ -314,6 +323,21 @@ final class FifoLeader extends ScheduledQueue
     rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps));
     deadLetters.forward(state.messages());
     return released + deliverer.steps();
+  }
+
+  /** The turn of a remnant: its consumers and all but its letters go as with any deleted queue. */
+  private void windUp() {
+    subscriptions.endAsDeleted();
+    deliverer.replyEmpty();
+    QueueMessages messages = stored();
+    if (messages == null || messages.count() == 0) {
+      deletion.closeRemnant();
+    } else if (!purging && !withdrawals.stopsDeliveries()) {
+      if (messages.count() > letterCount() + states.unacked().heldCount()) {
+        FifoRequests.purgeRemnant(this, messages);
+      }
+      deadLetters.forward(messages);
+    }
   }
 
   // ---- react
@@ -356,6 +380,9 @@ final class FifoLeader extends ScheduledQueue
     }
     watermark.onRemoved(position);
     dispatch().onAcked(this);
+    if (isRemnant()) {
+      touch(); // a transaction may have held its last message
+    }
   }
 
   @Override
@@ -391,6 +418,11 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   public void onWithdrawalUndone(QueueState state, long position) {
+    if (state.messages().isDeadLetter(position)) {
+      states.onLetterReleased(position);
+      touch();
+      return;
+    }
     onReturned(state.messages(), position, state.messages().value(Column.READY_AT, position));
   }
 
@@ -409,6 +441,8 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   public void onLetterLeaving(QueueState state, long position) {
+    states.onLetterReleased(position);
+    withdrawals.onApplied(position);
     deadLetters.onLeaving(state.messages(), position);
   }
 

@@ -20,10 +20,14 @@ import org.jspecify.annotations.Nullable;
 /** Decides the acks, rejections and requeues of one queue. */
 final class FifoReleases implements QueueLeader.Releases {
 
-  enum AckFate {
-    REMOVED,
-    /** The message stays as a letter, until the history has it or turns out not to exist. */
-    KEPT
+  /**
+   * What becomes of acked messages.
+   *
+   * @param keeping the operation, without positions, that keeps them as letters until the history
+   *     has them or turns out not to exist; null if they are removed
+   */
+  record AckFate(@Nullable Drop keeping) {
+    static final AckFate REMOVED = new AckFate(null);
   }
 
   private final FifoLeader queue;
@@ -56,8 +60,9 @@ final class FifoReleases implements QueueLeader.Releases {
     }
     if (operation.hasAck() && !messages.getRejected()) {
       queue.statistics().onAckedByClient(valid.size());
-      if (fateOfAcks(current) == AckFate.KEPT) {
-        return operation.toBuilder().setDrop(toHistory().addAllPositions(valid)).build();
+      Drop keeping = fateOfAcks(current).keeping();
+      if (keeping != null) {
+        return operation.toBuilder().setDrop(keeping.toBuilder().addAllPositions(valid)).build();
       }
     }
     List<Long> retries =
@@ -75,28 +80,25 @@ final class FifoReleases implements QueueLeader.Releases {
 
   /** An old catalog may lack the policy that names a history, so then acked messages are kept. */
   AckFate fateOfAcks(@Nullable CatalogProof current) {
-    boolean mayHaveHistory = current == null || queue.settings(current).historyStream() != null;
+    String stream = current == null ? null : queue.settings(current).historyStream();
+    boolean mayHaveHistory = current == null || stream != null;
     return mayHaveHistory && queue.context.definitions().level() >= Release.LEVEL_2
-        ? AckFate.KEPT
+        ? new AckFate(queue.deadLetters.toHistory(stream).build())
         : AckFate.REMOVED;
   }
 
   /** The leader itself acks a message for a consumer that sends no acks. */
   void autoAck(long position, AckFate fate) {
+    Drop keeping = fate.keeping();
     queue.context.append(
-        fate == AckFate.KEPT
-            ? Operation.newBuilder().setDrop(toHistory().addPositions(position))
+        keeping != null
+            ? Operation.newBuilder().setDrop(keeping.toBuilder().addPositions(position))
             : Operation.newBuilder()
                 .setAck(
                     DeliveredMessages.newBuilder()
                         .setQueueId(queue.id())
                         .addPositions(position)
                         .setCause(DeliveredMessages.Cause.NO_ACK)));
-  }
-
-  /** An ack whose messages stay as letters until the stream has them. */
-  private Drop.Builder toHistory() {
-    return Removal.ACKED.toDrop(queue.id()).setDeadLetter(true);
   }
 
   @Override
@@ -109,7 +111,11 @@ final class FifoReleases implements QueueLeader.Releases {
 
   @Override
   public void begin(List<Long> positions) {
-    positions.forEach(queue.states.unacked()::beginRequeue);
+    for (long position : positions) {
+      if (!queue.states.isWithdrawnLetter(position)) {
+        queue.states.unacked().beginRequeue(position);
+      }
+    }
   }
 
   @Override

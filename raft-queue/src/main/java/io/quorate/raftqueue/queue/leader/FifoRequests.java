@@ -9,8 +9,10 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Purge;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.PendingGet;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
 
 /** Answers the requests that are about one classic or quorum queue. */
 final class FifoRequests {
@@ -138,9 +140,7 @@ final class FifoRequests {
     Operation purge =
         Operation.newBuilder()
             .setPurge(
-                Purge.newBuilder()
-                    .setQueueId(queue.id())
-                    .setUpToPosition(state.messages().nextPosition() - 1)
+                purgeOf(queue, state.messages())
                     .addAllExceptPositions(queue.states.unacked().positions().toList())
                     .setRequest(frontend.idInLog(request)))
             .build();
@@ -155,5 +155,18 @@ final class FifoRequests {
     queue.purging = true;
     queue.context.append(null, purge);
     return false;
+  }
+
+  /** Removes the messages of a deleted queue, also the unacknowledged ones. */
+  static void purgeRemnant(FifoLeader queue, QueueMessages messages) {
+    queue.purging = true;
+    queue.context.append(Operation.newBuilder().setPurge(purgeOf(queue, messages)));
+  }
+
+  private static Purge.Builder purgeOf(FifoLeader queue, QueueMessages messages) {
+    return Purge.newBuilder()
+        .setQueueId(queue.id())
+        .setUpToPosition(messages.nextPosition() - 1)
+        .setKeepsLetters(queue.context.definitions().level() >= Release.LEVEL_3);
   }
 }

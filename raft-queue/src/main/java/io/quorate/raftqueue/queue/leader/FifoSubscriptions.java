@@ -159,4 +159,14 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
     }
     return !queue.states.unacked().anyRequeuing();
   }
+
+  /** The queue is a remnant. Its purge takes the messages of these consumers. */
+  void endAsDeleted() {
+    for (Consumer consumer : queue.consumers().allActive()) {
+      consumer.cancelled = true;
+      queue.consumers().remove(consumer);
+      consumer.frontend().consumers().remove(consumer.id());
+      consumer.frontend().consumerEnded(consumer.id());
+    }
+  }
 }

@@ -37,6 +37,8 @@ abstract class Forwarder {
    */
   private record Letter(long position, long bytes, long sinceNanos, boolean wasParked) {}
 
+  private record Flight(long bytes, long sentNanos) {}
+
   private record Awaited(long number, Runnable task) {}
 
   /** Maximum letters of a queue in flight. */
@@ -67,7 +69,7 @@ abstract class Forwarder {
   /** Each listed one is in one of these maps too, unless it is about to be parked. */
   private final TreeMap<Long, Letter> waiting = new TreeMap<>();
 
-  private final Map<Long, Letter> inFlight = new HashMap<>();
+  private final Map<Long, Flight> inFlight = new HashMap<>();
   private final TreeMap<Long, Letter> failed = new TreeMap<>();
 
   /** The keys of the failed ones that no queue has. */
@@ -119,6 +121,18 @@ abstract class Forwarder {
 
   /** The bytes in flight have changed by so many. */
   void onInFlight(long change) {}
+
+  /** Whether a letter must not be sent, since an operator is taking it. */
+  boolean isWithdrawn(long position) {
+    return false;
+  }
+
+  /** Since how long a letter is with its targets; -1 if it is not. */
+  long nanosInFlight(long position) {
+    Long key = keys.get(position);
+    Flight flight = key == null ? null : inFlight.get(key);
+    return flight == null ? -1 : context.nanoTime() - flight.sentNanos();
+  }
 
   /** Letters in the queue. */
   long count() {
@@ -172,7 +186,7 @@ abstract class Forwarder {
     settled.retainAll(found.keySet());
     unwanted.retainAll(found.keySet());
     parking.retainAll(found.keySet());
-    setBytesInFlight(inFlight.values().stream().mapToLong(Letter::bytes).sum());
+    setBytesInFlight(inFlight.values().stream().mapToLong(Flight::bytes).sum());
     waiting.clear();
     waiting.putAll(found);
     waiting.keySet().removeAll(failed.keySet());
@@ -242,8 +256,8 @@ abstract class Forwarder {
   }
 
   private void endFlight(long key) {
-    Letter letter = inFlight.remove(key);
-    setBytesInFlight(bytesInFlight - (letter == null ? 0 : letter.bytes()));
+    Flight flight = inFlight.remove(key);
+    setBytesInFlight(bytesInFlight - (flight == null ? 0 : flight.bytes()));
   }
 
   private void setBytesInFlight(long now) {
@@ -284,6 +298,11 @@ abstract class Forwarder {
       }
       long key = next.getKey();
       Letter letter = next.getValue();
+      if (isWithdrawn(letter.position())) {
+        waiting.remove(key);
+        keep(key, letter);
+        continue;
+      }
       QueuedMessage message = messages.get(letter.position());
       if (message == null) {
         loading = true;
@@ -292,7 +311,7 @@ abstract class Forwarder {
       }
       waiting.remove(key);
       unwanted.remove(key);
-      inFlight.put(key, letter);
+      inFlight.put(key, new Flight(letter.bytes(), context.burstNanos()));
       setBytesInFlight(bytesInFlight + letter.bytes());
       QueueState state = Objects.requireNonNull(queue.state());
       DeadLetter forwarded =
@@ -302,7 +321,7 @@ abstract class Forwarder {
               DeadLetter.number(listed.firstKey()),
               state.letterReason(letter.position()),
               state.withFeedback(letter.position(), message.message()),
-              state.letterRoute());
+              state.routeOfLetter(letter.position()));
       sender.accept(forwarded, fate -> onForwarded(key, fate));
     }
   }

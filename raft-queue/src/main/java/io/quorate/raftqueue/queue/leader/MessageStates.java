@@ -3,6 +3,8 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
@@ -15,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  *   deliver    READY                             --> UNACKED
  *   handOver   READY, DELAYED, UNACKED           --> UNACKED
  *   drop       READY                             --> LEAVING
- *   withdraw   READY, DELAYED                    --> LEAVING
+ *   withdraw   READY, DELAYED, LETTER            --> LEAVING
  *   reclaim    UNACKED                           --> READY
  *   release    DELAYED                           --> READY
  *   onEnqueued, onReturned                       --> READY, DELAYED
+ *   onLetterReleased                             --> LETTER, GONE
  *   onHeld                                       --> HELD
  *   onRemoved, onCancelling, onPurged            --> LETTER, GONE
  * </pre>
@@ -59,6 +62,10 @@ final class MessageStates implements MessageView {
   }
 
   private final Source source;
+
+  /** Letters that an operator is taking. They count as letters until they are gone. */
+  private Set<Long> withdrawnLetters = Set.of();
+
   private final ReadyMessages ready = new ReadyMessages();
   private final DelayedMessages delayed = new DelayedMessages();
   private final UnackedMessages unacked = new UnackedMessages(this::leaveGroup);
@@ -93,7 +100,7 @@ final class MessageStates implements MessageView {
       return unacked.isLeaving(position) ? State.LEAVING : State.UNACKED;
     }
     if (source.letterCount() > 0 && messages.isDeadLetter(position)) {
-      return State.LETTER;
+      return withdrawnLetters.contains(position) ? State.LEAVING : State.LETTER;
     }
     return delayed.isDelayed(messages, position) ? State.DELAYED : State.READY;
   }
@@ -142,14 +149,29 @@ final class MessageStates implements MessageView {
 
   boolean canWithdraw(long position) {
     State state = of(position);
-    return state == State.READY || state == State.DELAYED;
+    return state == State.READY || state == State.DELAYED || state == State.LETTER;
   }
 
   /** An operator removes a message. */
   void withdraw(QueueMessages messages, long position) {
     require(canWithdraw(position), "withdraw", position);
+    if (messages.isDeadLetter(position)) {
+      withdrawLetter(position);
+      return;
+    }
     delayed.onHandedOver(messages, position);
     leave(messages, position);
+  }
+
+  private void withdrawLetter(long position) {
+    if (withdrawnLetters.isEmpty()) {
+      withdrawnLetters = new HashSet<>(); // most queues never need one
+    }
+    withdrawnLetters.add(position);
+  }
+
+  boolean isWithdrawnLetter(long position) {
+    return !withdrawnLetters.isEmpty() && withdrawnLetters.contains(position);
   }
 
   private void leave(QueueMessages messages, long position) {
@@ -194,7 +216,18 @@ final class MessageStates implements MessageView {
     return true;
   }
 
+  /** A letter is about to be removed, or its withdrawal had no effect. */
+  void onLetterReleased(long position) {
+    if (!withdrawnLetters.isEmpty()) {
+      withdrawnLetters.remove(position);
+    }
+  }
+
   void onHeld(QueueMessages messages, long position) {
+    if (messages.isDeadLetter(position)) {
+      withdrawLetter(position);
+      return;
+    }
     delayed.onHandedOver(messages, position);
     unacked.hold(position, messages.payload(position));
     if (MessageGroups.hasGroup(messages, position)) {

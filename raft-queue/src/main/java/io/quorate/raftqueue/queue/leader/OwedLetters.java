@@ -21,15 +21,15 @@ final class OwedLetters implements QueueLeader.Debt {
   /** The number of the last owed letter; -1 until all drops are applied. */
   private long lastOwed = -1;
 
-  /** Beyond this count of {@link DeadLetters#departed}, the letters that leave are later ones. */
-  private long lastDeparture = Long.MAX_VALUE;
+  /** The letters that the queue had made when all drops were applied, or by now. */
+  private long made;
 
-  private long departed;
+  private long steps;
   private long progressNanos;
 
   OwedLetters(FifoLeader queue) {
     this.queue = queue;
-    this.departed = queue.deadLetters.departed();
+
     this.progressNanos = queue.nanoTime();
     this.dueMs = queue.context.clusterTimeMs();
   }
@@ -40,18 +40,19 @@ final class OwedLetters implements QueueLeader.Debt {
     if (state == null) {
       return true;
     }
-    if (lastOwed < 0 && areDropsApplied(current)) {
-      lastDeparture = queue.deadLetters.departed() + queue.deadLetters.count();
-      lastOwed = state.lastLetter();
+    if (lastOwed < 0) {
+      made = queue.deadLetters.departed() + queue.deadLetters.count();
+      lastOwed = areDropsApplied(current) ? state.lastLetter() : -1;
     }
     return lastOwed >= 0 && queue.deadLetters.hasForwardedAllUpTo(lastOwed);
   }
 
   @Override
   public boolean isStuck() {
-    long now = Math.min(lastDeparture, queue.deadLetters.departed());
-    if (now > departed) {
-      departed = now;
+    // Each owed letter is made and leaves. Later ones must not extend the wait for ever.
+    long now = made + Math.min(made, queue.deadLetters.departed());
+    if (now > steps) {
+      steps = now;
       progressNanos = queue.nanoTime();
     }
     return (lastOwed >= 0 && queue.deadLetters.isIdle())

@@ -150,6 +150,13 @@ final class Peeks {
             .setConsumer(delivered.consumer().id())
             .setUnackedMs((context.nanoTime() - delivered.sinceNanos()) / 1_000_000);
       }
+      QueueState state = queue.state();
+      if (state != null && messages.isDeadLetter(position)) {
+        return described
+            .setState(PeekedMessage.State.DEAD_LETTER)
+            .setIsLetterMovable(
+                queue.states.canWithdraw(position) && queue.deadLetters.isMovable(state, position));
+      }
       return described.setState(
           switch (queue.states.of(position)) {
             case UNACKED, HELD -> PeekedMessage.State.UNACKED;

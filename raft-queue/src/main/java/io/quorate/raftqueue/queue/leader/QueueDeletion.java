@@ -1,11 +1,15 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.DeleteRequest;
+import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
+import io.quorate.link.v1.StatsReply;
 import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.SetHadConsumer;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.EnumMap;
 import java.util.Map;
@@ -14,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a queue is deleted, where that depends on its messages or consumers. The decision
  * is an operation in the log: it closes the queue, which accepts no message and no consumer from
- * then on, whichever replica leads. Then the definition is deleted.
+ * then on, whichever replica leads. Then the definition is deleted. A queue whose letters are stuck
+ * is not closed at a request, but becomes a {@link Remnant}.
  *
  * <p>An auto-delete queue is deleted when it has lost its last consumer. That it has had one is
  * replicated before the consumer is confirmed, since the next leader may never hear of it.
@@ -155,6 +160,15 @@ final class QueueDeletion {
     if (delete.getIfHadConsumer() && !isPaid) {
       return refuse(frontend, request, "dead letters wait"); // closeIfAbandoned deletes the queue
     }
+    if (!delete.getIfEmpty() && !delete.getIfHadConsumer() && needsRemnant(current)) {
+      // The requesting node leaves a remnant if the reply has letters. Those in the log count too.
+      StatsReply stats = queue.statistics().ofQueue();
+      frontend.reply(
+          Reply.newBuilder()
+              .setId(request.getId())
+              .setStats(stats.toBuilder().setDeadLetters(Math.max(1, stats.getDeadLetters()))));
+      return true;
+    }
     if (!delete.getIfEmpty() || !queue.releases().anyRequeuing()) {
       // Messages in flight are not counted yet: one that is applied first makes the operation void.
       QueueState state = queue.state();
@@ -168,6 +182,18 @@ final class QueueDeletion {
               .setNextPosition(next));
     }
     return false;
+  }
+
+  /**
+   * Also for the letters that came while the request waited. A queue that is set aside forwards
+   * none.
+   */
+  private boolean needsRemnant(CatalogProof current) {
+    QueueDefinition definition = definitions.find(queue.id());
+    return definition != null
+        && Remnant.isPossible(definition, definitions.level())
+        && !queue.isSetAside()
+        && !queue.debt().isPaid(current);
   }
 
   private boolean refuse(FrontendSession frontend, Request request, String text) {
@@ -191,6 +217,13 @@ final class QueueDeletion {
   /** Closes a queue that was not used for the time that its settings allow. */
   void closeIfExpired() {
     closeWhenPaid(Occasion.EXPIRED, !queue.isSetAside());
+  }
+
+  /** A remnant is empty. */
+  void closeRemnant() {
+    if (!closing && !isClosed()) {
+      close(null, CloseQueue.newBuilder());
+    }
   }
 
   void onUsed() {

@@ -167,6 +167,12 @@ interface QueueLeader extends QueueListener {
   /** They may be out of date. */
   QueueSettings settings();
 
+  /** Its definition may have changed. */
+  void readSettings();
+
+  /** See {@link io.quorate.raftqueue.api.Remnant}. */
+  boolean isRemnant();
+
   /** As {@link QueueContext#currentCatalog}. */
   @Nullable CatalogProof currentCatalog();
 

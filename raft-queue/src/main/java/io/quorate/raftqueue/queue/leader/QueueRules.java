@@ -69,7 +69,7 @@ final class QueueRules {
   /** See {@link QueueLeader#place}. */
   @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
     long bytes = MessageStore.payload(enqueue.getMessage());
-    if (!enqueue.hasForwarder() && queue.isSetAside()) {
+    if (!enqueue.hasForwarder() && (queue.isSetAside() || queue.isRemnant())) {
       return Placement.newBuilder().setRefused(true).build();
     }
     long cancelledKey = enqueue.getKeys().getCancelledKey();

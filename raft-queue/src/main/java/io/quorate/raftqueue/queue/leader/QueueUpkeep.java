@@ -91,6 +91,7 @@ final class QueueUpkeep {
           if (queue.deletion().isClosed() && definitions.exists(id)) {
             onClosed.accept(id);
           }
+          queue.readSettings();
           queue.scheduleLease();
           queue.touch();
         });

@@ -158,6 +158,16 @@ final class RequestHandler {
           "the queue is set aside because of a defect: see 'quorate cluster status'");
       return true;
     }
+    queue.readSettings();
+    if (queue.isRemnant()
+        && (request.hasConsume()
+            || request.hasGet()
+            || request.hasRedeclare()
+            || request.hasRoom()
+            || request.hasDelete())) {
+      frontend.refuse(id, Reason.NOT_FOUND, FrontendSession.QUEUE_DELETED);
+      return true;
+    }
     QueueDeletion deletion = queue.deletion();
     return switch (request.getKindCase()) {
       case CONSUME ->

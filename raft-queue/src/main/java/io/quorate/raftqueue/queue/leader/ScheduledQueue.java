@@ -31,6 +31,7 @@ abstract class ScheduledQueue implements QueueListener {
   private CostMeter.@Nullable Account account;
 
   private boolean isUsed;
+  private boolean isRemnant;
   private QueueSettings settings = QueueSettings.NONE;
 
   // What the settings were read from; null before that.
@@ -131,7 +132,7 @@ abstract class ScheduledQueue implements QueueListener {
   }
 
   /** A deleted queue keeps its last settings. */
-  final void readSettings() {
+  public final void readSettings() {
     QueueDefinitions definitions = context.definitions();
     Object version = definitions.settingsVersion();
     if (version == settingsVersion && settingsSource != null && definitions.has(settingsSource)) {
@@ -143,6 +144,7 @@ abstract class ScheduledQueue implements QueueListener {
       settings = read;
       settingsVersion = version;
       settingsSource = source;
+      isRemnant = source.isRemnant();
     }
   }
 
@@ -165,5 +167,13 @@ abstract class ScheduledQueue implements QueueListener {
     if (current != null) {
       task.accept(current);
     }
+  }
+
+  /** Whether it is deleted, and only forwards its letters. */
+  public final boolean isRemnant() {
+    if (settingsSource == null) {
+      readSettings();
+    }
+    return isRemnant;
   }
 }

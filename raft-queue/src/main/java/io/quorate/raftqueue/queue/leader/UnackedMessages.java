@@ -285,4 +285,8 @@ final class UnackedMessages {
     positions.sort(null);
     return positions;
   }
+
+  int heldCount() {
+    return held.size();
+  }
 }

@@ -9,7 +9,8 @@ import java.util.Set;
 
 /**
  * Messages that an operator deletes or moves: a transaction acks them although no consumer has
- * them. It is refused unless all of them are ready or delayed, and then leaves no trace.
+ * them. It is refused unless all of them are ready, delayed or dead letters that no target is being
+ * asked for, and then leaves no trace.
  *
  * <p>Invariant: nothing is delivered while such a transaction is in the log. If it is lost with
  * this leader, later messages must not have overtaken those that it was to remove.
@@ -49,16 +50,21 @@ final class Withdrawals {
         || queue.context.definitions().level() < Release.LEVEL_2) {
       return false;
     }
-    long waiting = positions.stream().distinct().filter(at -> waits(state.messages(), at)).count();
-    if (waiting > 0 && waiting < positions.size()) {
+    long waiting = positions.stream().distinct().filter(at -> waits(state, at)).count();
+    boolean hasAll =
+        waiting == positions.size()
+            && positions.stream().allMatch(at -> queue.deadLetters.nanosInFlight(at) < 0);
+    if (waiting > 0 && !hasAll) {
       awaitRetry();
     }
-    return waiting == positions.size();
+    return hasAll;
   }
 
-  private boolean waits(QueueMessages messages, long position) {
+  private boolean waits(QueueState state, long position) {
     return queue.states.canWithdraw(position)
-        && !queue.rules.delays.mayBeCancelled(messages, position);
+        && (state.messages().isDeadLetter(position)
+            ? queue.deadLetters.isMovable(state, position)
+            : !queue.rules.delays.mayBeCancelled(state.messages(), position));
   }
 
   /** Else busy consumers would always take one of the messages that the operator has just read. */

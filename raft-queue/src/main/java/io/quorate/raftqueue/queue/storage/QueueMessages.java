@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -360,6 +361,11 @@ public final class QueueMessages {
    * @return the number of messages removed
    */
   public long purge(long upTo, NavigableSet<Long> except) {
+    return purge(upTo, except, false);
+  }
+
+  /** As {@link #purge(long, NavigableSet)}, and it can spare all letters without listing them. */
+  public long purge(long upTo, NavigableSet<Long> except, boolean keepsLetters) {
     long before = count;
     Chunk chunk = index.fromOn(0);
     while (chunk != null && chunk.first <= upTo) {
@@ -367,22 +373,23 @@ public final class QueueMessages {
       boolean whole =
           chunk.limit() - 1 <= upTo && except.subSet(chunk.first, chunk.limit()).isEmpty();
       boolean mayShare = chunk.resident ? chunk.hadShared : chunk.keptSlots() > 0;
-      if (whole && !chunk.reading && !chunk.writing && !mayShare) {
+      boolean spares = keepsLetters && chunk.has(Column.DEAD_LETTER);
+      if (whole && !spares && !chunk.reading && !chunk.writing && !mayShare) {
         removeWhole(chunk);
       } else {
-        removeEach(chunk, upTo, except);
+        removeEach(chunk, upTo, at -> except.contains(at) || (spares && isDeadLetter(at)));
       }
       chunk = next;
     }
     return before - count;
   }
 
-  private void removeEach(Chunk captured, long upTo, NavigableSet<Long> except) {
+  private void removeEach(Chunk captured, long upTo, LongPredicate stays) {
     Chunk chunk = index.writable(captured);
     for (int slot = chunk.next(0);
         slot >= 0 && chunk.first + slot <= upTo;
         slot = chunk.next(slot + 1)) {
-      if (!except.contains(chunk.first + slot)) {
+      if (!stays.test(chunk.first + slot)) {
         remove(chunk, slot);
       }
     }

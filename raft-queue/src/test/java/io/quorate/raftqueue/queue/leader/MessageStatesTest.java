@@ -63,7 +63,9 @@ class MessageStatesTest implements MessageStates.Source {
   @Test
   void withdrawsOnlyAMessageThatNobodyHas() {
     check(
-        at -> states.withdraw(messages, at), State.LEAVING, EnumSet.of(State.READY, State.DELAYED));
+        at -> states.withdraw(messages, at),
+        State.LEAVING,
+        EnumSet.of(State.READY, State.DELAYED, State.LETTER));
   }
 
   @Test

@@ -1,0 +1,53 @@
+package io.quorate.raftqueue.api;
+
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is left of a deleted queue whose dead letters are not forwarded yet: the same queue under
+ * another name, without bindings and owner. So its name is free at once, and lists, quotas, repairs
+ * and backups still have the dead letters. Its leader deletes it with the last one.
+ */
+public final class Remnant {
+
+  /** The id of the queue follows. No client can declare such a name. */
+  private static final String PREFIX = "amq.deleted-";
+
+  /** The argument with the name that the queue had. */
+  private static final String FORMER_NAME = "x-deleted-queue";
+
+  private Remnant() {}
+
+  /** The broker deletes its own queues to take their letters back, such as a will. */
+  public static boolean isPossible(QueueDefinition queue, int level) {
+    return level >= Release.LEVEL_3
+        && !queue.isStream()
+        && !queue.isInternal()
+        && TransitQueue.source(queue.arguments()) == null;
+  }
+
+  public static QueueDefinition of(QueueDefinition deleted) {
+    Map<String, Object> arguments = new LinkedHashMap<>(deleted.arguments());
+    arguments.put(FORMER_NAME, deleted.name());
+    QueueRef ref = deleted.ref();
+    return new QueueDefinition(
+        ref,
+        deleted.vhost(),
+        PREFIX + ref.id(),
+        ref.replicated(),
+        false,
+        false,
+        null,
+        Collections.unmodifiableMap(arguments));
+  }
+
+  /** Null unless the queue is a remnant. */
+  static @Nullable String formerName(QueueDefinition queue) {
+    return queue.name().startsWith(PREFIX)
+            && queue.arguments().get(FORMER_NAME) instanceof String name
+        ? name
+        : null;
+  }
+}
