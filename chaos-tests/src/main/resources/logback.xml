@@ -6,6 +6,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n</pattern>
     </encoder>
   </appender>
+  <logger name="com.rabbitmq.client.impl.ForgivingExceptionHandler" level="OFF"/>
   <root level="ERROR">
     <appender-ref ref="STDERR"/>
   </root>

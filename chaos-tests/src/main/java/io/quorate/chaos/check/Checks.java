@@ -1,5 +1,6 @@
 package io.quorate.chaos.check;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -55,7 +56,11 @@ public final class Checks {
         .toList();
   }
 
-  /** The worst of the verdicts. */
+  /** Judges only the nodes of a run: their logs, and how they took the faults. */
+public static List<Report> checkNodes(Path folder) { History history = History.read(folder);
+return List.of(new NodeBehaviourChecker().report(history), new NodeLogChecker(folder).report(history)); }
+
+/** The worst of the verdicts. */
   static Verdict verdict(List<Report> reports) {
     return reports.stream().map(Report::verdict).reduce(Verdict.VALID, Verdict::and);
   }

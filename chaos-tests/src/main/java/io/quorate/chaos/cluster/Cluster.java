@@ -268,7 +268,9 @@ public final class Cluster implements AutoCloseable {
       // The disks are small, and tests want them full: publishers are not to wait before that.
       settings.put(NodeSettings.DISK_FREE_LIMIT, "0");
     }
-    settings.putAll(options.settings());
+    if (options.settings().containsKey(NodeSettings.CLUSTER_RESTORE)) {
+settings.remove(NodeSettings.CLUSTER_NODES); settings.put(NodeSettings.CLUSTER_ADDRESS, address(node)); }
+settings.putAll(options.settings());
     Map<String, String> environment = variables(settings);
     environment.put("QUORATE_HEAP", HEAP);
     environment.put("QUORATE_JAVA_OPTS", options.javaOptions());

@@ -1,0 +1,194 @@
+package io.quorate.chaos.everything;
+
+import io.quorate.chaos.cluster.Await;
+import io.quorate.chaos.everything.journal.Action;
+import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Step;
+import io.quorate.chaos.everything.journal.Verb;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Consumes all that is left of a scenario. The lengths that the broker reports only say where to
+ * look and when to stop: they excuse no message.
+ *
+ * <p>Every change of a definition gives the judge a new excuse. So the policies stay until messages
+ * are stuck.
+ */
+final class Drain {
+  private static final Duration ROUND_PAUSE = Duration.ofMillis(250);
+
+  /**
+   * Longer than the delays of scenarios, and than the pause before a dead letter is tried again.
+   */
+  private static final Duration STUCK = Duration.ofSeconds(2);
+
+  /** How long a healthy cluster gets to show a message, which may be between two shards. */
+  private static final Duration PATIENCE = Duration.ofSeconds(12);
+
+  private static final Duration BRIEF_LIMIT = Duration.ofSeconds(6);
+  private static final Duration LIMIT = Duration.ofSeconds(90);
+
+  private final Scenario scenario;
+  private final Performer performer;
+  private final List<Action> queues;
+  private final long began = System.nanoTime();
+  private final Map<String, Long> left = new TreeMap<>();
+  private long lastProgress = began;
+  private int node;
+  private boolean isCleared;
+
+  Drain(Scenario scenario, Performer performer) {
+    this.scenario = scenario;
+    this.performer = performer;
+    queues =
+        scenario
+            .all(Verb.DECLARE, Verb.DECLARE_TEMPORARY)
+            .filter(queue -> !queue.has("exclusive"))
+            .toList();
+    node = scenario.setup().get(0).node();
+  }
+
+  /** While faults go on. Returns whether that was enough to account for every message. */
+  boolean tryBriefly() {
+    resume();
+    while (!hasPassed(began, BRIEF_LIMIT)) {
+      if (takeRound() && left.isEmpty()) {
+        return conclude();
+      }
+    }
+    return false;
+  }
+
+  /** In a healthy cluster. */
+  void finish() {
+    resume();
+    while (!hasPassed(began, LIMIT)) {
+      boolean isLast = hasPassed(lastProgress, PATIENCE);
+      if (takeRound() && (left.isEmpty() || isLast)) {
+        left.forEach(
+            (queue, length) -> performer.note(Action.of(Verb.STRANDED, queue, "messages", length)));
+        if (conclude() || isLast) {
+          return;
+        }
+        Await.pause(STUCK);
+      }
+    }
+  }
+
+  private static boolean hasPassed(long since, Duration time) {
+    return System.nanoTime() - since > time.toNanos();
+  }
+
+  private Step perform(Action action) {
+    return performer.perform(action.at(node));
+  }
+
+  private void resume() {
+    scenario.all(Verb.PAUSE).forEach(pause -> perform(pause.as(Verb.RESUME)));
+  }
+
+  /** Takes from each queue that has messages. Returns whether all answered, and none delivered. */
+  private boolean takeRound() {
+    Map<String, Long> lengths = performer.lengths(node);
+    if (lengths == null || lengths.containsValue(-1L)) {
+      node++;
+      lastProgress = System.nanoTime();
+      Await.pause(ROUND_PAUSE);
+      return false;
+    }
+    long before = lastProgress;
+    left.clear();
+    // A deleted queue lives on under another name while it has dead letters.
+    left.putAll(lengths);
+    left.entrySet()
+        .removeIf(queue -> queue.getValue() == 0 || !queue.getKey().startsWith("amq.deleted-"));
+    for (Action queue : queues) {
+      long length = lengths.getOrDefault(queue.target(), 0L);
+      if (length > 0 && !queue.declaresStream()) {
+        left.put(queue.target(), length);
+        Step step =
+            perform(
+                Action.of(
+                    Verb.TAKE,
+                    queue.target(),
+                    "answer",
+                    "ack",
+                    "count",
+                    length,
+                    "ms",
+                    3_000,
+                    "idleMs",
+                    isCleared ? 1_000 : 200,
+                    "prefetch",
+                    500));
+        if (!step.isOk() || !step.messages().isEmpty()) {
+          lastProgress = System.nanoTime();
+        }
+      }
+    }
+    if (!left.isEmpty() && lastProgress == before) {
+      Await.pause(ROUND_PAUSE);
+      if (hasPassed(lastProgress, STUCK)) {
+        clearTheWay(lengths.keySet());
+      }
+    }
+    return lastProgress == before;
+  }
+
+  /** Gives each dead letter a queue that takes it, and takes messages back from bridges. */
+  private void clearTheWay(Set<String> existing) {
+    scenario
+        .all(Verb.DECLARE)
+        .filter(queue -> !existing.contains(queue.target()))
+        .forEach(this::perform);
+    if (isCleared) {
+      return;
+    }
+    resume();
+    scenario
+        .all(Verb.DECLARE_EXCHANGE)
+        .filter(exchange -> exchange.target().equals(Generator.DEAD_LETTER_EXCHANGE))
+        .forEach(
+            exchange -> {
+              perform(exchange);
+              perform(
+                  Action.of(
+                      Verb.BIND, Generator.SINK, "source", exchange.target(), "key", "drain"));
+            });
+    Stream.of(
+            scenario
+                .all(Verb.SET_POLICY)
+                .map(
+                    policy ->
+                        Action.of(
+                            Verb.DELETE_POLICY,
+                            policy.target(),
+                            "pattern",
+                            policy.text("pattern"))),
+            scenario.all(Verb.SHOVEL).map(shovel -> Action.of(Verb.DELETE_SHOVEL, shovel.target())),
+            scenario
+                .all(Verb.QUOTA)
+                .map(quota -> Action.of(Verb.QUOTA, "", "value", Integer.MAX_VALUE)))
+        .flatMap(some -> some)
+        .distinct()
+        .forEach(this::perform);
+    isCleared = true;
+    lastProgress = System.nanoTime();
+  }
+
+  private boolean conclude() {
+    if (queues.stream()
+        .filter(Action::declaresStream)
+        .allMatch(
+            stream ->
+                perform(Action.of(Verb.READ, stream.target())).outcome() != Outcome.UNKNOWN)) {
+      performer.note(Action.of(Verb.DRAINED, ""));
+    }
+    return performer.isSettled();
+  }
+}

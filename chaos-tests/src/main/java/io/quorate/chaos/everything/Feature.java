@@ -1,0 +1,69 @@
+package io.quorate.chaos.everything;
+
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * What a scenario can use. Each scenario draws only a few features: with all of them at once, some
+ * rule would excuse every loss.
+ */
+enum Feature {
+  // settings of queues
+  TIME_TO_LIVE(25),
+  EXPIRY(10),
+  LENGTH(35),
+  BYTES(8),
+  REFUSAL(35),
+  DEAD_LETTERS(50),
+  DELIVERY_LIMIT(20),
+  CONSUMER_TIMEOUT(15),
+  DELAYED_RETRY(10),
+  DELIVERY_RATE(8),
+  DEDUPLICATION(28),
+  TRANSFORMATION(8),
+  PRIORITIES(10),
+  GROUPS(8),
+  SINGLE_CONSUMER(8),
+  LAST_VALUE(4),
+  KEYS_WITHOUT_EFFECT(10),
+
+  // topologies
+  EXCHANGES(40),
+  RETRY_LOOP(20),
+  DELAY_QUEUE(12),
+  STREAM(10),
+  TEMPORARY_QUEUE(10),
+  FEDERATION(5),
+
+  // what clients and operators do
+  POLICIES(65),
+  DELAYS(10),
+  TRANSACTIONS(10),
+  REQUEUES(30),
+  REMOVALS(15),
+  PAUSES(15),
+  REPAIRS(25),
+  MESSAGE_MOVES(25),
+  SHARD_MOVES(25),
+  SHOVELS(20),
+  RIGHTS(10),
+  QUOTA(8);
+
+  private final int percent;
+
+  Feature(int percent) {
+    this.percent = percent;
+  }
+
+  static Set<Feature> draw(Dice dice) {
+    Set<Feature> drawn = EnumSet.allOf(Feature.class);
+    drawn.removeIf(feature -> !dice.isWithin(feature.percent));
+    if (drawn.contains(RETRY_LOOP) && dice.isWithin(75)) {
+      // With these, the rule against cycles or a key can end any message of a loop.
+      drawn.removeAll(
+          EnumSet.of(
+              TIME_TO_LIVE, EXPIRY, LENGTH, BYTES, DELIVERY_LIMIT, DEDUPLICATION, LAST_VALUE));
+    }
+    return drawn;
+  }
+}

@@ -1,0 +1,84 @@
+package io.quorate.chaos.everything;
+
+import io.quorate.chaos.check.Verdict;
+import io.quorate.chaos.everything.journal.Journal;
+import io.quorate.chaos.everything.journal.Step;
+import io.quorate.chaos.everything.journal.Verb;
+import io.quorate.chaos.everything.judge.Breach;
+import io.quorate.chaos.everything.judge.Judge;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+/** What the judge says of all scenarios of a run. */
+public final class Findings {
+  /** The file in a run's folder that has the story of each breach. */
+  public static final String STORIES = "stories.txt";
+
+  private final List<String> headlines = new ArrayList<>();
+  private final List<String> stories = new ArrayList<>();
+  private final List<String> doubts = new ArrayList<>();
+  private int scenarios;
+  private long confirmed;
+  private long guarded;
+  private long restored;
+
+  private Findings() {}
+
+  /** Judges the journal of a run, and writes the stories beside it. */
+  public static Findings judge(Path folder) throws IOException {
+    Findings findings = new Findings();
+    Journal.read(folder).forEach(findings::add);
+    if (findings.guarded == 0 || findings.restored == 0) {
+      findings.doubts.add("no message had to arrive, or none was confirmed before a backup");
+    }
+    Files.write(folder.resolve(STORIES), findings.stories);
+    return findings;
+  }
+
+  private void add(long seed, List<Step> steps) {
+    Judge original = new Judge(steps, "");
+    scenarios++;
+    confirmed += original.confirmed();
+    guarded += original.guarded();
+    // A backup cannot have what the cluster had lost before.
+    if (add("scenario " + seed, original)) {
+      for (Step step : steps) {
+        if (step.verb() == Verb.BACKUP) {
+          Judge judge = new Judge(steps, step.target());
+          restored += judge.confirmed();
+          add("scenario " + seed + ", restored from " + step.target(), judge);
+        }
+      }
+    }
+  }
+
+  /** Returns whether the judge has found no breach. */
+  private boolean add(String name, Judge judge) {
+    if (!judge.isComplete()) {
+      doubts.add(name + ": its queues were not drained");
+    }
+    List<Breach> breaches = judge.breaches();
+    for (Breach breach : breaches) {
+      String headline = "%s: %s (%d in all; probably against \"%s\")".formatted(name, breach.problem(), breach.messages(), breach.rule().text());
+      headlines.add(headline);
+      stories.add(headline + "\n" + breach.story());
+    }
+    return breaches.isEmpty();
+  }
+
+  public Verdict verdict() { return !stories.isEmpty() ? Verdict.INVALID : doubts.isEmpty() ? Verdict.VALID : Verdict.UNKNOWN; }
+
+  /** The shortest story, a line for each breach and doubt, and the size of the run. */
+  @Override
+  public String toString() {
+    List<String> lines = new ArrayList<>();
+    stories.stream().min(Comparator.comparingInt(String::length)).ifPresent(lines::add);
+    lines.addAll(headlines);
+    lines.addAll(doubts);
+    lines.add("%d scenarios, %d confirmed messages, of which no rule could have excused about %d; %d judged again after a restore".formatted(scenarios, confirmed, guarded, restored));
+    return String.join("\n", lines);
+  }
+}

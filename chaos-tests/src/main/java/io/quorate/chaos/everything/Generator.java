@@ -1,0 +1,464 @@
+package io.quorate.chaos.everything;
+
+import io.quorate.chaos.everything.journal.Action;
+import io.quorate.chaos.everything.journal.Verb;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * Draws a scenario from a seed.
+ *
+ * <p>The queues {@code q0}, {@code q1} and so on get the drawn settings. Their dead letters and
+ * shovels lead only to later queues and to the plain queue {@code sink}, and the retry loop turns
+ * only while a consumer rejects. So every scenario comes to rest.
+ */
+final class Generator {
+  static final String SINK = "sink";
+  static final String STREAM = "stream";
+  static final String UPSTREAM = "upstream";
+  static final String DEAD_LETTER_EXCHANGE = Action.EXCHANGE + "-dead";
+  private static final String ENTRY_EXCHANGE = Action.EXCHANGE + "-entry";
+  private static final String SECOND_EXCHANGE = Action.EXCHANGE + "-second";
+  private static final String FIRST = "q0";
+  private static final String WAIT = "wait";
+  private static final String DELAY = "delay";
+  private static final String TEMPORARY = "temporary";
+  private static final int NODES = 3;
+  private static final int MAX_MESSAGES = 6_000;
+
+  private final Dice dice;
+  private final Set<Feature> features;
+  private final SettingsGenerator settings;
+  private final int batch;
+  private final int bytes;
+  private final int operatorNode;
+  private final int publisherNode;
+  private final List<String> queues;
+  private final Map<String, Action> declarations = new TreeMap<>();
+  private final List<Action> bindings = new ArrayList<>();
+  private final Map<String, Action> policies = new TreeMap<>();
+  private final List<Action> actions = new ArrayList<>();
+  private List<Action> setup = List.of();
+  private int published;
+
+  /** The queue of the next actions. It changes seldom, so that actions meet each other. */
+  private String focus = FIRST;
+
+  private Generator(long seed) {
+    dice = new Dice(seed);
+    features = Feature.draw(dice);
+    batch = dice.isWithin(8) ? 1_500 : dice.number(6, 20, 60);
+    bytes = batch < 100 && (has(Feature.QUOTA) || dice.isWithin(10)) ? 4_000 : 16;
+    settings = new SettingsGenerator(dice, features, batch, bytes);
+    operatorNode = dice.below(NODES);
+    publisherNode = dice.below(NODES);
+    queues = IntStream.range(0, dice.number(1, 2, 2, 3, 4)).mapToObj(i -> "q" + i).toList();
+  }
+
+  static Scenario draw(long seed) {
+    Generator generator = new Generator(seed);
+    generator.drawTopology();
+    generator.drawActions();
+    return new Scenario(seed, generator.setup, List.copyOf(generator.actions));
+  }
+
+  private boolean has(Feature feature) {
+    return features.contains(feature);
+  }
+
+  private void add(Verb verb, String target, Object... details) {
+    add(Action.of(verb, target, details));
+  }
+
+  private void add(Action action) {
+    actions.add(action.at(operatorNode));
+  }
+
+  // ---- topology
+
+  private void drawTopology() {
+    add(Verb.ADD_VHOST, "");
+    add(Verb.PERMIT, "", "write", ".*");
+    declare(SINK, Map.of("x-queue-type", "classic"));
+    for (String queue : queues) {
+      Map<String, Object> arguments = settings.arguments(deadLetterTargets(queue));
+      if (has(Feature.RETRY_LOOP) && queue.equals(FIRST)) {
+        arguments.putAll(SettingsGenerator.asArguments(settings.deadLettersTo(WAIT)));
+        declareTimer(WAIT, FIRST);
+      }
+      declare(queue, arguments);
+    }
+    if (has(Feature.STREAM)) {
+      Map<String, Object> arguments = SettingsGenerator.asArguments(settings.retention());
+      arguments.put("x-queue-type", "stream");
+      declare(STREAM, arguments);
+    }
+    if (has(Feature.FEDERATION)) {
+      declare(UPSTREAM, Map.of());
+      add(Verb.UPSTREAM, UPSTREAM);
+    }
+    if (has(Feature.EXCHANGES)) {
+      drawExchanges();
+    }
+    if (has(Feature.DELAY_QUEUE)) {
+      declareTimer(
+          DELAY,
+          has(Feature.EXCHANGES) ? DEAD_LETTER_EXCHANGE : dice.oneOf(queues),
+          "expires",
+          1_500);
+    }
+    setup = List.copyOf(actions);
+    actions.clear();
+  }
+
+  private void declare(String queue, Map<String, Object> arguments) {
+    declare(new Action(Verb.DECLARE, 0, queue, arguments));
+  }
+
+  private void declare(Action declaration) {
+    declarations.put(declaration.target(), declaration);
+    add(declaration);
+  }
+
+  private void declareAgain(String name) {
+    add(Objects.requireNonNull(declarations.get(name)));
+  }
+
+  /** A queue without consumers, which passes its messages on when they expire. */
+  private void declareTimer(String queue, String target, Object... more) {
+    Map<String, Object> keys = settings.deadLettersTo(target);
+    keys.putAll(Action.tableOf("queue-type", "classic", "message-ttl", dice.number(20, 100, 300)));
+    keys.putAll(Action.tableOf(more));
+    declare(queue, SettingsGenerator.asArguments(keys));
+  }
+
+  private void drawExchanges() {
+    declare(
+        has(Feature.DEDUPLICATION) && dice.isWithin(20)
+            ? Action.of(
+                Verb.DECLARE_EXCHANGE,
+                ENTRY_EXCHANGE,
+                "type",
+                "x-message-deduplication",
+                "arguments",
+                Map.of("x-cache-size", batch))
+            : Action.of(
+                Verb.DECLARE_EXCHANGE,
+                ENTRY_EXCHANGE,
+                "type",
+                dice.text("fanout", "direct", "topic", "headers")));
+    declare(Action.of(Verb.DECLARE_EXCHANGE, SECOND_EXCHANGE, "type", "fanout"));
+    declare(Action.of(Verb.DECLARE_EXCHANGE, DEAD_LETTER_EXCHANGE, "type", "fanout"));
+    toggleBinding(ENTRY_EXCHANGE, FIRST, "a");
+    toggleBinding(SECOND_EXCHANGE, dice.oneOf(after(FIRST)), "a");
+    if (dice.isWithin(60)) {
+      toggleBinding(DEAD_LETTER_EXCHANGE, dice.oneOf(after(FIRST)), "a");
+    }
+    if (has(Feature.TEMPORARY_QUEUE)) {
+      declare(
+          Action.of(Verb.DECLARE_TEMPORARY, TEMPORARY, dice.text("exclusive", "autoDelete"), true));
+      toggleBinding(dice.text(ENTRY_EXCHANGE, DEAD_LETTER_EXCHANGE), TEMPORARY, "a");
+    }
+  }
+
+  private List<String> after(String queue) {
+    List<String> later = new ArrayList<>(queues.subList(queues.indexOf(queue) + 1, queues.size()));
+    later.add(SINK);
+    if (has(Feature.STREAM)) {
+      later.add(STREAM);
+    }
+    return later;
+  }
+
+  private List<String> deadLetterTargets(String queue) {
+    return has(Feature.EXCHANGES) && queue.equals(FIRST) && dice.isWithin(60)
+        ? List.of(DEAD_LETTER_EXCHANGE)
+        : after(queue);
+  }
+
+  private String otherQueue() {
+    return queues.size() == 1 || dice.isWithin(20)
+        ? SINK
+        : dice.oneOf(queues.stream().filter(queue -> !queue.equals(focus)).toList());
+  }
+
+  // ---- actions
+
+  private void drawActions() {
+    List<Runnable> choices =
+        new ArrayList<>(List.of(this::publish, this::take, this::take, this::rest));
+    features.forEach(feature -> choices.addAll(choicesOf(feature)));
+    if (has(Feature.POLICIES)) {
+      changePolicy();
+    }
+    publish();
+    if (has(Feature.RETRY_LOOP)) {
+      add(
+          Verb.TAKE,
+          FIRST,
+          "answer",
+          "reject",
+          "count",
+          MAX_MESSAGES,
+          "ms",
+          3_000,
+          "repeats",
+          batch > 100 ? 0 : dice.number(2, 8, 12),
+          "prefetch",
+          batch / 2,
+          "background",
+          true);
+    }
+    for (int left = dice.number(6, 12, 24); left > 0; left--) {
+      if (dice.isWithin(20)) {
+        focus = dice.oneOf(queues);
+      }
+      dice.oneOf(choices).run();
+      if (dice.isWithin(40)) {
+        publish();
+      }
+    }
+  }
+
+  private List<Runnable> choicesOf(Feature feature) {
+    return switch (feature) {
+      case POLICIES -> List.of(this::changePolicy, this::changePolicy, this::changePolicy);
+      case EXCHANGES -> List.of(this::changeRouting, this::changeRouting, this::changeRouting);
+      case EXPIRY -> List.of(() -> declareAgain(focus), this::rest);
+      case RETRY_LOOP -> List.of(this::rest);
+      case DEDUPLICATION ->
+          List.of(this::changePolicy, this::changePolicy, this::takeAll, this::takeAll);
+      case DELAY_QUEUE -> List.of(this::publishToDelayQueue, this::rest);
+      case STREAM -> List.of(this::useStream);
+      case FEDERATION -> List.of(() -> publish("", UPSTREAM));
+      case DELAYS -> List.of(() -> add(Verb.CANCEL_DELAYED, focus, "key", dice.text("a", "b")));
+      case REMOVALS -> List.of(this::remove);
+      case PAUSES -> List.of(() -> add(dice.isWithin(60) ? Verb.PAUSE : Verb.RESUME, focus));
+      case REPAIRS -> List.of(this::repair);
+      case MESSAGE_MOVES ->
+          List.of(() -> add(Verb.MOVE_MESSAGES, focus, "to", otherQueue(), "all", true));
+      case SHARD_MOVES -> List.of(() -> add(Verb.MOVE_TO_SHARD, focus, "shard", dice.below(NODES)));
+      case SHOVELS -> List.of(this::changeShovel, this::changeShovel);
+      case RIGHTS -> List.of(this::publishWithoutRight);
+      case QUOTA ->
+          List.of(
+              () ->
+                  add(
+                      Verb.QUOTA,
+                      "",
+                      "value",
+                      (published + batch) * (bytes + 700) / dice.number(1, 1, 3)));
+      default -> List.of();
+    };
+  }
+
+  private void rest() {
+    add(Verb.WAIT, "", "ms", dice.number(100, 400, 2_000));
+  }
+
+  private void publish() {
+    if (has(Feature.EXCHANGES) && dice.isWithin(70)) {
+      publish(ENTRY_EXCHANGE, dice.text("a", "a", "b"));
+    } else {
+      publish("", focus);
+    }
+  }
+
+  private void publish(String exchange, String key) {
+    int count = published < MAX_MESSAGES ? dice.number(batch / 3, batch, batch) : 10;
+    Map<String, Object> details =
+        Action.tableOf("key", key, "first", published, "count", count, "bytes", bytes);
+    published += count;
+    for (Feature feature : features) {
+      if (dice.isWithin(feature == Feature.DEDUPLICATION ? 90 : 35)) {
+        details.putAll(propertiesOf(feature));
+      }
+    }
+    if (!key.equals(DELAY) && dice.isWithin(15)) {
+      details.put("background", true);
+    }
+    actions.add(new Action(Verb.PUBLISH, publisherNode, exchange, details));
+  }
+
+  private Map<String, Object> propertiesOf(Feature feature) {
+    return switch (feature) {
+      case TIME_TO_LIVE -> Map.of("expiration", settings.timeToLive());
+      case DEDUPLICATION -> Map.of("keyed", true);
+      case PRIORITIES -> Map.of("priority", dice.below(8));
+      case GROUPS -> Map.of("groups", 3);
+      case DELAYS -> Map.of("delay", dice.number(200, 1_500), "delayKey", dice.text("a", "b"));
+      case TRANSACTIONS -> Map.of("transaction", true);
+      case REPAIRS -> Map.of("claimsDeathIn", otherQueue());
+      default -> Map.of();
+    };
+  }
+
+  /** Libraries renew such a queue around each publish, and then leave it to expire. */
+  private void publishToDelayQueue() {
+    declareAgain(DELAY);
+    publish("", DELAY);
+    declareAgain(DELAY);
+  }
+
+  private void publishWithoutRight() {
+    add(Verb.PERMIT, "", "write", "^$");
+    publish();
+    add(Verb.PERMIT, "", "write", ".*");
+  }
+
+  private void takeAll() {
+    take(focus, "ack", "consume", published, 200);
+  }
+
+  private void take() {
+    String answer = "ack";
+    if ((has(Feature.REQUEUES) || has(Feature.DELIVERY_LIMIT)) && dice.isWithin(50)) {
+      answer = dice.text("requeue", "none");
+    } else if (has(Feature.DEAD_LETTERS) && dice.isWithin(50)) {
+      answer = "reject";
+    }
+    String by =
+        answer.matches("ack|requeue") && dice.isWithin(10)
+            ? "http"
+            : dice.text("consume", "consume", "consume", "get");
+    take(focus, answer, by, batch * dice.number(1, 5), dice.number(200, 200, 1_200));
+  }
+
+  private void take(String queue, String answer, String by, int count, int ms) {
+    Map<String, Object> details =
+        Action.tableOf(
+            "answer",
+            answer,
+            "by",
+            by,
+            "count",
+            count,
+            "ms",
+            ms,
+            "prefetch",
+            dice.number(batch / 3, batch));
+    if (ms > 1_000 && dice.isWithin(60)) {
+      details.put("background", true);
+    }
+    actions.add(
+        new Action(
+            Verb.TAKE, dice.isWithin(70) ? operatorNode : dice.below(NODES), queue, details));
+  }
+
+  private void changePolicy() {
+    if (!policies.isEmpty() && dice.isWithin(30)) {
+      Action policy = dice.oneOf(List.copyOf(policies.values()));
+      policies.remove(policy.target());
+      add(Verb.DELETE_POLICY, policy.target(), "pattern", policy.text("pattern"));
+    } else if (dice.isWithin(10)) {
+      setPolicy("all-queues", "^q", dice.number(0, 2), settings.policy(List.of(SINK), false));
+    } else {
+      boolean ofOperator = dice.isWithin(15);
+      setPolicy(
+          (ofOperator ? Action.OPERATOR : "") + focus,
+          "^" + focus + "$",
+          1,
+          settings.policy(deadLetterTargets(focus), ofOperator));
+    }
+  }
+
+  private void setPolicy(String name, String pattern, int priority, Map<String, Object> keys) {
+    Action policy =
+        Action.of(
+            Verb.SET_POLICY, name, "pattern", pattern, "priority", priority, "definition", keys);
+    policies.put(name, policy);
+    add(policy);
+  }
+
+  private void changeRouting() {
+    switch (dice.below(10)) {
+      case 0 ->
+          setPolicy(
+              ENTRY_EXCHANGE,
+              "^" + ENTRY_EXCHANGE + "$",
+              1,
+              Map.of("alternate-exchange", SECOND_EXCHANGE));
+      case 1 -> toggleBinding(ENTRY_EXCHANGE, SECOND_EXCHANGE, "a");
+      case 2, 3 -> toggleBinding(DEAD_LETTER_EXCHANGE, dice.oneOf(after(FIRST)), "a");
+      default ->
+          toggleBinding(
+              ENTRY_EXCHANGE,
+              dice.isWithin(20) ? FIRST : dice.oneOf(after(FIRST)),
+              dice.text("a", "a", "a", "a", "b", "*"));
+    }
+    publish();
+  }
+
+  private void toggleBinding(String source, String target, String key) {
+    Action binding = Action.of(Verb.BIND, target, "source", source, "key", key);
+    if (bindings.remove(binding)) {
+      add(binding.as(Verb.UNBIND));
+    } else {
+      bindings.add(binding);
+      add(binding);
+    }
+  }
+
+  private void useStream() {
+    switch (dice.below(5)) {
+      case 0 -> add(Verb.TRIM, STREAM);
+      case 1 -> setPolicy(STREAM, "^" + STREAM + "$", 1, settings.retention());
+      case 2 ->
+          setPolicy(
+              Action.OPERATOR + STREAM,
+              "^" + STREAM + "$",
+              1,
+              Map.of("max-age", dice.text("1s", "1h")));
+      default -> publish("", STREAM);
+    }
+  }
+
+  private void remove() {
+    switch (dice.below(10)) {
+      case 0 -> {
+        add(Verb.DELETE_VHOST, "");
+        actions.addAll(setup);
+      }
+      case 1, 2, 3 -> {
+        String name = dice.oneOf(List.copyOf(declarations.keySet()));
+        add(name.startsWith(Action.EXCHANGE) ? Verb.DELETE_EXCHANGE : Verb.DELETE, name);
+        publish();
+        declareAgain(name);
+      }
+      case 4 -> take(focus, "auto", "consume", batch, 100);
+      case 5, 6 -> add(Verb.REPAIR_DELETE, focus, dice.text("all", "some"), true);
+      default -> add(Verb.PURGE, focus);
+    }
+  }
+
+  private void repair() {
+    String which = dice.text("all", "all", "some");
+    if (dice.isWithin(60)) {
+      add(Verb.REPAIR_MOVE, focus, "to", otherQueue(), which, true);
+    } else {
+      add(Verb.REPAIR_RETRY, dice.text(focus, otherQueue()), which, true);
+    }
+  }
+
+  private void changeShovel() {
+    switch (dice.below(6)) {
+      case 0 -> add(Verb.DELETE_SHOVEL, focus);
+      case 1 -> add(Verb.RESTART_SHOVEL, focus);
+      default ->
+          add(
+              Verb.SHOVEL,
+              focus,
+              "to",
+              dice.oneOf(after(focus)),
+              "prefetch",
+              dice.number(batch / 3, 1_000),
+              "end",
+              dice.text("never", "never", "queue-length"));
+    }
+  }
+}

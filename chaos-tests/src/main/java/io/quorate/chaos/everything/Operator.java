@@ -1,0 +1,220 @@
+package io.quorate.chaos.everything;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.quorate.chaos.cluster.AdminApi;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.everything.journal.Action;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Performs the actions of one virtual host that use the HTTP API or the admin API. Thread-safe. */
+record Operator(Cluster cluster, String vhost) {
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .proxy(HttpClient.Builder.NO_PROXY)
+          .connectTimeout(Duration.ofSeconds(3))
+          .build();
+  private static final Gson GSON = new Gson();
+  private static final String LOGIN =
+      "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));
+  private static final int PAGE = 500;
+
+  void addPublisher(int node) throws IOException, InterruptedException {
+    call(
+        node,
+        "PUT users/" + Application.PUBLISHER,
+        Map.of("password", Application.PUBLISHER, "tags", ""));
+  }
+
+  void perform(Attempt attempt) throws IOException, InterruptedException, AdminApi.AdminException {
+    Action action = attempt.action;
+    int node = attempt.node;
+    String name = vhost + "/" + action.target();
+    String queue = "quorate/v1/queues/" + name;
+    String policy =
+        (action.target().startsWith(Action.OPERATOR) ? "operator-policies/" : "policies/") + name;
+    switch (action.verb()) {
+      case ADD_VHOST -> {
+        call(node, "PUT vhosts/" + vhost, Map.of());
+        permit(node, "guest", ".*");
+      }
+      case DELETE_VHOST -> call(node, "DELETE vhosts/" + vhost, Map.of());
+      case PERMIT -> permit(node, Application.PUBLISHER, action.text("write"));
+      case QUOTA -> call(node, "PUT vhost-limits/" + vhost + "/max-bytes", action.details());
+      case SET_POLICY -> {
+        Map<String, Object> body = new TreeMap<>(action.details());
+        body.put("apply-to", action.target().startsWith(Action.EXCHANGE) ? "exchanges" : "queues");
+        call(node, "PUT " + policy, body);
+      }
+      case DELETE_POLICY -> call(node, "DELETE " + policy, Map.of());
+      case TAKE ->
+          call(
+                  node,
+                  "POST queues/" + name + "/get",
+                  Map.of(
+                      "count",
+                      Math.min(PAGE, action.number("count")),
+                      "encoding",
+                      "auto",
+                      "ackmode",
+                      "ack_requeue_" + action.text("answer").equals("requeue")))
+              .getAsJsonArray()
+              .forEach(message -> attempt.messages.add(numberOf(message)));
+      case READ -> read(attempt, queue);
+      case PAUSE -> call(node, "PUT queues/" + name + "/pause", Map.of());
+      case RESUME -> call(node, "PUT queues/" + name + "/resume", Map.of());
+      case CANCEL_DELAYED -> call(node, "POST " + queue + "/cancel-delayed", action.details());
+      case REPAIR_DELETE -> repair(attempt, queue, "delete");
+      case REPAIR_MOVE -> repair(attempt, queue, "move");
+      case REPAIR_RETRY -> repair(attempt, queue, "retry");
+      case MOVE_MESSAGES -> call(node, "POST " + queue + "/move", Map.of("to", action.text("to")));
+      case MOVE_TO_SHARD -> call(node, "PUT " + queue + "/shard-move", action.details());
+      case SHOVEL -> call(node, "PUT parameters/shovel/" + name, Map.of("value", shovel(action)));
+      case RESTART_SHOVEL -> call(node, "DELETE shovels/vhost/" + name + "/restart", Map.of());
+      case DELETE_SHOVEL -> call(node, "DELETE parameters/shovel/" + name, Map.of());
+      case UPSTREAM ->
+          call(
+              node,
+              "PUT parameters/federation-upstream/" + name,
+              Map.of(
+                  "value",
+                  Map.of(
+                      "uri", "amqp:///" + vhost, "queue", action.target(), "reconnect-delay", 1)));
+      case TRIM -> cluster.admin(node).trimStream(vhost, action.target(), "last");
+      default -> throw new IllegalArgumentException("no action of an operator: " + action);
+    }
+  }
+
+  private void permit(int node, String user, String write)
+      throws IOException, InterruptedException {
+    call(
+        node,
+        "PUT permissions/" + vhost + "/" + user,
+        Map.of("configure", ".*", "read", ".*", "write", write));
+  }
+
+  private Map<String, Object> shovel(Action action) {
+    return Map.of(
+        "src-uri",
+        "amqp:///" + vhost,
+        "dest-uri",
+        "amqp:///" + vhost,
+        "src-queue",
+        action.target(),
+        "dest-queue",
+        action.text("to"),
+        "src-predeclared",
+        true,
+        "dest-predeclared",
+        true,
+        "src-prefetch-count",
+        action.number("prefetch"),
+        "src-delete-after",
+        action.text("end"),
+        "reconnect-delay",
+        1);
+  }
+
+  /** Acts on all messages, or on every second one near the head. */
+  private void repair(Attempt attempt, String queue, String command)
+      throws IOException, InterruptedException {
+    Map<String, Object> body = new TreeMap<>(attempt.action.details());
+    if (body.remove("some") != null) {
+      List<Long> positions = new ArrayList<>();
+      for (JsonElement message : peek(attempt.node, queue, "count=20").getAsJsonArray("messages")) {
+        if (numberOf(message) % 2 == 0) {
+          attempt.messages.add(numberOf(message));
+          positions.add(message.getAsJsonObject().get("position").getAsLong());
+        }
+      }
+      if (positions.isEmpty()) {
+        return;
+      }
+      body.put("positions", positions);
+    }
+    call(attempt.node, "POST " + queue + "/messages/" + command, body);
+  }
+
+  private void read(Attempt attempt, String stream) throws IOException, InterruptedException {
+    String place = "from=first";
+    while (true) {
+      JsonObject page = peek(attempt.node, stream, place + "&count=" + PAGE);
+      page.getAsJsonArray("messages").forEach(message -> attempt.messages.add(numberOf(message)));
+      if (numberIn(page, "next") < 0 || page.getAsJsonArray("messages").isEmpty()) {
+        return;
+      }
+      place = "position=" + numberIn(page, "next");
+    }
+  }
+
+  private JsonObject peek(int node, String queue, String query)
+      throws IOException, InterruptedException {
+    return call(
+            node,
+            "GET %s/messages?body_bytes=%d&%s".formatted(queue, Publishing.NUMBER_BYTES, query),
+            Map.of())
+        .getAsJsonObject();
+  }
+
+  /** How many messages each queue says that it has; -1 if its leader does not answer. */
+  Map<String, Long> lengths(int node) throws IOException, InterruptedException {
+    Map<String, Long> lengths = new TreeMap<>();
+    for (JsonElement queue :
+        call(node, "GET queues/" + vhost + "?columns=name,messages,state", Map.of())
+            .getAsJsonArray()) {
+      JsonObject fields = queue.getAsJsonObject();
+      lengths.put(
+          fields.get("name").getAsString(),
+          fields.get("state").getAsString().equals("down") ? -1 : numberIn(fields, "messages"));
+    }
+    return lengths;
+  }
+
+  private static long numberIn(JsonObject object, String field) {
+    return object.has(field) && !object.get(field).isJsonNull()
+        ? object.get(field).getAsLong()
+        : -1;
+  }
+
+  private static int numberOf(JsonElement message) {
+    return Publishing.numberOf(message.getAsJsonObject().get("payload").getAsString());
+  }
+
+  /** Sends a request, given as a method and a path below {@code /api/}. */
+  private JsonElement call(int node, String request, Map<String, Object> body)
+      throws IOException, InterruptedException {
+    String[] parts = request.split(" ", 2);
+    HttpResponse<String> response =
+        HTTP.send(
+            HttpRequest.newBuilder(URI.create(cluster.apiUri(node) + "/api/" + parts[1]))
+                .header("Authorization", LOGIN)
+                .header("Content-Type", "application/json")
+                .timeout(Performer.ANSWER_LIMIT)
+                .method(
+                    parts[0],
+                    body.isEmpty()
+                        ? HttpRequest.BodyPublishers.noBody()
+                        : HttpRequest.BodyPublishers.ofString(GSON.toJson(body)))
+                .build(),
+            HttpResponse.BodyHandlers.ofString());
+    return switch (response.statusCode() / 100) {
+      case 2 -> JsonParser.parseString(response.body());
+      case 4 -> throw new Attempt.RefusedException(response.statusCode() + " " + response.body());
+      default -> throw new IOException(response.statusCode() + " " + response.body());
+    };
+  }
+}

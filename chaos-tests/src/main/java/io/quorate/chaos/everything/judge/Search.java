@@ -1,0 +1,442 @@
+package io.quorate.chaos.everything.judge;
+
+import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Step;
+import io.quorate.chaos.everything.journal.Verb;
+import io.quorate.chaos.everything.judge.Traffic.Flow;
+import io.quorate.chaos.everything.judge.Traffic.Way;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Looks for an allowed end of one message: a client acked it, or a rule removed it. A rule that
+ * only passes the message on explains nothing until the message has an allowed end in the next
+ * queue too.
+ */
+final class Search {
+  /**
+   * The time of the message in one queue.
+   *
+   * @param arrival when it can have entered
+   * @param since it has not left before this time
+   */
+  private record Stay(String queue, Way way, Span arrival, long since) {
+    Stay(String queue, Way way, long since) {
+      this(queue, way, Span.since(since), since);
+    }
+
+    Span span() {
+      return Span.since(since);
+    }
+  }
+
+  private record Place(String queue, Way way) {}
+
+  private final Steps steps;
+  private final Topology topology;
+  private final Traffic traffic;
+  private final Message message;
+  private final List<Step> deliveries;
+
+  /** The places on the way that is being tried: a circle is no end. */
+  private final Set<Place> path = new HashSet<>();
+
+  private final Set<Stay> explained = new HashSet<>();
+  private final Set<Stay> unexplained = new HashSet<>();
+  private final Set<String> queues = new LinkedHashSet<>();
+  private Breach.Rule suspect = Breach.Rule.CURRENT_CATALOG;
+
+  /** Searches as if the message had only these deliveries. */
+  Search(Steps steps, Topology topology, Traffic traffic, Message message, List<Step> deliveries) {
+    this.steps = steps;
+    this.topology = topology;
+    this.traffic = traffic;
+    this.message = message;
+    this.deliveries = deliveries;
+  }
+
+  /** The queues in which the search has looked. */
+  Set<String> queues() {
+    return queues;
+  }
+
+  /** The rule that a failed search points to, by the features that it has met. */
+  Breach.Rule suspect() {
+    return suspect;
+  }
+
+  private void meet(Breach.Rule rule) {
+    if (rule.compareTo(suspect) > 0) {
+      suspect = rule;
+    }
+  }
+
+  /** Whether the copy that the publish had for a queue has an allowed end. */
+  boolean endsAfterPublish(String queue) {
+    return ends(new Stay(queue, Way.PUBLISHED, message.arrival(), message.publish().start()))
+        || isDuplicate(queue, message.arrival());
+  }
+
+  /** Whether the message has an allowed end if it has entered a queue in any way. */
+  boolean endsIn(String queue) {
+    return ends(anyStay(queue, message.publish().start()));
+  }
+
+  private Stay anyStay(String queue, long since) {
+    return traffic.hasOnlyPublishers(queue)
+        ? new Stay(queue, Way.PUBLISHED, message.arrival(), since)
+        : new Stay(queue, Way.UNKNOWN, Span.since(message.publish().start()), since);
+  }
+
+  private Stream<Step> deliveries(String queue) {
+    return deliveries.stream().filter(step -> step.target().equals(queue));
+  }
+
+  private Stream<Step> answers(Stay stay, String answer) {
+    return deliveries(stay.queue())
+        .filter(step -> step.end() >= stay.since() && step.action().text("answer").equals(answer));
+  }
+
+  private boolean ends(Stay entered) {
+    String queue = entered.queue();
+    queues.add(queue);
+    // What can have happened before the last delivery has not removed the message.
+    Stay stay =
+        deliveries(queue)
+            .filter(
+                step -> step.outcome() != Outcome.BESIDE_BACKUP && step.start() >= entered.since())
+            .max(Comparator.comparingLong(Step::start))
+            .map(last -> anyStay(queue, last.start()))
+            .orElse(entered);
+    if (explained.contains(stay) || answers(stay, "ack").findAny().isPresent()) {
+      return true;
+    }
+    Place place = new Place(queue, stay.way());
+    if (unexplained.contains(stay) || !path.add(place)) {
+      return false;
+    }
+    boolean ends =
+        isDeleted(stay) || (topology.isStream(queue) ? endsInStream(stay) : endsInQueue(stay));
+    path.remove(place);
+    if (!ends) {
+      unexplained.add(stay);
+    } else if (explained.add(stay)) {
+      unexplained.clear(); // they may have failed only because they lead here
+    }
+    return ends;
+  }
+
+  private boolean endsInStream(Stay stay) {
+    String stream = stay.queue();
+    return deliveries(stream).findAny().isPresent()
+        || steps.changes(stream, Verb.TRIM).map(Span::of).anyMatch(stay.span()::overlaps)
+        || topology
+            .rules(stream, stay.span())
+            .anyMatch(
+                rules ->
+                    isTooOld(stay, rules)
+                        || traffic.canExceed(
+                            stream, rules, traffic.length(stream, rules.span().to())));
+  }
+
+  private static boolean isTooOld(Stay stay, Rules rules) {
+    Object declared = rules.arguments().getOrDefault("x-max-age", rules.text("max-age"));
+    Object own = rules.policy().getOrDefault("max-age", declared);
+    return rules.has("max-age")
+        && Stream.of(own, rules.operator().getOrDefault("max-age", own))
+            .anyMatch(
+                age ->
+                    stay.since() + Duration.parse("PT" + age).toNanos() - Span.CLOCK_ERROR
+                        <= rules.span().to());
+  }
+
+  private void meetFeatures(Stay stay) {
+    if (steps.on(stay.queue(), Verb.REPAIR_RETRY, Verb.MOVE_MESSAGES).findAny().isPresent()) {
+      meet(Breach.Rule.OWN_WORK);
+    } else if (topology
+            .rules(stay.queue(), stay.span())
+            .map(
+                rules -> stay.since() + Span.nanos(rules.limit("message-ttl")) < steps.whole().to())
+            .distinct()
+            .count()
+        > 1) {
+      meet(Breach.Rule.STATE_FOLLOWS_RULE);
+    }
+  }
+
+  private boolean endsInQueue(Stay stay) {
+    meetFeatures(stay);
+    return isRemovedByCommand(stay)
+        || topology.expiries(stay.queue()).stream()
+            .anyMatch(expiry -> expiry.overlaps(stay.span()) && !isDeadBefore(stay, expiry.from()))
+        || topology.rules(stay.queue(), stay.span()).anyMatch(rules -> endsByRules(stay, rules))
+        || traffic.from(stay.queue()).anyMatch(flow -> endsAfterMove(stay, flow));
+  }
+
+  // ---- commands
+
+  private boolean isDeleted(Stay stay) {
+    return topology.deletions(stay.queue()).anyMatch(stay.span()::overlaps);
+  }
+
+  private boolean isRemovedByCommand(Stay stay) {
+    return steps
+        .on(stay.queue(), Verb.PURGE, Verb.REPAIR_DELETE, Verb.CANCEL_DELAYED, Verb.TAKE)
+        .anyMatch(step -> Span.of(step).overlaps(stay.span()) && canRemove(step));
+  }
+
+  private boolean canRemove(Step step) {
+    return switch (step.verb()) {
+      case REPAIR_DELETE -> step.action().has("all") || step.messages().contains(message.number());
+      case CANCEL_DELAYED -> message.sent().text("delayKey").equals(step.action().text("key"));
+      // Automatic acks promise nothing, and a get over HTTP acks before it answers.
+      case TAKE ->
+          step.action().text("answer").equals("auto")
+              || (!step.isOk()
+                  && step.action().text("by").equals("http")
+                  && step.action().text("answer").equals("ack"));
+      default -> step.outcome() != Outcome.REFUSED;
+    };
+  }
+
+  private boolean endsAfterMove(Stay stay, Flow flow) {
+    if (flow.way() == Way.DROPPED
+        || flow.way() == Way.ACKED
+        || !flow.isFor(message.number())
+        || flow.span().to() < stay.arrival().from()
+        || !traffic.reach(message.publish()).contains(flow.to())) {
+      return false;
+    }
+    meet(Breach.Rule.OWN_WORK);
+    Stay next = new Stay(flow.to(), flow.way(), Math.max(stay.since(), flow.span().from()));
+    return ends(next) || (flow.way() == Way.BRIDGED && isDuplicate(flow.to(), next.arrival()));
+  }
+
+  // ---- the rules of a queue
+
+  private boolean endsByRules(Stay stay, Rules rules) {
+    Span span = rules.span().and(stay.span());
+    return answers(stay, "reject")
+            .anyMatch(step -> endsAfterDeath(stay, rules, span.and(Span.of(step)), Way.REJECTED))
+        || endsAfterDeath(
+            stay, rules, span.and(Span.since(earliestExpiry(stay, rules))), Way.DROPPED)
+        || ((requeues(stay.queue(), span.to()) > rules.deliveryLimit() || isPushedOut(stay, rules))
+            && endsAfterDeath(stay, rules, span, Way.DROPPED));
+  }
+
+  /** A dead letter has lost its own time to live. */
+  private long timeToLive(Stay stay, long ofQueue) {
+    boolean hasOwn =
+        message.sent().has("expiration") && stay.way() != Way.DROPPED && stay.way() != Way.REJECTED;
+    return Span.nanos(hasOwn ? Math.min(ofQueue, message.sent().number("expiration")) : ofQueue);
+  }
+
+  /** A message follows the present time to live of its queue, if that had one when it arrived. */
+  private long earliestExpiry(Stay stay, Rules rules) {
+    boolean isTimed =
+        topology.rules(stay.queue(), stay.arrival()).anyMatch(one -> one.has("message-ttl"));
+    return stay.arrival().from()
+        + timeToLive(stay, isTimed ? rules.limit("message-ttl") : Rules.UNLIMITED)
+        - Span.CLOCK_ERROR;
+  }
+
+  /** Whether the message had certainly expired by then, so that its queue owed a dead letter. */
+  private boolean isDeadBefore(Stay stay, long time) {
+    long ready = stay.arrival().to() + Span.nanos(message.sent().number("delay"));
+    return requeues(stay.queue(), Span.NEVER) == 0
+        && topology
+            .rules(stay.queue(), new Span(stay.arrival().from(), Math.max(ready, time)))
+            .allMatch(
+                rules ->
+                    ready + timeToLive(stay, rules.limit("message-ttl")) + Span.CLOCK_ERROR < time);
+  }
+
+  /** Those that clients can have caused. A consumer that failed can have missed one delivery. */
+  private long requeues(String queue, long until) {
+    return steps
+        .changes(queue, Verb.TAKE)
+        .filter(take -> take.start() <= until && Span.of(take).to() >= message.publish().start())
+        .mapToLong(this::requeues)
+        .sum();
+  }
+
+  private long requeues(Step take) {
+    long deliveries = steps.count(take, message.number());
+    if (take.action().text("answer").matches("requeue|none")) {
+      return deliveries + (take.isOk() ? 0 : 1);
+    }
+    // The last ack or reject of a consumer may come too late.
+    return take.isOk() ? Math.min(deliveries, 1) : 1;
+  }
+
+  private boolean isPushedOut(Stay stay, Rules rules) {
+    String queue = stay.queue();
+    long length = traffic.lengthFrom(message, queue, rules.span().to());
+    if (rules.has("last-value") && length > 1) {
+      return true;
+    }
+    boolean hadRoom = stay.way() == Way.MOVED || stay.way() == Way.RETRIED;
+    return !rules.isRefusing()
+        && traffic.canExceed(queue, rules, length)
+        && (!hadRoom || canOverflowLater(stay));
+  }
+
+  /** A command moves only what fits, so something else has to fill the queue or lower its limit. */
+  private boolean canOverflowLater(Stay stay) {
+    String queue = stay.queue();
+    return traffic.canReorder(queue)
+        || topology
+                .rules(queue, stay.span())
+                .map(
+                    rules ->
+                        List.of(
+                            rules.limit("max-length"),
+                            rules.limit("max-length-bytes"),
+                            rules.isRefusing()))
+                .distinct()
+                .count()
+            > 1
+        || traffic
+            .into(queue)
+            .anyMatch(flow -> flow.way() == Way.DROPPED || flow.way() == Way.BRIDGED)
+        || steps
+            .of(Verb.PUBLISH)
+            .anyMatch(
+                publish ->
+                    Message.arrival(publish).overlaps(stay.span())
+                        && topology.route(publish).possible().contains(queue));
+  }
+
+  // ---- dead letters
+
+  /** A dead letter follows the rules of its death, or later ones that name an exchange. */
+  private boolean endsAfterDeath(Stay stay, Rules rules, Span death, Way way) {
+    if (death.isEmpty() || !rules.hasDeadLetters()) {
+      return !death.isEmpty();
+    }
+    meet(Breach.Rule.OWED_LETTERS);
+    return topology
+        .rules(stay.queue(), Span.since(death.from()))
+        .filter(Rules::hasDeadLetters)
+        .anyMatch(
+            later ->
+                endsAsDeadLetter(stay, later, Math.max(death.from(), later.span().from()), way));
+  }
+
+  private boolean endsAsDeadLetter(Stay stay, Rules rules, long since, Way way) {
+    Topology.Route route = topology.deadLetterRoute(rules, since);
+    Span span = Span.since(since);
+    boolean isKept = rules.text("dead-letter-strategy").equals("at-least-once");
+    if (!isKept
+        && (route.certain().isEmpty()
+            || (route.possible().size() > 1 && traffic.canExceedQuota(2, span)))) {
+      return true;
+    }
+    Predicate<String> endsThere =
+        to ->
+            ends(new Stay(to, way, since))
+                || (!isKept && traffic.canRefuse(to, span))
+                || endsAfterRefusal(new Stay(to, way, since))
+                || canBeCycle(stay, to, way);
+    return route.certain().isEmpty()
+        ? route.possible().stream().anyMatch(endsThere)
+        : route.certain().stream().allMatch(endsThere);
+  }
+
+  /** With {@code reject-publish-dlx}, a full target takes it over as a dead letter of its own. */
+  private boolean endsAfterRefusal(Stay stay) {
+    Place place = new Place(stay.queue(), Way.REFUSED);
+    if (!path.add(place)) {
+      return false;
+    }
+    boolean ends =
+        topology
+            .rules(stay.queue(), stay.span())
+            .filter(
+                rules ->
+                    rules.isPassingOnRefused() && traffic.canRefuse(stay.queue(), rules.span()))
+            .anyMatch(
+                rules -> endsAfterDeath(stay, rules, rules.span().and(stay.span()), Way.DROPPED));
+    path.remove(place);
+    return ends;
+  }
+
+  /** Whether the message can have died in the target before, and not have been rejected since. */
+  private boolean canBeCycle(Stay stay, String to, Way way) {
+    return way != Way.REJECTED
+        && stay.way() != Way.REJECTED
+        && stay.way() != Way.PUBLISHED
+        && topology.hasEver(to, "dead-letter-exchange")
+        && (traffic.reach(Set.of(to), message.publish().start()).contains(stay.queue())
+            || steps.of(Verb.REPAIR_RETRY).findAny().isPresent());
+  }
+
+  // ---- deduplication
+
+  private boolean isDuplicate(String queue, Span arrival) {
+    boolean isByExchange =
+        topology.typeOf(message.publish().target()).equals("x-message-deduplication");
+    if (!message.sent().has("keyed")
+        || !(isByExchange || topology.hasEver(queue, "message-deduplication"))) {
+      return false;
+    }
+    for (Step publish : traffic.publishes(queue, arrival.to()).toList()) {
+      Message twin = new Message(publish.action().number("first") + message.index(), publish);
+      if (twin.sent().has("keyed")
+          && message.index() < twin.sent().number("count")
+          && (twin.number() != message.number() || !traffic.hasOnlyPublishers(queue))) {
+        meet(Breach.Rule.STATE_FOLLOWS_RULE);
+        Search other =
+            new Search(
+                steps,
+                topology,
+                traffic,
+                twin,
+                steps
+                    .of(Verb.TAKE, Verb.READ)
+                    .filter(step -> steps.count(step, twin.number()) > 0)
+                    .toList());
+        // A twin without an end of its own was dropped too, and has left no key.
+        if ((isByExchange
+                || topology
+                    .rules(queue, arrival)
+                    .anyMatch(rules -> other.canHoldKey(queue, rules, arrival.from())))
+            && other.endsIn(queue)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Whether the key of this message can count at a time, by the rules of that time. */
+  private boolean canHoldKey(String queue, Rules rules, long time) {
+    if (!rules.has("message-deduplication")) {
+      return false;
+    }
+    if (!traffic.hasOnlyPublishers(queue)
+        || topology.typeOf(message.publish().target()).equals("x-message-deduplication")) {
+      return true;
+    }
+    boolean isGone =
+        deliveries(queue).findAny().isPresent()
+            && deliveries(queue).allMatch(step -> step.isOk() && step.end() < time)
+            && deliveries(queue).anyMatch(step -> step.action().text("answer").equals("ack"));
+    if (!isWindow(rules)) {
+      return !isGone;
+    }
+    // A key from before the window may still count while its message is in the queue.
+    return (!isGone && !topology.rules(queue, message.arrival()).allMatch(Search::isWindow))
+        || message.arrival().to() + Span.nanos(rules.limit("cache-ttl")) + Span.CLOCK_ERROR >= time;
+  }
+
+  private static boolean isWindow(Rules rules) {
+    return rules.has("cache-size") || rules.has("cache-ttl");
+  }
+}

@@ -1,0 +1,361 @@
+package io.quorate.chaos.everything.judge;
+
+import static io.quorate.chaos.everything.judge.Breach.Rule.CURRENT_CATALOG;
+import static io.quorate.chaos.everything.judge.Breach.Rule.OWED_LETTERS;
+import static io.quorate.chaos.everything.judge.Breach.Rule.OWN_WORK;
+import static io.quorate.chaos.everything.judge.Breach.Rule.STATE_FOLLOWS_RULE;
+import static io.quorate.chaos.everything.judge.Breach.Rule.WHOLE_BACKUP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.chaos.check.Verdict;
+import io.quorate.chaos.everything.Findings;
+import io.quorate.chaos.everything.journal.Action;
+import io.quorate.chaos.everything.journal.Journal;
+import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Verb;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each excuse, with a history that it covers and a similar one that it does not. */
+class JudgeTest {
+  private static final String DEDUPLICATION = "message-deduplication";
+
+  private static Planted queue(Object... arguments) {
+    return new Planted(arguments);
+  }
+
+  private static Object[] lettersTo(String queue, Object... more) {
+    return Stream.concat(
+            Stream.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue),
+            Stream.of(more))
+        .toArray();
+  }
+
+  @Test
+  void onlyConfirmedMessagesHaveToArrive() {
+    queue().publish("q", 2).ack("q", 0, 1).isAllowed();
+    queue().publish("q", 2).ack("q", 0).isForbidden();
+    queue().publish("q", 2).but(Outcome.UNKNOWN).ack("q", 1).isAllowed();
+    queue().publish("q", 1).but(Outcome.UNKNOWN).take("q", "requeue", 0).isForbidden();
+    queue().ack("q", 7).isForbidden();
+  }
+
+  @Test
+  void nothingIsMissingBeforeTheQueuesAreDrained() {
+    Judge judge = new Judge(queue().publish("q", 1).steps, "");
+
+    assertThat(judge.isComplete()).isFalse();
+    assertThat(judge.breaches()).isEmpty();
+  }
+
+  @Test
+  void aPolicyCountsUntilItsDeletionIsAnswered() {
+    queue().policy("max-length", 0).noPolicy().publish("q", 1).breaks(CURRENT_CATALOG);
+    queue().policy("max-length", 0).noPolicy().meanwhile().publish("q", 1).isAllowed();
+    queue().policy("max-length", 0).noPolicy().but(Outcome.UNKNOWN).publish("q", 1).isAllowed();
+    queue().policy("max-length", 0).but(Outcome.UNKNOWN).noPolicy().publish("q", 1).isAllowed();
+    queue().policy("max-length", 0).but(Outcome.REFUSED).publish("q", 1).isForbidden();
+  }
+
+  @Test
+  void onlyTheHighestPolicyAndTheOperatorPolicyCount() {
+    queue().policy().policyOf("all", "^q", 0, "max-length", 0).publish("q", 1).isForbidden();
+    queue().policy().policyOf("all", "^q", 2, "max-length", 0).publish("q", 1).isAllowed();
+    queue().policy().policyOf("operator-q", "^q", 0, "max-length", 0).publish("q", 1).isAllowed();
+  }
+
+  @Test
+  void aMessageReachesEachQueueThatWasBoundBefore() {
+    queue().fanout("x", "q", "sink").publish("x", 1).ack("q", 0).breaks(CURRENT_CATALOG);
+    queue().fanout("x", "q", "sink").meanwhile().publish("x", 1).ack("q", 0).isAllowed();
+    queue().fanout("x2", "sink").fanout("x", "q", "x2").publish("x", 1).ack("q", 0).isForbidden();
+    queue()
+        .fanout("x", "q")
+        .then(Verb.UNBIND, "q", "source", "x")
+        .publish("x", 1)
+        .ack("q", 0)
+        .breaks(CURRENT_CATALOG);
+  }
+
+  @Test
+  void onlyUnroutableMessagesAreReturned() {
+    queue().fanout("x").publish("x", 1).answered(Verb.RETURNED).isAllowed();
+    queue().fanout("x").publish("x", 1).isForbidden();
+    queue()
+        .fanout("x")
+        .fanout("x2", "q")
+        .policyOf("x", "^x$", 1, "alternate-exchange", "x2")
+        .publish("x", 1)
+        .answered(Verb.RETURNED)
+        .breaks(CURRENT_CATALOG);
+  }
+
+  @Test
+  void aWithdrawnRightEndsConfirms() {
+    queue()
+        .then(Verb.PERMIT, "", "write", "^$")
+        .publish("q", 1)
+        .ack("q", 0)
+        .breaks(CURRENT_CATALOG);
+    queue()
+        .then(Verb.PERMIT, "", "write", "^$")
+        .meanwhile()
+        .publish("q", 1)
+        .ack("q", 0)
+        .isAllowed();
+  }
+
+  @Test
+  void aLimitDropsOnlyTheOldestMessages() {
+    queue("x-max-length", 2).publish("q", 3).ack("q", 1, 2).isAllowed();
+    queue("x-max-length", 2).publish("q", 3).ack("q", 0, 2).isForbidden();
+    queue("x-max-length", 2, "x-overflow", "reject-publish")
+        .publish("q", 3)
+        .ack("q", 1, 2)
+        .isForbidden();
+    queue("x-max-length-bytes", 10).publish("q", 1).isAllowed();
+    queue("x-max-length-bytes", 1_000).publish("q", 1).isForbidden();
+    queue("x-last-value", true).publish("q", 2).ack("q", 1).isAllowed();
+    queue("x-last-value", true).publish("q", 2).ack("q", 0).isForbidden();
+  }
+
+  @Test
+  void aMessageExpiresOnlyByThePresentTimeToLive() {
+    queue().publish("q", 1, "expiration", 500).isAllowed();
+    queue("x-message-ttl", 60_000).publish("q", 1).isForbidden();
+    queue().policy("message-ttl", 500).publish("q", 1).after(600).noPolicy().isAllowed();
+    queue().policy("message-ttl", 500).publish("q", 1).noPolicy().breaks(STATE_FOLLOWS_RULE);
+  }
+
+  @Test
+  void aCommandRemovesOnlyWhatWasThere() {
+    for (Verb command : List.of(Verb.PURGE, Verb.DELETE, Verb.REPAIR_DELETE, Verb.CANCEL_DELAYED)) {
+      Action action = Action.of(command, "q", "all", true, "key", "a");
+      queue().publish("q", 1, "delayKey", "a").add(action, List.of()).isAllowed();
+      queue().add(action, List.of()).publish("q", 1, "delayKey", "a").isForbidden();
+      queue()
+          .publish("q", 1, "delayKey", "a")
+          .add(action, List.of())
+          .take("q", "none", 0)
+          .isForbidden();
+    }
+    queue().publish("q", 2).add(Action.of(Verb.REPAIR_DELETE, "q"), List.of(0)).isForbidden();
+    queue().publish("q", 1).then(Verb.CANCEL_DELAYED, "q", "key", "a").isForbidden();
+  }
+
+  @Test
+  void aStreamLosesRecordsOnlyByRetentionOrTrimming() {
+    queue("x-queue-type", "stream", "x-max-age", "1h").publish("q", 1).isForbidden();
+    queue("x-queue-type", "stream", "x-max-age", "1s").publish("q", 1).isAllowed();
+    queue("x-queue-type", "stream").publish("q", 1).then(Verb.TRIM, "q").isAllowed();
+    queue("x-queue-type", "stream")
+        .publish("q", 1)
+        .add(Action.of(Verb.READ, "q"), List.of(0))
+        .isAllowed();
+  }
+
+  @Test
+  void aDeadLetterHasToArrive() {
+    queue().publish("q", 1).take("q", "reject", 0).isAllowed();
+    queue(lettersTo("sink")).publish("q", 1).take("q", "reject", 0).ack("sink", 0).isAllowed();
+    queue(lettersTo("sink")).publish("q", 1).take("q", "reject", 0).breaks(OWED_LETTERS);
+    queue(lettersTo("sink")).publish("q", 1).ack("sink", 0).isForbidden();
+  }
+
+  @Test
+  void onlyAtMostOnceDropsAnUnwantedDeadLetter() {
+    for (String target : List.of("missing", "sink")) {
+      for (String strategy : List.of("at-most-once", "at-least-once")) {
+        Planted history =
+            queue(lettersTo(target, "x-dead-letter-strategy", strategy))
+                .policyOf("full", "sink", 1, "max-length", 0, "overflow", "reject-publish")
+                .publish("q", 1, "expiration", 0);
+
+        assertThat(history.judge().breaches().isEmpty()).isEqualTo(strategy.equals("at-most-once"));
+      }
+    }
+  }
+
+  @Test
+  void aFullTargetCanPassADeadLetterOn() {
+    Supplier<Planted> refused =
+        () ->
+            queue(lettersTo("full", "x-dead-letter-strategy", "at-least-once"))
+                .then(
+                    Verb.DECLARE,
+                    "full",
+                    lettersTo("sink", "x-max-length", 0, "x-overflow", "reject-publish-dlx"))
+                .publish("q", 1)
+                .take("q", "reject", 0);
+
+    refused.get().ack("sink", 0).isAllowed();
+    refused.get().breaks(OWED_LETTERS);
+  }
+
+  @Test
+  void deadLettersOutliveTheirQueueAndTheirPolicy() {
+    queue(lettersTo("sink", "x-expires", 2_000)).publish("q", 1, "expiration", 3_000).isAllowed();
+    queue(lettersTo("sink", "x-expires", 2_000))
+        .publish("q", 1, "expiration", 1_000)
+        .breaks(OWED_LETTERS);
+    queue()
+        .fanout("x", "sink")
+        .policy("max-length", 0, "dead-letter-exchange", "x")
+        .publish("q", 1)
+        .noPolicy()
+        .breaks(OWED_LETTERS);
+    queue().then(Verb.STRANDED, "q").breaks(OWED_LETTERS);
+  }
+
+  private static Planted retryLoop() {
+    return queue(lettersTo("wait")).then(Verb.DECLARE, "wait", lettersTo("q", "x-message-ttl", 1));
+  }
+
+  @Test
+  void aCycleEndsOnlyWithoutARejection() {
+    retryLoop().publish("q", 1, "expiration", 0).isAllowed();
+    retryLoop().publish("q", 1).take("q", "reject", 0, 0).breaks(OWED_LETTERS);
+  }
+
+  @Test
+  void onlyClientsUseUpTheDeliveryLimit() {
+    queue("x-delivery-limit", 1).publish("q", 1).take("q", "requeue", 0, 0).isAllowed();
+    queue("x-delivery-limit", 1).publish("q", 1).take("q", "requeue", 0).isForbidden();
+    queue("x-delivery-limit", 0).publish("q", 1).ack("q").but(Outcome.UNKNOWN).isAllowed();
+    queue("x-delivery-limit", 0)
+        .publish("q", 1)
+        .then(Verb.SHOVEL, "q", "to", "sink")
+        .breaks(OWN_WORK);
+  }
+
+  @Test
+  void aMoveTakesOnlyItsMessagesAndPushesNoneOut() {
+    Action move = Action.of(Verb.MOVE_MESSAGES, "sink", "to", "q", "all", true);
+    queue().publish("sink", 1).add(move, List.of()).ack("q", 0).isAllowed();
+    queue().add(move, List.of()).publish("sink", 1).ack("q", 0).breaks(OWN_WORK);
+    queue("x-max-length", 1).publish("sink", 2).add(move, List.of()).ack("q", 1).breaks(OWN_WORK);
+    queue("x-max-length", 1)
+        .publish("sink", 1)
+        .add(move, List.of())
+        .publish("q", 1)
+        .ack("q", 1)
+        .isAllowed();
+  }
+
+  @Test
+  void aRetryLeadsOnlyToWhereTheMessageWas() {
+    queue(lettersTo("sink"))
+        .publish("q", 1, "expiration", 0)
+        .take("sink", "none", 0)
+        .then(Verb.REPAIR_RETRY, "sink", "all", true)
+        .ack("q", 0)
+        .isAllowed();
+    queue(lettersTo("sink"))
+        .publish("sink", 1)
+        .then(Verb.REPAIR_RETRY, "sink", "all", true)
+        .ack("q", 0)
+        .breaks(OWN_WORK);
+  }
+
+  @Test
+  void nothingIsRefusedBelowTheQuota() {
+    queue().then(Verb.QUOTA, "", "value", 100).publish("q", 1).answered(Verb.NACKED).isAllowed();
+    queue()
+        .then(Verb.QUOTA, "", "value", 1_000)
+        .publish("q", 1)
+        .answered(Verb.NACKED)
+        .breaks(OWN_WORK);
+  }
+
+  private static Planted processedKey() {
+    return queue()
+        .policy(DEDUPLICATION, true, "cache-size", 9)
+        .publish("q", 1, "keyed", true)
+        .ack("q", 0)
+        .after(1_000);
+  }
+
+  @Test
+  void aKeyCountsByThePresentPolicy() {
+    processedKey().publish("q", 1, "keyed", true).isAllowed();
+    processedKey()
+        .policy(DEDUPLICATION, true, "cache-ttl", 5_000)
+        .publish("q", 1, "keyed", true)
+        .isAllowed();
+    processedKey()
+        .policy(DEDUPLICATION, true, "cache-ttl", 500)
+        .publish("q", 1, "keyed", true)
+        .breaks(STATE_FOLLOWS_RULE);
+    processedKey()
+        .policy(DEDUPLICATION, true)
+        .publish("q", 1, "keyed", true)
+        .breaks(STATE_FOLLOWS_RULE);
+  }
+
+  @Test
+  void twinsDoNotExcuseEachOther() {
+    queue()
+        .policy(DEDUPLICATION, true)
+        .publish("q", 1, "keyed", true)
+        .meanwhile()
+        .publish("q", 1, "keyed", true)
+        .isForbidden();
+  }
+
+  @Test
+  void aBackupHasWhatWasConfirmedBeforeItAndNotAckedUntilItsEnd() {
+    queue().publish("q", 1).backUp().ack("q", 0).restore().ack("q", 0).isAllowed();
+    queue().publish("q", 1).backUp().ack("q", 0).restore().breaks(WHOLE_BACKUP);
+    queue().publish("q", 1).backUp().then(Verb.PURGE, "q").restore().breaks(WHOLE_BACKUP);
+    queue().publish("q", 1).backUp().meanwhile().ack("q", 0).restore().isAllowed();
+    queue().backUp().meanwhile().publish("q", 1).restore().isAllowed();
+    retryLoop()
+        .publish("q", 1)
+        .backUp()
+        .meanwhile()
+        .take("q", "reject", 0)
+        .restore()
+        .breaks(WHOLE_BACKUP);
+  }
+
+  @Test
+  void messagesThatARuleCouldRemoveAreNotGuarded() {
+    Judge judge =
+        queue().publish("q", 1).publish("q", 2, "expiration", 0).ack("q", 0, 1, 2).judge();
+
+    assertThat(judge.confirmed()).isEqualTo(3);
+    assertThat(judge.guarded()).isEqualTo(1);
+  }
+
+  @Test
+  void aStoredJournalGivesTheStoryOfOneMessage(@TempDir Path folder) throws IOException {
+    Planted history =
+        queue()
+            .policy("max-length", 1)
+            .noPolicy()
+            .publish("q", 3)
+            .ack("q", 2)
+            .then(Verb.DRAINED, "");
+    try (Journal journal = new Journal(folder, () -> 0)) {
+      history.steps.forEach(journal::record);
+    }
+
+    Findings findings = Findings.judge(folder);
+
+    assertThat(findings.verdict()).isEqualTo(Verdict.INVALID);
+    assertThat(findings.toString())
+        .containsSubsequence(
+            "scenario 1: message 0 was confirmed for [q]",
+            "2 in all",
+            "set policy 'p' {definition={max-length=1}",
+            "delete policy 'p'",
+            ">   0.010 to   0.011 s  publish",
+            "take 'q'")
+        .doesNotContain("sink");
+  }
+}
