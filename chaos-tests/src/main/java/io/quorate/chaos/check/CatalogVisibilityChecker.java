@@ -4,10 +4,7 @@ import io.quorate.chaos.history.Kind;
 import java.util.List;
 import java.util.Map;
 
-/**
- * After the answer to a declaration each node finds the queue, and after a deletion none does,
- * except a node without contact to the others.
- */
+/** After the answer to a declaration each node finds the queue, and after a deletion none does. */
 final class CatalogVisibilityChecker extends Checker {
 
   @Override
@@ -27,7 +24,7 @@ final class CatalogVisibilityChecker extends Checker {
               lookup.end());
       if (queue == null
           || lookup.outcome() == Outcome.UNKNOWN
-          || (!queue.exists() && history.disturbances().any(queue.since(), lookup.end()))) {
+          || (!queue.exists() && history.canMissChange(queue.since(), lookup.end()))) {
         continue;
       }
       findings.count(queue.exists() ? "lookups of declared queues" : "lookups of deleted queues");

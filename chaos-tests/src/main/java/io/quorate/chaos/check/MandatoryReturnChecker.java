@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MandatoryReturnChecker extends Checker {
 
-  /** A declaration is answered before a node that lags behind knows the queue. */
+  /** An earlier release answers a declaration before a node that lags behind knows the queue. */
   private static final long PROPAGATION_TIME = 2 * Times.SECOND;
 
   @Override
@@ -75,15 +75,18 @@ final class MandatoryReturnChecker extends Checker {
     if (queue == null || !(publish.ok() || isReturned)) {
       return null;
     }
-    Disturbances disturbances = history.disturbances();
+
     if (queue.exists()) {
-      if (!disturbances.hasQuietMoment(queue.since(), publish.start() - PROPAGATION_TIME)) {
+      if (history.hasEarlierRelease()
+          && !history
+              .disturbances()
+              .hasQuietMoment(queue.since(), publish.start() - PROPAGATION_TIME)) {
         return null;
       }
       findings.count("routable messages");
       return isReturned ? "returned although the queue exists" : null;
     }
-    if (disturbances.any(queue.since(), publish.end())) {
+    if (history.canMissChange(queue.since(), publish.end())) {
       return null;
     }
     findings.count("unroutable messages");

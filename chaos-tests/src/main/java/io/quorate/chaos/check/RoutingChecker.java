@@ -59,7 +59,7 @@ final class RoutingChecker extends Checker {
     List<Operation> ofBinding =
         changes.stream().filter(one -> one.detail().equals(publish.detail())).toList();
     KnownState binding = KnownState.during(ofBinding, Kind.BIND, publish.start(), publish.end());
-    if (binding == null || history.disturbances().any(binding.since(), publish.end())) {
+    if (binding == null || history.canMissChange(binding.since(), publish.end())) {
       return;
     }
     findings.count("messages for %s queues".formatted(binding.exists() ? "bound" : "unbound"));

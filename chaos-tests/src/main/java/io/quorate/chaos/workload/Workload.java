@@ -86,6 +86,9 @@ public final class Workload implements AutoCloseable {
     String kinds = expected.stream().map(Kind::text).sorted().collect(Collectors.joining(" "));
     history.record(Event.phase("workload").on(name));
     history.record(Event.phase("expects").on(kinds));
+    if (cluster.isMixed()) {
+      history.record(Event.phase("earlier-release"));
+    }
   }
 
   /** Release 0.1.0 does not count messages. */

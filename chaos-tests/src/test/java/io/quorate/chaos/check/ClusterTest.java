@@ -148,7 +148,10 @@ class ClusterTest {
         .isEqualTo(Verdict.VALID);
     assertThat(
             visible(
-                declaredAndDeleted().beginFault("partition", "3 | 1 2").lookup(3, EventType.OK)))
+                declaredAndDeleted()
+                    .beginFault("partition", "3 | 1 2")
+                    .phase("earlier-release", "")
+                    .lookup(3, EventType.OK)))
         .isEqualTo(Verdict.VALID);
     assertThat(visible(history().lookup(1, EventType.OK))).isEqualTo(Verdict.UNKNOWN);
   }
@@ -175,6 +178,23 @@ class ClusterTest {
                     .change(Kind.BIND, "x k", EventType.OK)
                     .publishRouted(0, 2, "k")
                     .drain()))
+        .isEqualTo(Verdict.INVALID);
+  }
+
+  @Test
+  void aFaultExcusesNoOldCatalog() {
+    TestHistory cut =
+        boundAndUnbound()
+            .beginFault("partition", "3 | 1 2")
+            .change(Kind.BIND, "x k", EventType.OK)
+            .publishRouted(0, 2, "k")
+            .drain();
+
+    assertThat(routed(cut)).isEqualTo(Verdict.INVALID);
+    assertThat(routed(cut.phase("earlier-release", ""))).isNotEqualTo(Verdict.INVALID);
+    assertThat(
+            visible(
+                declaredAndDeleted().beginFault("partition", "3 | 1 2").lookup(3, EventType.OK)))
         .isEqualTo(Verdict.INVALID);
   }
 

@@ -267,13 +267,12 @@ class QueueChangesTest {
     assertThat(returned(unknown.publishMandatory(0, 0).publishAndReturn(0, 1)))
         .isEqualTo(Verdict.UNKNOWN);
     TestHistory disturbed = declared().publishMandatory(0, 0).beginFault("partition", "1 | 2 3");
-    assertThat(
-            returned(
-                disturbed
-                    .change(Kind.DELETE_QUEUE, null, EventType.OK)
-                    .publishMandatory(0, 1)
-                    .publishAndReturn(0, 2)))
-        .isEqualTo(Verdict.UNKNOWN);
+    disturbed
+        .change(Kind.DELETE_QUEUE, null, EventType.OK)
+        .publishMandatory(0, 1)
+        .publishAndReturn(0, 2);
+    assertThat(returned(disturbed)).isEqualTo(Verdict.INVALID);
+    assertThat(returned(disturbed.phase("earlier-release", ""))).isEqualTo(Verdict.UNKNOWN);
   }
 
   @Test
