@@ -97,6 +97,10 @@ public final class CatalogGate {
         });
   }
 
+  boolean isHolding() {
+    return heldFrame != null;
+  }
+
   /** The connection waits for nothing any more: the held frame comes before all later input. */
   void resume() {
     Runnable frame = heldFrame;

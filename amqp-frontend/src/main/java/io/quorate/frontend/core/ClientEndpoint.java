@@ -102,6 +102,9 @@ public final class ClientEndpoint {
 
   private static final Logger log = LoggerFactory.getLogger(ClientEndpoint.class);
 
+  /** How long the input of a closed socket may still wait for the catalog. */
+  private static final long HELD_INPUT_MS = 1_000;
+
   private final FrontendContext context;
   private final ClientSocket socket;
   private final Peer peer;
@@ -448,6 +451,15 @@ public final class ClientEndpoint {
    * @param reason for the log
    */
   public void onDisconnected(String reason) {
+    if (isOpen() && gate.isHolding()) {
+      // A WebSocket closes although it is not read, and so can overtake its last messages.
+      socket.scheduleBeyondClose(HELD_INPUT_MS, () -> endDisconnected(reason));
+    } else {
+      endDisconnected(reason);
+    }
+  }
+
+  private void endDisconnected(String reason) {
     if (flowControl.isAwaitingTurn()) { // what was read counts: acks, or a last DISCONNECT
       flowControl.stop();
       run(protocol::resumeInput);

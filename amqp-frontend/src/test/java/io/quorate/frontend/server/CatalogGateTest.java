@@ -1,5 +1,6 @@
 package io.quorate.frontend.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
@@ -173,6 +174,34 @@ class CatalogGateTest {
     channel.getConnection().close();
 
     assertThat(elsewhere.messageCount(name + "-old")).isOne();
+  }
+
+  @Test
+  void closeOfWebSocketDoesNotOvertakeTheWaitingPublish() throws Exception {
+    Socket socket = open(new Socket("127.0.0.1", port));
+    Scanner input = new Scanner(socket.getInputStream(), ISO_8859_1);
+    String upgrade =
+        "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+            + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
+    socket.getOutputStream().write(upgrade.getBytes(ISO_8859_1));
+    assertThat(input.nextLine()).contains("101");
+    String connect = "CONNECT\nlogin:%s\npasscode:%s\n\n\0".formatted(name, name);
+    socket.getOutputStream().write(webSocketFrame(1, connect).getBytes(ISO_8859_1));
+    assertThat(input.findWithinHorizon("CONNECTED", 0)).isNotNull();
+    CompletableFuture<byte[]> delivered = new CompletableFuture<>();
+    elsewhere.basicConsume(
+        name + "-old", true, (tag, one) -> delivered.complete(one.getBody()), tag -> {});
+    missed.add(() -> socket.getInputStream().readAllBytes()); // until the node has closed
+
+    String send = webSocketFrame(1, "SEND\ndestination:/topic/%s\n\nm\0".formatted(name));
+    socket.getOutputStream().write((send + webSocketFrame(8, "")).getBytes(ISO_8859_1));
+
+    assertThat(delivered.get()).isEqualTo(new byte[] {'m'});
+  }
+
+  /** A short frame with a mask of zeros. */
+  private static String webSocketFrame(int opcode, String payload) {
+    return "%c%c\0\0\0\0%s".formatted(0x80 | opcode, 0x80 | payload.length(), payload);
   }
 
   private Publisher connect(String protocol) throws Exception {
