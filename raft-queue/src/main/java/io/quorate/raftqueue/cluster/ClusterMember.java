@@ -302,7 +302,8 @@ public final class ClusterMember implements AutoCloseable {
             Map.of(LinkServer.MAGIC, linkServer::accept, Relay.MAGIC, router.relay()::accept));
     this.localGroups = new LocalGroups(config, raft, groups, replicas, meters, this::fail);
     this.snapshots =
-        new BackupSnapshots(config, groups, readBarrier, raft, streams, replicas.snapshotWriter());
+        new BackupSnapshots(
+            config, groups, replicas::get, readBarrier, raft, streams, replicas.snapshotWriter());
     this.replicaRequests = new ReplicaRequests(groups, replicas, snapshots);
     this.quarantine =
         new QueueQuarantine(config.nodeId(), members, replicas, replicaRequests, rpc, background);

@@ -57,7 +57,8 @@ final class ClusterView implements ClusterStatus {
         member.leaders,
         member.links,
         member.snapshots,
-        member.rpc);
+        member.rpc,
+        member.catalog.membership().level());
   }
 
   @Override

@@ -78,6 +78,7 @@ final class BatchPipeline {
 
   private long delayedUntil;
   private boolean delayed;
+  private boolean isPaused;
 
   /** Whether followers should learn of a commit, and no entry was proposed since that tells it. */
   private boolean hasUnannouncedCommit;
@@ -169,9 +170,23 @@ final class BatchPipeline {
     flushRequested = openOperations > 0;
   }
 
+  /** While it is paused, operations wait here and only marks are proposed. */
+  void setPaused(boolean paused) {
+    isPaused = paused;
+  }
+
+  /** Proposes an entry without operations at once, ahead of the operations that wait. */
+  void proposeMark(long mark) {
+    if (stillLeads.getAsBoolean()) {
+      Batch batch = Batch.newBuilder().setLevel(level.getAsInt()).setBackupMark(mark).build();
+      window.onProposed(0);
+      propose.accept(batch.toByteArray(), new Proposal(this, batch));
+    }
+  }
+
   /** Proposes batches, up to the maximum in flight. */
   void flush() {
-    if (full.isEmpty() && delayNanos() > 0) {
+    if (isPaused || (full.isEmpty() && delayNanos() > 0)) {
       return;
     }
     while (mayPropose() && stillLeads.getAsBoolean()) {

@@ -39,6 +39,7 @@ final class LeadingReplica implements LeaderContext {
   private final Runnable restart;
   private final Consumer<Runnable> guard;
   private final BatchPipeline pipeline;
+  private final BackupPauses pauses;
   private final ShardLeader leader;
   private final GuardedListener reactions;
   private final FailedDecisions failedDecisions;
@@ -87,6 +88,7 @@ final class LeadingReplica implements LeaderContext {
             services.definitions()::level,
             services::clusterTimeMs,
             stillLeads);
+    this.pauses = new BackupPauses(pipeline, this::schedule);
     this.leader = new ShardLeader(this, services.connectedFrontends());
     this.reactions = new GuardedListener(leader, e -> onException(state.reachedQueueIds(), e));
     refreshCatalog();
@@ -116,6 +118,10 @@ final class LeadingReplica implements LeaderContext {
     return leader;
   }
 
+  BackupPauses pauses() {
+    return pauses;
+  }
+
   /**
    * @param proposer the pipeline that proposed the entry on this replica, else null
    */
@@ -123,6 +129,9 @@ final class LeadingReplica implements LeaderContext {
     state.apply(batch, reactions);
     if (proposer == pipeline) {
       pipeline.applied();
+      if (batch.getBackupMark() != 0) {
+        pauses.onMarkApplied();
+      }
     }
   }
 
@@ -149,6 +158,7 @@ final class LeadingReplica implements LeaderContext {
   void stop() {
     isStopped = true;
     loop.willWake(false);
+    pauses.stop();
     leader.stop();
   }
 

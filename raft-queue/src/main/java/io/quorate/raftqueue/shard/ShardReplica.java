@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,14 @@ public final class ShardReplica implements ReplicatedState {
    * @param despiteQuarantine whether that queue was set aside
    */
   public record Stop(Quarantine entry, boolean despiteQuarantine) {}
+
+  /**
+   * A snapshot for a backup, which is taken when the log has its mark.
+   *
+   * @param written completes with the index of the mark; cancelling it withdraws the snapshot
+   */
+  public record MarkedSnapshot(
+      long mark, Path file, Path attachments, CompletableFuture<Long> written) {}
 
   private static final long MAX_REPLY_BYTES = 4 << 20;
 
@@ -72,6 +81,7 @@ public final class ShardReplica implements ReplicatedState {
 
   // Event loop only.
   private final QuarantineOrders orders = new QuarantineOrders();
+  private final Map<Long, MarkedSnapshot> awaitedMarks = new HashMap<>();
   private @Nullable RaftGroup group;
   private ShardState state;
   private Agenda agenda;
@@ -412,6 +422,9 @@ public final class ShardReplica implements ReplicatedState {
       if (batch.getQuarantinesCount() > 0) {
         onQuarantinesRecorded();
       }
+      if (batch.getBackupMark() != 0) {
+        onMark(batch.getBackupMark());
+      }
       leadership.applied(start, state, agenda);
     } catch (ReleaseException | UncheckedIOException | Error e) {
       done.completeExceptionally(e);
@@ -525,16 +538,21 @@ public final class ShardReplica implements ReplicatedState {
           preparedSnapshot = done;
           runOrFail(
               done,
-              () -> paging.writeForSnapshot(state.store(), () -> capture(file, attachments, done)));
+              () ->
+                  paging.writeForSnapshot(
+                      state.store(), () -> capturePrepared(file, attachments, done)));
         });
     return done;
   }
 
-  private void capture(Path file, Path attachments, CompletableFuture<Long> done) {
-    if (preparedSnapshot != done) {
-      return; // abandoned
+  private void capturePrepared(Path file, Path attachments, CompletableFuture<Long> done) {
+    if (preparedSnapshot == done) { // else it was abandoned
+      preparedSnapshot = null;
+      capture(file, attachments, done);
     }
-    preparedSnapshot = null;
+  }
+
+  private void capture(Path file, Path attachments, CompletableFuture<Long> done) {
     if (failed) {
       done.completeExceptionally(failure());
       return;
@@ -595,10 +613,67 @@ public final class ShardReplica implements ReplicatedState {
   }
 
   private void abandonSnapshot() {
+    List.copyOf(awaitedMarks.values())
+        .forEach(
+            awaited -> awaited.written().completeExceptionally(new SnapshotAbandonedException()));
     CompletableFuture<Long> abandoned = preparedSnapshot;
     if (abandoned != null) {
       preparedSnapshot = null;
       abandoned.completeExceptionally(new SnapshotAbandonedException());
     }
+  }
+
+  // ---- backups
+
+  /** Completes when this replica waits for the mark of a snapshot, and has done the slow work. */
+  public CompletableFuture<Void> prepare(MarkedSnapshot snapshot) {
+    CompletableFuture<Void> ready = new CompletableFuture<>();
+    loop.execute(
+        () -> {
+          if (failed) {
+            ready.completeExceptionally(failure());
+            return;
+          }
+          awaitedMarks.put(snapshot.mark(), snapshot);
+          snapshot
+              .written()
+              .whenCompleteAsync(
+                  (index, failure) -> awaitedMarks.remove(snapshot.mark()), loop::execute);
+          runOrFail(
+              ready, () -> paging.writeForSnapshot(state.store(), () -> ready.complete(null)));
+        });
+    return ready;
+  }
+
+  private void onMark(long mark) {
+    MarkedSnapshot awaited = awaitedMarks.remove(mark);
+    if (awaited != null && !awaited.written().isDone()) {
+      capture(awaited.file(), awaited.attachments(), awaited.written());
+    }
+  }
+
+  /**
+   * Appends a mark to the log, and no operation until {@link #resume} or the limit. Completes when
+   * the mark is committed, and fails unless this replica leads.
+   */
+  public CompletableFuture<Void> pause(long mark, long limitMs) {
+    return withPauses(pauses -> pauses.pause(mark, limitMs));
+  }
+
+  /** Ends a pause. Fails unless the shard has committed no operation from the mark to this call. */
+  public CompletableFuture<Void> resume(long mark) {
+    return withPauses(pauses -> pauses.resume(mark));
+  }
+
+  private CompletableFuture<Void> withPauses(Function<BackupPauses, CompletableFuture<Void>> step) {
+    return CompletableFuture.completedFuture(leadership)
+        .thenComposeAsync(
+            current -> {
+              LeadingReplica leader = current.leader();
+              return leader == null
+                  ? CompletableFuture.failedFuture(BackupPauses.notLeading())
+                  : step.apply(leader.pauses());
+            },
+            loop::execute);
   }
 }

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.State;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -37,6 +38,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -158,7 +161,59 @@ class BackupTest {
     }
   }
 
-  /** Each shard has its own moment in a backup: that of shard 1 is later here. */
+  /** Dead letters go round between two shards, and a further queue moves back and forth. */
+  @Test
+  void messagesThatTravelBetweenShardsAreSavedOnce() throws Exception {
+    int count = 300;
+    List<Path> backups = List.of(directory.resolve("first"), directory.resolve("second"));
+    try (TestCluster cluster = new TestCluster(directory, 1).steady()) {
+      cluster.startAll();
+      Broker broker = cluster.broker(1);
+      QueueRef first = ClusterMemberTest.declare(broker, "q0", 0);
+      ClusterMemberTest.declare(broker, "q1", 1);
+      QueueRef restless = ClusterMemberTest.declare(broker, "restless", 0);
+      passOn(broker, "q0", "q1");
+      passOn(broker, "q1", "q0");
+      List<String> texts = IntStream.range(0, count).mapToObj(Integer::toString).toList();
+      texts.forEach(text -> publish(broker, PublishOptions.NONE, text, first, restless));
+      awaitConfirms();
+      TestCluster.await(() -> broker.stats(first).join().received() > 2L * count);
+
+      for (int i = 0; i < backups.size(); i++) {
+        broker.changeCatalog(new CatalogChange.MoveQueue(restless.id(), 1 - i, "")).join();
+        write(cluster.member(1).status().backup(), backups.get(i));
+        TestCluster.await(() -> broker.catalog().moves().isEmpty());
+      }
+      cluster.stop(1);
+
+      for (Path backup : backups) {
+        int node = cluster.restore(backup);
+        cluster.awaitReady();
+        Broker restored = cluster.broker(node);
+        for (QueueRef queue : List.of(first, restless)) {
+          ClusterMemberTest.Collector collector = new ClusterMemberTest.Collector();
+          restored
+              .consume(queue, new ConsumerOptions(false, false, 0, 1_000_000), collector)
+              .join();
+          TestCluster.await(() -> collector.deliveries.size() >= count);
+          assertThat(collector.texts()).containsExactlyInAnyOrderElementsOf(texts);
+        }
+        cluster.stop(node);
+      }
+    }
+  }
+
+  private static void passOn(Broker broker, String from, String to) {
+    Map<String, Object> keys =
+        Map.of("max-length", 0L, "dead-letter-exchange", "", "dead-letter-routing-key", to);
+    broker
+        .changeCatalog(
+            new CatalogChange.PutPolicy(
+                new PolicyDefinition("/", from, false, from, "queues", 0, keys)))
+        .join();
+  }
+
+  /** Below level 3 each shard has its own moment in a backup: that of shard 1 is later here. */
   @Test
   void whatARestoredShardSendsIsNewToOthers() throws Exception {
     Path early = directory.resolve("early");
@@ -265,19 +320,29 @@ class BackupTest {
 
   static void write(Backup backup, Path target) throws Exception {
     try (backup) {
-      Backup.Part part;
-      do {
-        part = backup.next().get(60, TimeUnit.SECONDS);
-        if (!part.file().isEmpty()) {
-          Path file = target.resolve(part.file());
-          Files.createDirectories(file.getParent());
-          try (var out =
-              Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-            part.data().writeTo(out);
-          }
-        }
-      } while (!part.isLast());
+      writeUntil(backup, target, Backup.Part::isLast);
     }
+  }
+
+  /** After this, all snapshots are taken. */
+  static void writeFirstData(Backup backup, Path target) throws Exception {
+    writeUntil(backup, target, part -> !part.file().isEmpty());
+  }
+
+  private static void writeUntil(Backup backup, Path target, Predicate<Backup.Part> isEnough)
+      throws Exception {
+    Backup.Part part;
+    do {
+      part = backup.next().get(60, TimeUnit.SECONDS);
+      if (!part.file().isEmpty()) {
+        Path file = target.resolve(part.file());
+        Files.createDirectories(file.getParent());
+        try (var out =
+            Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+          part.data().writeTo(out);
+        }
+      }
+    } while (!isEnough.test(part));
   }
 
   @Test
@@ -335,11 +400,14 @@ class BackupTest {
   void theFailureOfANodeIsReported() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 4)) {
       cluster.startAll();
-      int lacking = cluster.member(1).catalog().membership().shardsOf(1).contains(0) ? 4 : 1;
+      Membership membership = cluster.member(1).catalog().membership();
+      int lacking =
+          membership.members().stream()
+              .filter(node -> !membership.shardsOf(node).contains(1))
+              .findAny()
+              .orElseThrow();
       try (Backup backup = cluster.member(lacking).status().backup()) {
-        for (int group = 0; group < 3; group++) {
-          backup.next().get(30, TimeUnit.SECONDS);
-        }
+        writeFirstData(backup, directory.resolve("backup"));
         for (int node = 1; node <= 4; node++) {
           if (node != lacking) {
             cluster.stop(node);

@@ -8,7 +8,9 @@ import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Backup;
+import io.quorate.raftqueue.cluster.backup.ClusterBackup;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup takes the snapshot of shard 0, then that of shard 1, then that of the catalog. */
+/**
+ * Below level 3, a backup takes the snapshot of shard 0, then that of shard 1, then that of the
+ * catalog.
+ */
 @Tag("replication")
 class MovedBackupTest {
 
@@ -37,7 +42,17 @@ class MovedBackupTest {
       QueueRef copied = ClusterMemberTest.declare(broker, "copied", 0);
       fill(broker, List.of(evading, copied));
 
-      Backup taken = cluster.member(1).status().backup();
+      ClusterMember member = cluster.member(1);
+      Backup taken =
+          new ClusterBackup(
+              member.config,
+              member.catalog,
+              broker::refreshCatalog,
+              member.leaders,
+              member.links,
+              member.snapshots,
+              member.rpc,
+              Release.LEVEL_2);
       taken.next().get(30, TimeUnit.SECONDS);
       // It would be in neither snapshot.
       move(broker, evading, 0);

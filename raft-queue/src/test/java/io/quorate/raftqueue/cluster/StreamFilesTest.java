@@ -510,9 +510,7 @@ class StreamFilesTest {
     long saved = published;
     Path target = directory.resolve("backup");
     var backup = cluster.member(nodeWithoutReplica()).status().backup();
-    for (int group = 0; group < 3; group++) {
-      assertThat(backup.next().get(60, SECONDS).file()).isEmpty();
-    }
+    BackupTest.writeFirstData(backup, target);
     publish(1, 10, LARGE);
     streams(1).trim(stream, published).get(60, SECONDS);
     cluster.member(1).members.replicas(0).forEach(node -> await(() -> segments(node).isEmpty()));

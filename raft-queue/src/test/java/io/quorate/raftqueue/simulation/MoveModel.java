@@ -88,6 +88,10 @@ final class MoveModel {
         state.ledger().balance() == state.messageCount(), "the ledger of shard %d is wrong", shard);
   }
 
+  List<Long> digests() {
+    return shards.stream().map(ShardState::digest).toList();
+  }
+
   Set<Long> openIn(int shard) {
     Set<Long> ids = new TreeSet<>();
     shards.get(shard).queues().stream()

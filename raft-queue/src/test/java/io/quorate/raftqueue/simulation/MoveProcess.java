@@ -210,7 +210,7 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
 
   @Override
   public int level() {
-    return 2;
+    return sim.level;
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueMove;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.cluster.backup.HandoverWatch;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
@@ -56,6 +57,7 @@ final class MoveSimulation {
   final SettingValues settings;
   final int partBytes;
   long bytesPerSecond;
+  int level = Release.LEVEL_3;
 
   /** Its sources give up moves so early that this races with their seals. */
   boolean isImpatient;
@@ -74,6 +76,7 @@ final class MoveSimulation {
   boolean isDraining;
   int faultsAtStep;
   int backups;
+  int cuts;
 
   private final List<SimNode> nodes = new ArrayList<>();
   final Map<Integer, MoveProcess> processes = new HashMap<>();
@@ -122,7 +125,11 @@ final class MoveSimulation {
     }
     operate();
     takeSnapshots();
-    backUp(new HandoverWatch(catalog), new HashMap<>(), List.of(0, 1, 2));
+    if (level >= Release.LEVEL_3) {
+      new MoveBackups(this).start();
+    } else {
+      backUp(new HandoverWatch(catalog), new HashMap<>(), List.of(0, 1, 2));
+    }
     if (hasFaults) {
       disturb();
     }
@@ -148,7 +155,7 @@ final class MoveSimulation {
   }
 
   void found() {
-    Membership membership = Membership.NONE.withLevel(2);
+    Membership membership = Membership.NONE.withLevel(level);
     for (int shard = 0; shard < SHARDS; shard++) {
       groups.add(new MoveGroup(this, shard));
       membership = membership.with(shard, List.of(1, 2, 3));
@@ -156,7 +163,7 @@ final class MoveSimulation {
     List<CatalogChange> first = new ArrayList<>();
     first.add(
         new CatalogChange.PutMembership(
-            new Membership(1, 2, membership.nodes(), membership.shards(), Set.of(), "")));
+            new Membership(1, level, membership.nodes(), membership.shards(), Set.of(), "")));
     MoveClients.QUEUES.forEach(
         (name, arguments) ->
             first.add(
@@ -225,7 +232,7 @@ final class MoveSimulation {
     time.after(time.between(1_000, 120_000), this::operate);
   }
 
-  /** As {@code ClusterBackup}, of which a shard's snapshot is its open queues. */
+  /** As {@code ClusterBackup} below level 3, of which a shard's snapshot is its open queues. */
   private void backUp(HandoverWatch watch, Map<Integer, Set<Long>> saved, List<Integer> due) {
     if (!due.isEmpty()) {
       watch.beforeSnapshot(due.get(0));

@@ -249,9 +249,9 @@ public final class BackupRestore {
   }
 
   /**
-   * Consumers may have received any message since the backup: all are flagged redelivered. Each
-   * shard has its own moment in the backup, so the numbers that a queue gives its dead letters from
-   * now on must be new to all others.
+   * Consumers may have received any message since the backup: all are flagged redelivered. Below
+   * level 3 each shard has its own moment in a backup, so the numbers that a queue gives its dead
+   * letters from now on must be new to all others.
    */
   private QueueRecord amend(QueueRecord queue) {
     long last = queue.hasStream() ? 0 : queue.getNextPosition() - 1;

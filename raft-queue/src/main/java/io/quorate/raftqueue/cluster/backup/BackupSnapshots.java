@@ -3,20 +3,25 @@ package io.quorate.raftqueue.cluster.backup;
 import com.google.protobuf.ByteString;
 import io.quorate.link.v1.SnapshotFile;
 import io.quorate.link.v1.SnapshotReply;
+import io.quorate.link.v1.SnapshotRequest;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.catalog.CatalogSnapshot;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.catalog.replica.ReadBarrier;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
+import io.quorate.raftqueue.shard.ShardReplica;
+import io.quorate.raftqueue.shard.ShardReplica.MarkedSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,7 +29,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,12 +54,28 @@ public final class BackupSnapshots {
 
   /**
    * @param reader on whose behalf the snapshot exists
+   * @param written completes with the index of its last entry
+   * @param described completes after that, when its files can be read
    */
   private record Snapshot(
-      Object reader, Path directory, BackupSegments segments, List<SnapshotFile> files) {}
+      long id,
+      Object reader,
+      Path directory,
+      BackupSegments segments,
+      CompletableFuture<Long> written,
+      CompletableFuture<SnapshotReply> described) {
+    Path state() {
+      return directory.resolve(STATE);
+    }
+
+    Path pages() {
+      return directory.resolve(PAGES);
+    }
+  }
 
   private final Path directory;
   private final Map<Integer, RaftGroup> groups;
+  private final IntFunction<@Nullable ShardReplica> shards;
   private final ReadBarrier readBarrier;
   private final RaftNode raft;
   private final StreamReplicas streams;
@@ -68,6 +91,7 @@ public final class BackupSnapshots {
   public BackupSnapshots(
       ClusterConfig config,
       Map<Integer, RaftGroup> groups,
+      IntFunction<@Nullable ShardReplica> shards,
       ReadBarrier readBarrier,
       RaftNode raft,
       StreamReplicas streams,
@@ -75,6 +99,7 @@ public final class BackupSnapshots {
       throws IOException {
     this.directory = config.dataDir().resolve(DIRECTORY);
     this.groups = groups;
+    this.shards = shards;
     this.readBarrier = readBarrier;
     this.raft = raft;
     this.streams = streams;
@@ -83,77 +108,165 @@ public final class BackupSnapshots {
   }
 
   /**
-   * Takes a snapshot that has everything that was confirmed before the call.
+   * Takes one step of a snapshot. The snapshot has everything that was confirmed before its first
+   * step.
    *
    * @param reader see {@link #releaseAll}
    * @return the reply for the reader, without its number
    */
-  public CompletableFuture<SnapshotReply> create(int group, Object reader) {
-    RaftGroup replica = groups.get(group);
-    if (replica == null) {
-      return CompletableFuture.failedFuture(
-          new IllegalArgumentException("this node has no replica of group " + group));
+  public CompletableFuture<SnapshotReply> handle(SnapshotRequest request, Object reader) {
+    int group = request.getGroup();
+    long id = request.getSnapshot();
+    SnapshotReply empty = SnapshotReply.getDefaultInstance();
+    try {
+      return switch (request.getStep()) {
+        case AT_ONCE -> takeAtOnce(group, reader);
+        case PREPARE -> prepare(shard(group), reader);
+        case PAUSE -> shard(group).pause(id, request.getPauseMs()).thenApply(paused -> empty);
+        case RESUME -> shard(group).resume(id).thenApply(resumed -> empty);
+        case DESCRIBE -> find(id).described();
+        case UNRECOGNIZED ->
+            throw unavailable("this node does not know the step " + request.getStepValue());
+      };
+    } catch (RefusedException e) {
+      return CompletableFuture.failedFuture(e);
     }
+  }
+
+  private CompletableFuture<SnapshotReply> takeAtOnce(int group, Object reader) {
+    RaftGroup replica = replica(group);
+    Snapshot snapshot = open(replica, reader);
+    return write(
+        snapshot,
+        catchUp(group, snapshot)
+            .thenCompose(
+                current -> raft.writeSnapshot(replica, snapshot.state(), snapshot.pages())));
+  }
+
+  private CompletableFuture<SnapshotReply> prepare(ShardReplica replica, Object reader) {
+    Snapshot snapshot = open(replica(replica.shard()), reader);
+    MarkedSnapshot marked =
+        new MarkedSnapshot(snapshot.id(), snapshot.state(), snapshot.pages(), snapshot.written());
+    return releaseOnFailure(
+        snapshot,
+        catchUp(replica.shard(), snapshot)
+            .thenCompose(current -> replica.prepare(marked))
+            .orTimeout(NodeRpc.SNAPSHOT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+            .thenApply(ready -> SnapshotReply.newBuilder().setSnapshot(snapshot.id()).build()));
+  }
+
+  /** Writes what the caller has captured of this node's catalog. */
+  CompletableFuture<SnapshotReply> save(CatalogSnapshot catalog, Object reader) {
+    Snapshot snapshot = open(replica(RaftGroup.CATALOG), reader);
+    return write(
+        snapshot,
+        CompletableFuture.supplyAsync(
+            () -> {
+              createDirectory(snapshot);
+              try {
+                CatalogReplica.writeForBackup(catalog, snapshot.state());
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+              return catalog.appliedIndex();
+            },
+            io));
+  }
+
+  private Snapshot open(RaftGroup replica, Object reader) {
     // Random: a reader must not get the files of another snapshot after this node has restarted.
-    long id = ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
+    long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     Path files = directory.resolve(Long.toString(id));
-    BackupSegments segments = new BackupSegments(streams.shard(group), files);
-    snapshots.put(id, new Snapshot(reader, files, segments, List.of()));
+    BackupSegments segments = new BackupSegments(streams.shard(replica.id()), files);
+    CompletableFuture<Long> written = new CompletableFuture<>();
+    CompletableFuture<SnapshotReply> described =
+        written
+            .orTimeout(NodeRpc.SNAPSHOT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+            .thenApplyAsync(index -> describe(find(id), replica.status().term(), index), io)
+            .whenComplete((reply, failure) -> segments.release());
+    Snapshot snapshot = new Snapshot(id, reader, files, segments, written, described);
+    snapshots.put(id, snapshot);
+    return snapshot;
+  }
+
+  private CompletableFuture<Void> catchUp(int group, Snapshot snapshot) {
     return readBarrier
         .await(group)
         .orTimeout(BARRIER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-        .thenComposeAsync(current -> write(replica, files), io)
-        .orTimeout(NodeRpc.SNAPSHOT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-        .thenApplyAsync(index -> describe(id, replica.status().term(), index), io)
-        .whenComplete(
-            (reply, failure) -> {
-              segments.release();
-              if (failure != null) {
-                snapshots.remove(id);
-                delete(files);
-              }
-            });
+        .thenRunAsync(() -> createDirectory(snapshot), io);
   }
 
-  private CompletableFuture<Long> write(RaftGroup replica, Path files) {
+  /** Fails for a snapshot that was released, since nobody would delete its directory. */
+  private void createDirectory(Snapshot snapshot) {
     try {
-      Files.createDirectories(files);
+      Files.createDirectories(find(snapshot.id()).directory());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return raft.writeSnapshot(replica, files.resolve(STATE), files.resolve(PAGES));
   }
 
-  private SnapshotReply describe(long id, long term, long index) {
+  private CompletableFuture<SnapshotReply> write(
+      Snapshot snapshot, CompletableFuture<Long> writing) {
+    writing
+        .thenApply(snapshot.written()::complete)
+        .exceptionally(snapshot.written()::completeExceptionally);
+    return releaseOnFailure(snapshot, snapshot.described());
+  }
+
+  /** The reader learns the id from the first reply. Without that reply it can release nothing. */
+  private CompletableFuture<SnapshotReply> releaseOnFailure(
+      Snapshot snapshot, CompletableFuture<SnapshotReply> first) {
+    return first.whenComplete(
+        (reply, failure) -> {
+          if (failure != null) {
+            release(snapshot.id());
+          }
+        });
+  }
+
+  private static SnapshotReply describe(Snapshot snapshot, long term, long index) {
     SnapshotReply.Builder reply =
-        SnapshotReply.newBuilder().setSnapshot(id).setTerm(term).setIndex(index);
-    Snapshot described =
-        snapshots.computeIfPresent(
-            id,
-            (key, snapshot) -> {
-              reply.addFiles(file(snapshot.directory(), STATE));
-              Path pages = snapshot.directory().resolve(PAGES);
-              if (Files.isDirectory(pages)) {
-                try (Stream<Path> names = Files.list(pages)) {
-                  names
-                      .map(page -> PAGES + "/" + page.getFileName())
-                      .sorted()
-                      .forEach(name -> reply.addFiles(file(snapshot.directory(), name)));
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              }
-              reply.addAllFiles(snapshot.segments().link(snapshot.directory().resolve(STATE)));
-              return new Snapshot(
-                  snapshot.reader(),
-                  snapshot.directory(),
-                  snapshot.segments(),
-                  reply.getFilesList());
-            });
-    if (described == null) {
-      throw new IllegalStateException("the reader has gone");
+        SnapshotReply.newBuilder().setSnapshot(snapshot.id()).setTerm(term).setIndex(index);
+    reply.addFiles(file(snapshot.directory(), STATE));
+    if (Files.isDirectory(snapshot.pages())) {
+      try (Stream<Path> names = Files.list(snapshot.pages())) {
+        names
+            .map(page -> PAGES + "/" + page.getFileName())
+            .sorted()
+            .forEach(name -> reply.addFiles(file(snapshot.directory(), name)));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
-    return reply.build();
+    return reply.addAllFiles(snapshot.segments().link(snapshot.state())).build();
+  }
+
+  private RaftGroup replica(int group) {
+    RaftGroup replica = groups.get(group);
+    if (replica == null) {
+      throw unavailable("this node has no replica of group " + group);
+    }
+    return replica;
+  }
+
+  private ShardReplica shard(int shard) {
+    ShardReplica replica = shards.apply(shard);
+    if (replica == null) {
+      throw unavailable("this node has no replica of shard " + shard);
+    }
+    return replica;
+  }
+
+  private Snapshot find(long id) {
+    Snapshot snapshot = snapshots.get(id);
+    if (snapshot == null) {
+      throw unavailable("the node has restarted, or its link was interrupted");
+    }
+    return snapshot;
+  }
+
+  private static RefusedException unavailable(String text) {
+    return new RefusedException(RefusedException.Reason.UNAVAILABLE, text);
   }
 
   /** A page file may still grow; the snapshot does not refer to what is added. */
@@ -172,11 +285,9 @@ public final class BackupSnapshots {
   public CompletableFuture<ByteString> read(long id, int file, long offset) {
     return CompletableFuture.supplyAsync(
         () -> {
-          Snapshot snapshot = snapshots.get(id);
-          if (snapshot == null) {
-            throw new IllegalStateException("the node has restarted, or its link was interrupted");
-          }
-          SnapshotFile read = snapshot.files().get(file);
+          Snapshot snapshot = find(id);
+          SnapshotFile read =
+              snapshot.described().getNow(SnapshotReply.getDefaultInstance()).getFiles(file);
           if (offset == 0) {
             snapshot.segments().check(read.getName());
           }
@@ -200,6 +311,7 @@ public final class BackupSnapshots {
   public void release(long id) {
     Snapshot snapshot = snapshots.remove(id);
     if (snapshot != null) {
+      snapshot.written().cancel(false);
       delete(snapshot.directory());
     }
   }

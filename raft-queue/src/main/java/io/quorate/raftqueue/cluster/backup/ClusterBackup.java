@@ -4,15 +4,18 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.quorate.link.v1.SnapshotFile;
 import io.quorate.link.v1.SnapshotReply;
+import io.quorate.link.v1.SnapshotRequest;
+import io.quorate.link.v1.SnapshotRequest.Step;
 import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
-import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Backup;
+import io.quorate.raftqueue.catalog.CatalogSnapshot;
+import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.Members;
@@ -26,17 +29,22 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
- * Reads a backup from the replicas of all groups. First it takes all snapshots, that of the catalog
- * last: so each queue in a shard is defined, or was deleted. It takes those again that {@link
- * HandoverWatch} names. Then it reads their files, one chunk at a time, and ends with the manifest.
+ * Reads a backup from the replicas of all groups. First it takes all snapshots, at a {@link
+ * ConsistentCut}. Then it reads their files, one chunk at a time, and ends with the manifest.
+ *
+ * <p>Below level 3 a leader may not know how to pause. The snapshots are then taken one by one,
+ * that of the catalog last: so each queue in a shard is defined, or was deleted. Those that {@link
+ * HandoverWatch} names are taken again.
  */
 public final class ClusterBackup implements Backup {
 
@@ -51,13 +59,41 @@ public final class ClusterBackup implements Backup {
   private static final Executor AFTER_PAUSE =
       CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
 
+  private static final int MAX_CUTS = 5;
+
+  /** The first cut may pause a shard for this time, and each further one for this much longer. */
+  private static final long PAUSE_STEP_MS = 1_000;
+
+  /** Clients catch up meanwhile, and a shard elects its next leader. */
+  private static final Executor AFTER_FAILED_CUT =
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
+
+  private static final long LEADER_TIMEOUT_MS = 10_000;
+
   private static final Part PROGRESS = new Part("", ByteString.EMPTY, false);
 
   /** A snapshot on a node, and what is known of its files. */
-  private record Source(int node, SnapshotReply snapshot, BackupGroup.Builder group) {}
+  private record Source(int node, SnapshotReply snapshot, BackupGroup.Builder group) {
+    static Source of(int group, int node, SnapshotReply snapshot) {
+      return new Source(
+          node,
+          snapshot,
+          BackupGroup.newBuilder()
+              .setGroup(group)
+              .setTerm(snapshot.getTerm())
+              .setIndex(snapshot.getIndex()));
+    }
+
+    SnapshotRequest.Builder request(Step step) {
+      return SnapshotRequest.newBuilder()
+          .setGroup(group.getGroup())
+          .setSnapshot(snapshot.getSnapshot())
+          .setStep(step);
+    }
+  }
 
   private final int self;
-  private final Catalog catalog;
+  private final LocalCatalog catalog;
   private final Supplier<CompletableFuture<Void>> refreshCatalog;
   private final HandoverWatch handovers;
   private final LeaderDirectory leaders;
@@ -74,17 +110,22 @@ public final class ClusterBackup implements Backup {
   private long offset;
   private final CRC32C checksum = new CRC32C();
 
+  private boolean isCutDue;
   private int repetitions;
   private volatile boolean closed;
 
+  /**
+   * @param level of the cluster
+   */
   public ClusterBackup(
       ClusterConfig config,
-      Catalog catalog,
+      LocalCatalog catalog,
       Supplier<CompletableFuture<Void>> refreshCatalog,
       LeaderDirectory leaders,
       NodeLinks links,
       BackupSnapshots local,
-      NodeRpc rpc) {
+      NodeRpc rpc,
+      int level) {
     this.self = config.nodeId();
     this.catalog = catalog;
     this.refreshCatalog = refreshCatalog;
@@ -94,8 +135,11 @@ public final class ClusterBackup implements Backup {
     this.links = links;
     this.local = local;
     this.rpc = rpc;
-    this.groupsToSave.addAll(membership.shards().keySet());
-    this.groupsToSave.add(RaftGroup.CATALOG);
+    this.isCutDue = level >= Release.LEVEL_3;
+    if (!isCutDue) {
+      this.groupsToSave.addAll(membership.shards().keySet());
+      this.groupsToSave.add(RaftGroup.CATALOG);
+    }
     this.manifest =
         BackupManifest.newBuilder()
             .setVersion(VERSION)
@@ -112,10 +156,13 @@ public final class ClusterBackup implements Backup {
       return RefusedException.future(
           Reason.UNAVAILABLE, "the cluster is not founded yet: try again");
     }
+    if (isCutDue) {
+      return prepareShards().thenCompose(prepared -> tryCut());
+    }
     Integer group = groupsToSave.poll();
     if (group != null) {
       handovers.beforeSnapshot(group);
-      CompletableFuture<Void> saved = save(group, candidates(group));
+      CompletableFuture<Void> saved = save(group, Step.AT_ONCE, candidates(group));
       return group == RaftGroup.CATALOG
           ? saved.thenCompose(last -> refreshCatalog.get()).thenCompose(now -> repeatDisturbed())
           : saved.thenApply(one -> PROGRESS);
@@ -128,6 +175,112 @@ public final class ClusterBackup implements Backup {
                 ByteString.copyFromUtf8(TextFormat.printer().printToString(manifest)),
                 true));
   }
+
+  // ---- all groups at one moment
+
+  /** It also wakes all groups and waits for their leaders, which would prolong the pause. */
+  private CompletableFuture<Void> prepareShards() {
+    return CompletableFuture.allOf(
+            catalog.membership().shards().keySet().stream()
+                .map(shard -> save(shard, Step.PREPARE, candidates(shard)))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenCompose(prepared -> refreshCatalog.get());
+  }
+
+  private synchronized CompletableFuture<Part> tryCut() {
+    if (closed) {
+      return RefusedException.future(Reason.UNAVAILABLE, "the backup was cancelled");
+    }
+    repetitions++;
+    sources.sort(Comparator.comparingInt(one -> one.group().getGroup()));
+    List<Source> prepared = List.copyOf(sources);
+    return ConsistentCut.take(
+            prepared.stream().map(PausingLeader::new).toList(), () -> captureCatalog(prepared))
+        .handle(
+            (captured, failure) ->
+                failure == null ? describe(prepared, captured) : repeatCut(failure))
+        .thenCompose(part -> part);
+  }
+
+  private CompletableFuture<CatalogSnapshot> captureCatalog(List<Source> prepared) {
+    Set<Integer> shards =
+        prepared.stream().map(one -> one.group().getGroup()).collect(Collectors.toSet());
+    return refreshCatalog
+        .get()
+        .thenApplyAsync(
+            current -> {
+              CatalogSnapshot captured = catalog.capture();
+              if (!shards.containsAll(captured.membership().shards().keySet())) {
+                throw new RefusedException(
+                    Reason.UNAVAILABLE, "the cluster is founding shards: try again");
+              }
+              return captured;
+            });
+  }
+
+  private synchronized CompletableFuture<Part> repeatCut(Throwable failure) {
+    sources.forEach(this::release);
+    sources.clear();
+    return repetitions < MAX_CUTS
+        ? CompletableFuture.supplyAsync(() -> PROGRESS, AFTER_FAILED_CUT)
+        : CompletableFuture.failedFuture(failure);
+  }
+
+  /** Waits until the snapshots of a cut are written. */
+  private CompletableFuture<Part> describe(List<Source> prepared, CatalogSnapshot captured) {
+    isCutDue = false;
+    manifest.clearNodes().addAllNodes(captured.membership().nodes().keySet());
+    return CompletableFuture.allOf(
+            prepared.stream().map(this::describe).toArray(CompletableFuture<?>[]::new))
+        .thenCompose(shards -> explained(RaftGroup.CATALOG, self, local.save(captured, this)))
+        .thenAccept(snapshot -> add(RaftGroup.CATALOG, self, snapshot))
+        .thenApply(all -> PROGRESS);
+  }
+
+  private CompletableFuture<Void> describe(Source prepared) {
+    return explained(
+            prepared.group().getGroup(),
+            prepared.node(),
+            ask(prepared.node(), prepared.request(Step.DESCRIBE)))
+        .thenAccept(snapshot -> replace(prepared, snapshot));
+  }
+
+  private synchronized void replace(Source prepared, SnapshotReply written) {
+    sources.set(
+        sources.indexOf(prepared),
+        Source.of(prepared.group().getGroup(), prepared.node(), written));
+  }
+
+  /** The node that leads the shard of a prepared snapshot when the cut begins. */
+  private final class PausingLeader implements ConsistentCut.Leader {
+    private final Source prepared;
+    private final int node;
+
+    PausingLeader(Source prepared) {
+      this.prepared = prepared;
+      LeaderDirectory.Leader leader = leaders.leader(prepared.group().getGroup());
+      this.node = leader == null ? prepared.node() : leader.node(); // a follower refuses
+    }
+
+    @Override
+    public CompletableFuture<?> pause() {
+      return send(prepared.request(Step.PAUSE).setPauseMs(repetitions * PAUSE_STEP_MS));
+    }
+
+    @Override
+    public CompletableFuture<?> resume() {
+      return send(prepared.request(Step.RESUME));
+    }
+
+    private CompletableFuture<?> send(SnapshotRequest.Builder request) {
+      return explained(
+          request.getGroup(),
+          node,
+          ask(node, request).orTimeout(LEADER_TIMEOUT_MS, TimeUnit.MILLISECONDS));
+    }
+  }
+
+  // ---- below level 3
 
   private synchronized CompletableFuture<Part> repeatDisturbed() {
     List<Integer> disturbed = handovers.disturbed(catalog.membership().shards().keySet());
@@ -149,6 +302,8 @@ public final class ClusterBackup implements Backup {
     return CompletableFuture.supplyAsync(() -> PROGRESS, AFTER_PAUSE);
   }
 
+  // ---- snapshots and their files
+
   /**
    * The nodes that may have the group: this one first, since its files need no link, then
    * followers.
@@ -165,34 +320,39 @@ public final class ClusterBackup implements Backup {
     return nodes;
   }
 
-  private CompletableFuture<Void> save(int group, Deque<Integer> candidates) {
+  private CompletableFuture<Void> save(int group, Step first, Deque<Integer> candidates) {
     Integer node = candidates.poll();
     if (node == null) {
       return RefusedException.future(
           Reason.UNAVAILABLE, Members.groupName(group) + ": no replica can be reached");
     }
-    return (node == self ? local.create(group, this) : rpc.createSnapshot(node, group))
+    return ask(node, SnapshotRequest.newBuilder().setGroup(group).setStep(first))
         .thenAccept(snapshot -> add(group, node, snapshot))
         .exceptionallyCompose(
             failure ->
                 candidates.isEmpty()
                     ? CompletableFuture.failedFuture(explain(group, node, failure))
-                    : save(group, candidates));
+                    : save(group, first, candidates));
   }
 
   private synchronized void add(int group, int node, SnapshotReply snapshot) {
-    Source added =
-        new Source(
-            node,
-            snapshot,
-            BackupGroup.newBuilder()
-                .setGroup(group)
-                .setTerm(snapshot.getTerm())
-                .setIndex(snapshot.getIndex()));
+    Source added = Source.of(group, node, snapshot);
     sources.add(added);
     if (closed) {
       release(added);
     }
+  }
+
+  private CompletableFuture<SnapshotReply> ask(int node, SnapshotRequest.Builder request) {
+    return node == self
+        ? local.handle(request.build(), this)
+        : rpc.requestSnapshot(node, request.build());
+  }
+
+  private static <T> CompletableFuture<T> explained(
+      int group, int node, CompletableFuture<T> reply) {
+    return reply.exceptionallyCompose(
+        failure -> CompletableFuture.failedFuture(explain(group, node, failure)));
   }
 
   private static RefusedException explain(int group, int node, Throwable failure) {

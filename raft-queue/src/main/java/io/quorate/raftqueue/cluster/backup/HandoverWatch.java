@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the snapshots of a backup that a move has made unusable. Each group has its own moment in a
- * backup, so a queue that changes its shard meanwhile could be in none of them, or in two.
+ * Finds the snapshots of a backup that a move has made unusable. Below level 3, each group has its
+ * own moment in a backup, so a queue that changes its shard meanwhile could be in none of them, or
+ * in two.
  *
  * <p>A snapshot is good if no move from or to its shard was committed or finished between it and
  * the snapshot of the catalog. A move that only copies does no harm: it begins again after a

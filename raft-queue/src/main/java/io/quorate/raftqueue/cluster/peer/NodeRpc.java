@@ -15,6 +15,7 @@ import io.quorate.link.v1.ReplicaReply;
 import io.quorate.link.v1.SnapshotRead;
 import io.quorate.link.v1.SnapshotRelease;
 import io.quorate.link.v1.SnapshotReply;
+import io.quorate.link.v1.SnapshotRequest;
 import io.quorate.link.v1.ToNode;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.RefusedException;
@@ -169,12 +170,12 @@ public final class NodeRpc {
         .thenApply(FromNode::getQuarantine);
   }
 
-  /** See {@code BackupSnapshots.create}. */
-  public CompletableFuture<SnapshotReply> createSnapshot(int other, int group) {
+  /** See {@code BackupSnapshots.handle}. */
+  public CompletableFuture<SnapshotReply> requestSnapshot(int other, SnapshotRequest request) {
     return request(
             other,
             SNAPSHOT_TIMEOUT_MS,
-            (message, id) -> message.getSnapshotBuilder().setId(id).setGroup(group))
+            (message, id) -> message.setSnapshot(request.toBuilder().setId(id)))
         .thenApply(FromNode::getSnapshot);
   }
 

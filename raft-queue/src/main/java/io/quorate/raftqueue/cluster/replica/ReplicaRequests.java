@@ -172,7 +172,7 @@ public final class ReplicaRequests {
 
   private void createSnapshot(InboundLink link, SnapshotRequest request) {
     snapshots
-        .create(request.getGroup(), link)
+        .handle(request, link)
         .whenComplete(
             (created, failure) -> {
               SnapshotReply.Builder reply =
