@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -260,5 +262,53 @@ class DeadLettersTest extends ChannelFixture {
   void a_number_has_to_be_valid() {
     assertThatThrownBy(() -> publishNumber(0, 0))
         .hasStackTraceContaining("invalid header 'x-sequence'");
+  }
+
+  /** Ends a connection whose exclusive queue has a dead letter for a queue that does not exist. */
+  private String leaveRemnant(String target) throws Exception {
+    try (Connection owner = broker.connect()) {
+      Channel own = owner.createChannel();
+      own.queueDeclare(
+          name,
+          false,
+          true,
+          false,
+          Map.of(
+              "x-dead-letter-exchange",
+              "",
+              "x-dead-letter-routing-key",
+              target,
+              "x-dead-letter-strategy",
+              "at-least-once"));
+      publish(name, "owed", null);
+      publish(name, "ready", null);
+      long id = broker.queues().catalog().queue("/", name).ref().id();
+      own.basicReject(own.basicGet(name, false).getEnvelope().getDeliveryTag(), false);
+      return "amq.deleted-" + id;
+    }
+  }
+
+  @Test
+  void dead_letters_outlive_an_exclusive_queue() throws Exception {
+    String later = dead + "-later";
+    leaveRemnant(later);
+
+    declare(Map.of());
+    channel.queueDeclare(later, true, false, false, null);
+
+    GetResponse got = await(later);
+    assertThat(text(got)).isEqualTo("owed");
+    assertThat(death(got, 0).get("queue")).hasToString(name);
+  }
+
+  @Test
+  void a_remnant_takes_no_message_and_can_be_deleted() throws Exception {
+    String remnant = leaveRemnant(dead + "-never");
+    assertThat(channel.messageCount(remnant)).isZero();
+    assertThat(publish(remnant, "new", null)).isFalse();
+
+    channel.queueDelete(remnant);
+
+    assertThatThrownBy(() -> channel.messageCount(remnant)).hasStackTraceContaining("NOT_FOUND");
   }
 }

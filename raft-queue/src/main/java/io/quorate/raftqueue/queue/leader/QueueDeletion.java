@@ -103,6 +103,11 @@ final class QueueDeletion {
         && (proposed == Proposed.NONE || (proposed == Proposed.HAD_NONE && !hadConsumer()));
   }
 
+  /** Whether a request waits for letters to leave, which can take seconds. */
+  boolean isAwaitingDebt() {
+    return due.containsKey(Occasion.REQUESTED);
+  }
+
   boolean isClosed() {
     QueueState state = queue.state();
     return state != null && state.closed();

@@ -31,7 +31,8 @@ final class RequestHandler {
 
   /**
    * Runs the requests of a frontend in order, up to the first that has to wait. Those for a queue
-   * that a move has halted keep their order, and let the others pass.
+   * that a move has halted, or whose deletion waits for its letters, keep their order, and let the
+   * others pass.
    */
   void run(FrontendSession frontend) {
     if (frontend.requests.isEmpty()) {
@@ -45,7 +46,7 @@ final class RequestHandler {
       }
       if (!passed.contains(request.getQueueId()) && runOrRefuse(frontend, request)) {
         all.remove();
-      } else if (queues.moving.isHalted(request.getQueueId())) {
+      } else if (letsOthersPass(request.getQueueId())) {
         passed.add(request.getQueueId());
       } else {
         return;
@@ -142,6 +143,11 @@ final class RequestHandler {
             ? ShardStatistics.totals(queues, context, request.getBusiest())
             : ShardStatistics.of(queues, definitions, queueIds));
     return true;
+  }
+
+  private boolean letsOthersPass(long queueId) {
+    QueueLeader queue = queues.awake(queueId);
+    return queues.moving.isHalted(queueId) || (queue != null && queue.deletion().isAwaitingDebt());
   }
 
   private static void reply(FrontendSession frontend, long requestId, StatsReply stats) {
