@@ -155,6 +155,9 @@ final class Replies {
     if (error instanceof LoginRefusedException) {
       return Status.UNAUTHENTICATED.withDescription(error.getMessage());
     }
+    if (error instanceof RejectedExecutionException) {
+      return Status.UNAVAILABLE.withDescription("the node is shutting down; use another node");
+    }
     if (error instanceof TimeoutException) {
       return Status.DEADLINE_EXCEEDED.withDescription(
           "no result within " + callMs + " ms; try again with a longer timeout");

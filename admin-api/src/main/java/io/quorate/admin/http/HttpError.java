@@ -2,6 +2,7 @@ package io.quorate.admin.http;
 
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.raftqueue.api.RefusedException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +63,8 @@ final class HttpError extends RuntimeException {
       return new HttpError(401, "not_authorized", text);
     } else if (failure instanceof IllegalArgumentException) {
       return badRequest(text);
+    } else if (failure instanceof RejectedExecutionException) {
+      return unavailable("the node is shutting down; use another node");
     } else if (failure instanceof TimeoutException) {
       return unavailable("no result within " + timeoutMs + " ms; try again");
     }
