@@ -8,7 +8,6 @@ import java.util.Deque;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -53,7 +52,7 @@ final class Traffic {
   private final Steps steps;
   private final Topology topology;
   private final Set<Flow> flows = new LinkedHashSet<>();
-  private final Map<Step, Set<String>> reached = new IdentityHashMap<>();
+  private final IdentityHashMap<Step, Set<String>> reached = new IdentityHashMap<>();
   private final boolean canCopy;
 
   Traffic(Steps steps, Topology topology) {
