@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftGroup.Standing;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +64,45 @@ class ReturningMemberTest {
       assertThat(added.standing()).isEqualTo(Standing.CAUGHT_UP);
       leader.changeMembers(List.of(1), List.of(1, 3)).get(60, TimeUnit.SECONDS);
       assertThat(added.standing()).isEqualTo(Standing.CAUGHT_UP);
+    }
+  }
+
+  /** The leader has the entry that the follower needs, but not the one before it. */
+  @Test
+  void aLeaderRestsWhileASilentFollowerNeedsTheFirstEntryOfItsLog() throws Exception {
+    try (CheckedGroup group = new CheckedGroup(directory);
+        ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      group.cluster.ownLimits.put(2, TestCluster.NEVER_A_CANDIDATE);
+      group.cluster.ownLimits.put(3, TestCluster.NEVER_A_CANDIDATE);
+      group.found();
+      group.fill(); // the next entry begins a segment
+      long next = group.log(1).getNextIndex();
+      group.until(() -> group.replica(1).followers().isLevel(RatisGroup.peerId(3), next - 1));
+      group.stop(3);
+      group.confirm();
+      group.snapshot(1);
+      group.until(() -> group.log(1).getStartIndex() >= next);
+      Thread.sleep(900); // until the follower counts as silent, and gets no snapshot
+      AtomicLong lastCall = new AtomicLong();
+      RatisNode leader = group.cluster.running.get(1).node;
+
+      leader.addPeer(3, "127.0.0.1", silent.getLocalPort());
+      Thread.sleep(1_000);
+      CodeInjectionForTesting.put(
+          "RaftServerImpl.appendEntries",
+          (local, remote, arguments) -> {
+            lastCall.accumulateAndGet(
+                ((AppendEntriesRequestProto) arguments[1]).getServerRequest().getCallId(),
+                Math::max);
+            return true;
+          });
+      leader.addPeer(3, "127.0.0.1", group.cluster.port(3));
+      group.start(3);
+      group.check();
+
+      assertThat(lastCall).as("requests that an appender has begun").hasValueBetween(1, 2_000);
+    } finally {
+      CodeInjectionForTesting.remove("RaftServerImpl.appendEntries");
     }
   }
 }
