@@ -80,6 +80,9 @@ final class ArrivedQueues {
     if (consumer != null && queues.moving.isHalted(id)) {
       queues.get(id).consumers().putFirst(consumer);
     }
+    if (queues.moving.isHalted(id) && queues.awake(id) instanceof FifoLeader queue) {
+      queue.rules.onArrived();
+    }
     arrival.reported.add(frontend.node());
     onPlaced(id);
     endIfComplete(id, arrival);

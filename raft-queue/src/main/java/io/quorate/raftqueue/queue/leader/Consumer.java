@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.MemberState;
+import io.quorate.raftqueue.api.ConsumerOptions;
 
 /** A consumer, or the gets of one node from one queue, in the memory of the leader. */
 final class Consumer {
@@ -60,6 +61,11 @@ final class Consumer {
   /** How long it may keep a message; 0 leaves that to the queue. */
   long timeoutMs() {
     return state.getTimeoutMs();
+  }
+
+  /** Whether the broker itself consumes. No client can have this timeout. */
+  boolean isBridge() {
+    return state.getTimeoutMs() == ConsumerOptions.NO_TIMEOUT;
   }
 
   /** Its group in a stream, as it was when it came to this leader. */

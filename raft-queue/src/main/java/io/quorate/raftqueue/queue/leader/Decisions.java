@@ -285,7 +285,7 @@ final class Decisions {
         return true;
       }
     }
-    return enqueue.hasKeys();
+    return enqueue.hasKeys() || (enqueue.getNeedsRoom() && !enqueue.hasForwarder());
   }
 
   private boolean createMissingQueues(Enqueue enqueue) {

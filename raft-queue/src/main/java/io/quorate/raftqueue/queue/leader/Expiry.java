@@ -93,6 +93,11 @@ final class Expiry {
         && RetainedExchange.isSession(queue.definition());
   }
 
+  /** What has expired while the queue could not deliver still goes to a waiting consumer. */
+  void renewChances() {
+    fresh = 0;
+  }
+
   /** No consumer waits, so all messages have had their chance. */
   void endChances() {
     fresh = Long.MAX_VALUE;

@@ -413,6 +413,9 @@ final class FifoLeader extends ScheduledQueue
   @Override
   public void onRequeued(QueueState state, long position, long readyAtMs) {
     statistics.onRequeued();
+    if (state.messages().deliveryCount(position) == 0) {
+      watermark.onUncountedDelivery(position);
+    }
     onReturned(state.messages(), position, readyAtMs);
   }
 

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
+import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -13,8 +14,10 @@ import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Decides the acks, rejections and requeues of one queue. */
@@ -29,6 +32,8 @@ final class FifoReleases implements QueueLeader.Releases {
   record AckFate(@Nullable Drop keeping) {
     static final AckFate REMOVED = new AckFate(null);
   }
+
+  private static final Feedback UNCOUNTED = Feedback.newBuilder().setIsUncounted(true).build();
 
   private final FifoLeader queue;
 
@@ -58,18 +63,41 @@ final class FifoReleases implements QueueLeader.Releases {
         return operation.toBuilder().setDrop(drop).build();
       }
     }
+    boolean isUncounted =
+        !messages.getRejected()
+            && !messages.getFeedback().getFailed()
+            && !valid.isEmpty()
+            && isWithBridge(valid.get(0));
     if (operation.hasAck() && !messages.getRejected()) {
       queue.statistics().onAckedByClient(valid.size());
       Drop keeping = fateOfAcks(current).keeping();
       if (keeping != null) {
-        return operation.toBuilder().setDrop(keeping.toBuilder().addAllPositions(valid)).build();
+        Drop.Builder drop = keeping.toBuilder().addAllPositions(valid);
+        return operation.toBuilder()
+            .setDrop(isUncounted ? drop.setFeedback(UNCOUNTED) : drop)
+            .build();
       }
+    }
+    if (isUncounted) { // also an ack: its transaction may be held here, and then not commit
+      DeliveredMessages.Builder marked =
+          messages.toBuilder().clearPositions().addAllPositions(valid).setFeedback(UNCOUNTED);
+      return operation.hasAck()
+          ? operation.toBuilder().setAck(marked).build()
+          : operation.toBuilder().setRequeue(marked).build();
     }
     List<Long> retries =
         operation.hasAck()
             ? List.of()
             : queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
     return Decisions.withPositions(operation, valid, retries);
+  }
+
+  /** A bridge's delivery counts only if the bridge reports a failure. Below level 3 all count. */
+  private boolean isWithBridge(long position) {
+    Unacked delivery = queue.states.unacked().get(position);
+    return delivery != null
+        && delivery.consumer().isBridge()
+        && queue.context.definitions().level() >= Release.LEVEL_3;
   }
 
   /** Whether {@link #decide} lets these messages go, or keeps them for another queue. */
@@ -141,6 +169,12 @@ final class FifoReleases implements QueueLeader.Releases {
   /** The leader itself requeues messages. It changes the list. */
   void requeue(List<Long> positions) {
     positions.removeIf(position -> !queue.states.unacked().beginRequeue(position));
+    Map<Boolean, List<Long>> byBridge =
+        positions.stream().collect(Collectors.partitioningBy(this::isWithBridge));
+    byBridge.forEach((isUncounted, some) -> proposeRequeue(some, isUncounted));
+  }
+
+  private void proposeRequeue(List<Long> positions, boolean isUncounted) {
     for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
       int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
       List<Long> some = positions.subList(from, to);
@@ -150,8 +184,9 @@ final class FifoReleases implements QueueLeader.Releases {
                   DeliveredMessages.newBuilder()
                       .setQueueId(queue.id())
                       .addAllPositions(some)
-                      .setFeedback(Broker.FAILED)
-                      .addAllReadyAtMs(queue.rules.delays.retryTimes(some, 0))));
+                      .setFeedback(isUncounted ? UNCOUNTED : Broker.FAILED)
+                      .addAllReadyAtMs(
+                          isUncounted ? List.of() : queue.rules.delays.retryTimes(some, 0))));
     }
   }
 

@@ -90,7 +90,7 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
     }
     for (long position :
         queue.states.unacked().positionsOf(consumer -> consumer.frontend() == lost)) {
-      queue.watermark.onLostWithLink(position);
+      queue.watermark.onUncountedDelivery(position);
       queue.states.reclaim(messages, position);
       queue.rules.onReady(messages, position);
       queue.touch();

@@ -11,6 +11,9 @@ import java.util.function.LongSupplier;
  */
 final class LengthLimit {
 
+  /** How long consumers have for the burst of publishes that a move has held back. */
+  private static final long CATCH_UP_MS = 2_000;
+
   private final QueueContext queue;
   private final LongSupplier credit;
 
@@ -18,6 +21,9 @@ final class LengthLimit {
   private long proposed;
 
   private long proposedBytes;
+
+  /** The timers of {@link #letConsumersCatchUp} that have not ended. */
+  private int catchUps;
 
   /**
    * @param credit as {@link Dispatch#credit}
@@ -49,6 +55,25 @@ final class LengthLimit {
         || !isFull(rules, messages, bytes);
   }
 
+  /** Whether one more message could push another out. No consumer is relied on to take one. */
+  boolean wouldDrop(QueueSettings rules, long bytes) {
+    MessageView messages = queue.messages();
+    return rules.dropsAt(
+        messages.readyCount() + messages.delayedCount() + proposed + 1,
+        messages.readyBytes() + messages.delayedBytes() + proposedBytes + bytes);
+  }
+
+  /** For a short time, a queue with consumers drops nothing for its length. */
+  void letConsumersCatchUp() {
+    catchUps++;
+    queue.schedule(
+        () -> {
+          catchUps--;
+          queue.touch();
+        },
+        CATCH_UP_MS);
+  }
+
   /**
    * Whether a limit leaves no room for messages that no consumer is waiting for. Delayed messages
    * take room, and so do dead letters that stay until a queue takes them.
@@ -72,15 +97,13 @@ final class LengthLimit {
 
   /** Whether {@link #isExceeded} would hold if all messages were ready. */
   static boolean mayDrop(QueueMessages messages, QueueSettings settings) {
-    return settings.overflow() == Overflow.DROP_HEAD
-        && (messages.count() > settings.maxLength() || messages.payload() > settings.maxBytes());
+    return settings.dropsAt(messages.count(), messages.payload());
   }
 
   /** Whether the oldest message has to go: the overflow does not refuse new ones instead. */
   boolean isExceeded(QueueSettings settings) {
     return settings.limitsLength()
-        && settings.overflow() == Overflow.DROP_HEAD
-        && (queue.messages().readyCount() > settings.maxLength()
-            || queue.messages().readyBytes() > settings.maxBytes());
+        && settings.dropsAt(queue.messages().readyCount(), queue.messages().readyBytes())
+        && (catchUps == 0 || queue.consumers().count() == 0);
   }
 }

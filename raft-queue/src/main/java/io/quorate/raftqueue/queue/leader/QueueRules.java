@@ -66,6 +66,12 @@ final class QueueRules {
     expiry.watchAll(messages);
   }
 
+  /** The queue has come from another shard. Its consumers could take nothing meanwhile. */
+  void onArrived() {
+    expiry.renewChances();
+    length.letConsumersCatchUp();
+  }
+
   /** See {@link QueueLeader#place}. */
   @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
     long bytes = MessageStore.payload(enqueue.getMessage());
@@ -95,6 +101,9 @@ final class QueueRules {
   private @Nullable Placement place(
       Enqueue enqueue, @Nullable CatalogProof current, long bytes, boolean isKnown) {
     QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
+    if (enqueue.getNeedsRoom() && !enqueue.hasForwarder() && length.wouldDrop(settings, bytes)) {
+      return Placement.newBuilder().setRefused(true).build();
+    }
     if (current != null
         && !isKnown
         && !enqueue.hasForwarder()

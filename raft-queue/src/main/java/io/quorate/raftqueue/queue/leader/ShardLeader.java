@@ -224,7 +224,7 @@ public final class ShardLeader implements ApplyListener {
   public void onMove(long queueId, Moves.Event event) {
     moves.onMove(queueId, event);
     if (event == Moves.Event.ARRIVED) {
-      quota.onChanged(queueId);
+      quota.onArrived(queueId);
     } else if (event == Moves.Event.LEFT) {
       quota.onDeleted(queueId);
     }
@@ -284,7 +284,7 @@ public final class ShardLeader implements ApplyListener {
 
   /** After {@link #deliver}: sends confirms, replies and deliveries. */
   public void flush() {
-    quota.update();
+    quota.endBurst();
     frontends.flush();
   }
 

@@ -30,11 +30,18 @@ import org.jspecify.annotations.Nullable;
  * take before their reports arrive.
  *
  * <p>Dead letters and what a transaction has committed are stored already, and are not refused.
+ * Neither is a moved message.
+ *
+ * <p>What has moved here from another shard is still in that shard's last report. So for a short
+ * time it is taken off the other shards' bytes, and left out of this shard's report.
  */
 final class VhostQuota {
 
   /** Beyond the quota, for the broker's own state of MQTT clients: consumers need it too. */
   private static final long RESERVE_BYTES = 16 << 20;
+
+  /** Several pings, by which all nodes have learned what has left another shard. */
+  private static final long REPORTED_AFTER_MS = 1_500;
 
   /** A virtual host with a quota, in this shard. */
   private static final class Account {
@@ -42,6 +49,9 @@ final class VhostQuota {
     final long quota;
     long stored;
     long proposed;
+
+    /** The part of {@link #stored} that other shards may still report. */
+    long arrived;
 
     Account(String vhost, long quota) {
       this.vhost = vhost;
@@ -55,6 +65,7 @@ final class VhostQuota {
     final Account account;
     final long reserve;
     long bytes;
+    long arrived;
     boolean isChanged;
 
     Share(long queueId, Account account, long reserve) {
@@ -79,6 +90,12 @@ final class VhostQuota {
   /** In the order of the log. */
   private final ArrayDeque<Proposed> proposed = new ArrayDeque<>();
 
+  /** By queue, the bytes that have come from other shards within {@link #REPORTED_AFTER_MS}. */
+  private final Map<Long, Long> arrived = new HashMap<>();
+
+  /** Those of them that have come in this burst, and have no timer yet. */
+  private final Map<Long, Long> justArrived = new HashMap<>();
+
   private Map<String, Long> quotas = Map.of();
   private Map<String, Long> reported = new ConcurrentHashMap<>();
 
@@ -94,13 +111,21 @@ final class VhostQuota {
     if (cluster.quotas().isEmpty()) {
       return true;
     }
-    update();
+    countApplied();
+    if (operation.getEnqueue().hasForwarder()
+        || operation.getTransaction().hasId()) { // the source is in another shard
+      for (Operation part : Transactions.parts(operation)) {
+        if (part.getEnqueue().getIsMoved() && part.getEnqueue().getQueueIdsCount() > 0) {
+          addArrived(part.getEnqueue().getQueueIds(0), addedBytes(part));
+        }
+      }
+    }
     Account account = null;
     long added = 0;
     long reserve = RESERVE_BYTES;
     for (Operation part : publishes(operation)) {
       Share share = target(part);
-      if (share != null && share != withoutQuota) {
+      if (share != null && share != withoutQuota && !part.getEnqueue().getIsMoved()) {
         account = share.account;
         added += addedBytes(part);
         reserve = Math.min(reserve, share.reserve);
@@ -109,9 +134,9 @@ final class VhostQuota {
     if (account == null) {
       return true;
     }
-    long used =
-        account.stored + account.proposed + cluster.usedOutside(account.vhost, context.shard());
-    if (used + added - reserve > account.quota && canRefuse(operation, added)) {
+    long outside = cluster.usedOutside(account.vhost, context.shard());
+    long used = account.stored + account.proposed + Math.max(0, outside - account.arrived);
+    if (used + added - reserve > account.quota && canRefuse(operation, account, added)) {
       cluster.onRefused(account.vhost);
       return false;
     }
@@ -121,11 +146,11 @@ final class VhostQuota {
   }
 
   /** A transaction that frees as much as it publishes belongs to a consumer, which has to go on. */
-  private boolean canRefuse(Operation operation, long added) {
+  private boolean canRefuse(Operation operation, Account account, long added) {
     Enqueue enqueue = operation.getEnqueue();
     return !enqueue.hasForwarder()
         && !DeadLetter.isProducer(enqueue.getProducer().getName())
-        && added > freedBytes(operation);
+        && added > freedBytes(operation, account);
   }
 
   /** The parts of an operation, with those for other shards. */
@@ -167,11 +192,18 @@ final class VhostQuota {
     return (MessageStore.size(enqueue.getMessage()) + key) * enqueue.getQueueIdsCount();
   }
 
-  private long freedBytes(Operation operation) {
+  /** A bridge's acks can be in another virtual host, and its moved messages use what they free. */
+  private long freedBytes(Operation operation, Account account) {
     long bytes = 0;
-    for (Operation part : Transactions.parts(operation)) {
+    for (Operation part : publishes(operation)) {
+      if (part.getEnqueue().getIsMoved()) {
+        bytes -= MessageStore.size(part.getEnqueue().getMessage());
+      }
       QueueState queue = part.hasAck() ? context.state().queue(part.getAck().getQueueId()) : null;
+      Share share = queue == null ? null : share(queue.id());
       if (queue == null
+          || share == null
+          || share.account != account
           || !FifoReleases.frees(part.getAck(), context.definitions().settings(queue.id()))) {
         continue;
       }
@@ -190,6 +222,25 @@ final class VhostQuota {
     if (share != null) {
       markChanged(share);
     }
+  }
+
+  /** A whole queue has come from another shard. */
+  void onArrived(long queueId) {
+    QueueState queue = context.state().queue(queueId);
+    if (queue != null && !quotas.isEmpty()) {
+      addArrived(queueId, bytes(queue));
+      onChanged(queueId);
+    }
+  }
+
+  private void addArrived(long queueId, long bytes) {
+    arrived.merge(queueId, bytes, Long::sum);
+    justArrived.merge(queueId, bytes, Long::sum);
+  }
+
+  private void forgetArrived(long queueId, long bytes) {
+    arrived.computeIfPresent(queueId, (id, all) -> all == bytes ? null : all - bytes);
+    markIfStored(queueId);
   }
 
   void onDeleted(long queueId) {
@@ -227,9 +278,19 @@ final class VhostQuota {
     return share;
   }
 
+  /** At the end of each burst. */
+  void endBurst() {
+    countApplied();
+    if (!justArrived.isEmpty()) {
+      Map<Long, Long> ofBurst = Map.copyOf(justArrived);
+      justArrived.clear();
+      context.schedule(() -> ofBurst.forEach(this::forgetArrived), REPORTED_AFTER_MS);
+    }
+  }
+
   /** Counts what was applied since the last call, and reports it. */
   @SuppressWarnings("ReferenceEquality") // each burst asks, and there can be many quotas
-  void update() {
+  private void countApplied() {
     if (cluster.quotas() != quotas) {
       recount();
     }
@@ -253,8 +314,11 @@ final class VhostQuota {
     long bytes = queue == null ? 0 : bytes(queue);
     share.account.stored += bytes - share.bytes;
     share.bytes = bytes;
+    long recent = Math.min(bytes, arrived.getOrDefault(share.queueId, 0L));
+    share.account.arrived += recent - share.arrived;
+    share.arrived = recent;
     share.isChanged = false;
-    reported.put(share.account.vhost, share.account.stored);
+    reported.put(share.account.vhost, share.account.stored - share.account.arrived);
   }
 
   private static long bytes(QueueState queue) {

@@ -23,7 +23,7 @@ final class Watermark {
   /** Messages up to here may have been delivered by an earlier leader. */
   private long redeliveredUpTo;
 
-  /** Messages that were sent on a link that broke: they may have been delivered. */
+  /** Messages that a bridge gave back, or that were sent on a link that broke. */
   private final Set<Long> redelivered = new HashSet<>();
 
   Watermark(ScheduledQueue queue) {
@@ -101,7 +101,7 @@ final class Watermark {
     return redeliveredUpTo != 0 && !queue.leaders.consumersKnown(queue.id());
   }
 
-  void onLostWithLink(long position) {
+  void onUncountedDelivery(long position) {
     redelivered.add(position);
   }
 
