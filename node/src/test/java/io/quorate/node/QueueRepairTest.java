@@ -235,6 +235,38 @@ class QueueRepairTest {
   }
 
   @Test
+  void deadLettersWithoutATargetCanBeRepairedEvenAfterTheirQueue() throws Exception {
+    declare(
+        1,
+        "stuck",
+        Map.of(
+            "x-queue-type",
+            "quorum",
+            "x-dead-letter-exchange",
+            "missing",
+            "x-dead-letter-strategy",
+            "at-least-once",
+            "x-overflow",
+            "reject-publish"));
+    declare(2, "stuck.to", Map.of("x-max-length", 5));
+    publish("stuck", "deleted", "retried", "moved", "left over");
+    for (int i = 0; i < 4; i++) {
+      channel.basicReject(channel.basicGet("stuck", false).getEnvelope().getDeliveryTag(), false);
+    }
+    assertThat(drain("stuck")).isEmpty();
+
+    quorate.succeed("message delete stuck --position 1");
+    quorate.succeed("message retry stuck --position 2");
+    quorate.succeed("message move stuck stuck.to --position 3");
+    assertThat(drain("stuck")).singleElement().asString().startsWith("retried");
+    channel.queueDelete("stuck");
+    String remnant = quorate.succeed("queue list").replaceAll("(?s).*(amq.deleted-\\d+).*", "$1");
+    assertThat(quorate.fail("message move stuck.to " + remnant + " --all")).contains("no queue");
+    quorate.succeed("message move " + remnant + " stuck.to --all");
+    assertThat(drain("stuck.to")).containsExactly("moved", "left over");
+  }
+
+  @Test
   void oneRetryServesLimitedQueuesOfSeveralShards() throws Exception {
     declare(1, "mixed", Map.of());
     List<String> origins = List.of("mixed.a", "mixed.b", "mixed.c");

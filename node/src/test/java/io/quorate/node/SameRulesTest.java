@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import static io.quorate.node.StreamAdministrationTest.ask;
 import static io.quorate.node.Way.TOPIC;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +12,8 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.quorate.node.Way.Login;
+import io.quorate.streams.protocol.Code;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
@@ -25,6 +28,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,6 +88,7 @@ class SameRulesTest {
     connection = guest.amqp();
     addUser("reader", "^$", ".*");
     addUser("writer", ".*", "^$");
+    addUser("sender", "^amq.default$", ".*");
     guest.http(
         "PUT",
         "topic-permissions/%2F/writer",
@@ -91,7 +96,7 @@ class SameRulesTest {
   }
 
   private static void addUser(String name, String write, String read) throws Exception {
-    guest.http("PUT", "users/" + name, Map.of("password", name, "tags", "management"));
+    guest.http("PUT", "users/" + name, Map.of("password", name, "tags", "policymaker"));
     guest.http(
         "PUT", "permissions/%2F/" + name, Map.of("configure", "^$", "write", write, "read", read));
   }
@@ -112,6 +117,62 @@ class SameRulesTest {
   void ruleHolds(String name, Way way, Rule rule) throws Exception {
     try (Channel channel = connection.createChannel()) {
       rule.check().run(new Case(way, "key" + KEYS.incrementAndGet(), channel));
+    }
+  }
+
+  static Stream<Arguments> tableOfCarriers() {
+    return CarriedMessages.RULES.stream()
+        .flatMap(rule -> rule.carriers().stream().map(one -> Arguments.of(rule.name(), one, rule)));
+  }
+
+  @ParameterizedTest(name = "{0} through {1}")
+  @MethodSource("tableOfCarriers")
+  void ruleHoldsWithoutAConnection(String name, Carrier carrier, CarriedMessages.Rule rule)
+      throws Exception {
+    try (Channel channel = connection.createChannel()) {
+      channel.confirmSelect();
+      int key = KEYS.incrementAndGet();
+      rule.check().run(new CarriedMessages(carrier, guest, channel, "from" + key, "to" + key));
+    }
+  }
+
+  /** It has no exchanges and no headers for the broker, so the other rules do not apply. */
+  @Test
+  void theStreamProtocolNeedsRightsAndQuota() throws Exception {
+    guest.http(
+        "PUT",
+        "queues/%2F/native",
+        Map.of("durable", true, "arguments", Map.of("x-queue-type", "stream")));
+    assertThat(appendAs("sender")).isEqualTo("ACCESS_REFUSED");
+    assertThat(appendAs("writer")).isEqualTo("confirmed");
+    guest.http("PUT", "vhost-limits/%2F/max-bytes", Map.of("value", 1));
+    try {
+      assertThat(appendAs("writer")).isEqualTo("refused");
+    } finally {
+      guest.http("DELETE", "vhost-limits/%2F/max-bytes", Map.of());
+    }
+  }
+
+  private static String appendAs(String user) throws Exception {
+    try (Socket client = new Socket("127.0.0.1", nodes.node(1).amqpPort())) {
+      client.setSoTimeout(60_000);
+      byte[] login = ("\0" + user + "\0" + user).getBytes(UTF_8);
+      byte[] publisher = {7};
+      ask(client, 17, 1, 0); // peer properties
+      ask(client, 18, 2); // mechanisms
+      ask(client, 19, 3, "PLAIN", login.length, login);
+      ask(client, 20, 1 << 20, 0); // reads the node's tune
+      ask(client, 21, 4, "/");
+      Code declared = Code.values()[ask(client, 1, 5, publisher, "", "native").getShort(8) - 1];
+      if (declared != Code.OK) {
+        return declared.name();
+      }
+      byte[] emptyData = {0, 0x53, 0x75, (byte) 0xa0, 0};
+      return switch (ask(client, 2, publisher, 1, 0, 1, emptyData.length, emptyData).getShort(0)) {
+        case 3 -> "confirmed";
+        case 4 -> "refused";
+        default -> "another frame";
+      };
     }
   }
 

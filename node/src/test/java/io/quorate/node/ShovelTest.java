@@ -412,6 +412,45 @@ class ShovelTest {
   }
 
   @Test
+  void whatReturnsFromTransitWaitsForRoom() throws Exception {
+    declare(
+        Route.PUSH,
+        Map.of("x-max-length", 10),
+        Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+    publish(0, 10);
+    put(Route.PUSH, queues());
+    awaitState("blocked", "");
+    await("the transit", () -> api.get("queues/%2F/" + from).get("messages").getAsInt() == 0);
+    api.succeed("PUT", "queues/%2F/" + from + "/pause", "");
+    publish(10, 7);
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    await("the return", () -> source.messageCount(from) == 10);
+    api.succeed("PUT", "queues/%2F/" + from + "/resume", "");
+    assertThat(receive(source, from, 17)).containsExactlyInAnyOrderElementsOf(numbers(17));
+  }
+
+  @Test
+  void aVirtualHostAtItsQuotaSendsMessagesAwayAndTakesNone() throws Exception {
+    declare(Route.PUSH, null, null);
+    publish(0, 10);
+    api.succeed("PUT", "vhosts/" + name, "{}");
+    api.succeed(
+        "PUT", "permissions/" + name + "/guest", "{'configure':'.*','write':'.*','read':'.*'}");
+    try {
+      for (String vhost : List.of("%2F", name)) {
+        api.succeed("PUT", "vhost-limits/" + vhost + "/max-bytes", "{'value':1}");
+      }
+      put("'src-uri':'amqp://','dest-uri':'amqp:///" + name + "'," + queues());
+      awaitState("blocked", "");
+      put(Route.PUSH, queues());
+      assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
+    } finally {
+      api.succeed("DELETE", "vhost-limits/%2F/max-bytes", "");
+      api.succeed("DELETE", "vhosts/" + name, "");
+    }
+  }
+
+  @Test
   void whatIsMovedAwayAndBackIsNoDuplicate() throws Exception {
     declare(Route.LOCAL, WINDOW_OF_KEYS, null);
     publishWithKeys(10);

@@ -250,8 +250,8 @@ class StreamAdministrationTest {
     }
   }
 
-  /** Sends a frame of the stream protocol, with numbers, texts and bytes, and reads one. */
-  private static void ask(Socket client, int key, Object... fields) throws IOException {
+  /** Sends a frame of the stream protocol, with numbers, texts and bytes, and returns the next. */
+  static ByteBuffer ask(Socket client, int key, Object... fields) throws IOException {
     ByteBuffer frame = ByteBuffer.allocate(256).putInt(0).putShort((short) key).putShort((short) 1);
     for (Object field : fields) {
       if (field instanceof String text) {
@@ -266,7 +266,7 @@ class StreamAdministrationTest {
         .getOutputStream()
         .write(frame.putInt(0, frame.position() - 4).array(), 0, frame.position());
     DataInputStream in = new DataInputStream(client.getInputStream());
-    in.skipNBytes(in.readInt());
+    return ByteBuffer.wrap(in.readNBytes(in.readInt()));
   }
 
   @Test

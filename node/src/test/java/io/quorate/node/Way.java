@@ -311,34 +311,17 @@ enum Way {
       List<String> words =
           new ArrayList<>(List.of("message", "publish", key, body, "--exchange", exchange));
       headers.forEach((name, value) -> words.add("--header=" + name + "=" + value));
-      run(login, words);
+      login.command(words);
     }
 
     @Override
     void bind(Login login, String key) throws IOException {
-      run(login, List.of("binding", "add", TOPIC, queue(key), key));
+      login.command(List.of("binding", "add", TOPIC, queue(key), key));
     }
 
     @Override
     String receive(Login login, String key) throws IOException {
-      return run(login, List.of("message", "get", queue(key)));
-    }
-
-    private String run(Login login, List<String> words) throws IOException {
-      StringWriter out = new StringWriter();
-      Map<String, String> environment =
-          Map.of(
-              Quorate.ENVIRONMENT_VARIABLE,
-              HOST + ":" + login.node().adminPort(),
-              "QUORATE_USER",
-              login.user(),
-              "QUORATE_PASSWORD",
-              login.user());
-      String[] arguments = words.toArray(String[]::new);
-      if (Quorate.run(arguments, new PrintWriter(out), new PrintWriter(out), environment) != 0) {
-        throw new IOException(out.toString());
-      }
-      return out.toString();
+      return login.command(List.of("message", "get", queue(key)));
     }
   };
 
@@ -362,6 +345,23 @@ enum Way {
       factory.setPassword(user);
       factory.setAutomaticRecoveryEnabled(false);
       return factory.newConnection();
+    }
+
+    String command(List<String> words) throws IOException {
+      StringWriter out = new StringWriter();
+      Map<String, String> environment =
+          Map.of(
+              Quorate.ENVIRONMENT_VARIABLE,
+              HOST + ":" + node.adminPort(),
+              "QUORATE_USER",
+              user,
+              "QUORATE_PASSWORD",
+              user);
+      String[] arguments = words.toArray(String[]::new);
+      if (Quorate.run(arguments, new PrintWriter(out), new PrintWriter(out), environment) != 0) {
+        throw new IOException(out.toString());
+      }
+      return out.toString();
     }
 
     String http(String method, String path, Map<String, ?> body) throws Exception {

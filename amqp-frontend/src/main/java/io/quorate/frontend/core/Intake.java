@@ -129,7 +129,7 @@ public final class Intake {
   public QueueDefinition target(Access access, String name) {
     requireRight(access, name);
     QueueDefinition queue = broker.catalog().queue(vhost, name);
-    if (queue == null) {
+    if (queue == null || queue.isRemnant()) {
       throw RefusedException.noQueue(name, vhost);
     } else if (!purpose.has(Rule.FILLS_QUEUE)) {
       return queue;

@@ -56,7 +56,7 @@ public final class QueueRepair {
   private final Executor executor;
   private final NavigableSet<Long> chosen;
 
-  private boolean takesDelayed = true;
+  private boolean takesOnlyReady;
   private long limit = Long.MAX_VALUE;
 
   /** The first message that a transaction held when it was read; 0 without one. */
@@ -96,9 +96,9 @@ public final class QueueRepair {
     chosen.removeIf(at -> at < repair.from() || (repair.to() != 0 && at > repair.to()));
   }
 
-  /** Leaves delayed messages alone, and ends after so many others. */
+  /** Takes only ready messages, and at most so many. */
   public QueueRepair ofReady(long most) {
-    takesDelayed = false;
+    takesOnlyReady = true;
     limit = most;
     return this;
   }
@@ -144,7 +144,11 @@ public final class QueueRepair {
     last = repair.to() == 0 ? stats.received() : Math.min(repair.to(), stats.received());
     next = following(Math.max(1, repair.from()));
     chosen.tailSet(last, false).forEach(position -> skip(gone(position)));
-    if (repair.isPlan() && repair.isForAll() && repair.from() <= 1 && last == stats.received()) {
+    if (repair.isPlan()
+        && repair.isForAll()
+        && repair.from() <= 1
+        && last == stats.received()
+        && stats.deadLetters() == 0) {
       done = stats.ready() + stats.delayed();
       next = last + 1;
     }
@@ -218,23 +222,23 @@ public final class QueueRepair {
     }
 
     private void add(long position, PeekedMessage peeked) {
-      if (peeked.getState() == PeekedMessage.State.DELAYED && !takesDelayed) {
-        return;
-      }
+
       if (firstHeld == 0
           && peeked.getState() == PeekedMessage.State.UNACKED
           && peeked.getConsumerNode() == 0) {
         firstHeld = position;
       }
+      if (takesOnlyReady && peeked.getState() != PeekedMessage.State.READY) {
+        return;
+      }
       Skipped skip =
           switch (peeked.getState()) {
-            case READY, DELAYED ->
-                repair.action() == Action.DELETE
-                    ? null
-                    : copy(position, peeked.getDelivery().getMessage());
+            case READY, DELAYED -> take(position, peeked);
             case UNACKED, UNRECOGNIZED -> new Skipped(position, "delivered", "a consumer has it");
             case DEAD_LETTER ->
-                new Skipped(position, "dead_letter", "it is on its way out as a dead letter");
+                peeked.getIsLetterMovable()
+                    ? take(position, peeked)
+                    : new Skipped(position, "dead_letter", "it is on its way out as a dead letter");
           };
       if (skip == null) {
         deliveryCounts.put(position, peeked.getDelivery().getDeliveryCount());
@@ -244,10 +248,16 @@ public final class QueueRepair {
     }
 
     /** Null unless the message has no queue to go to. */
-    private @Nullable Skipped copy(long position, Message stored) {
+    private @Nullable Skipped take(long position, PeekedMessage peeked) {
+      if (repair.action() == Action.DELETE) {
+        return null;
+      }
+      Message stored = peeked.getDelivery().getMessage();
       Message message = stored;
       String name = repair.target();
-      if (repair.action() == Action.RETRY) {
+      if (repair.action() == Action.RETRY && peeked.getState() == PeekedMessage.State.DEAD_LETTER) {
+        name = source.declaredName(); // it has not left the queue that has dropped it
+      } else if (repair.action() == Action.RETRY) {
         DeathOrigin origin = DeathOrigin.of(stored);
         if (origin == null) {
           return new Skipped(
