@@ -65,6 +65,9 @@ final class LengthLimit {
 
   /** For a short time, a queue with consumers drops nothing for its length. */
   void letConsumersCatchUp() {
+    if (!queue.settings().limitsLength()) {
+      return;
+    }
     catchUps++;
     queue.schedule(
         () -> {
