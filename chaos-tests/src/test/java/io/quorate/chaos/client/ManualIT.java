@@ -31,7 +31,8 @@ class ManualIT {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"queues", "dead-letters", "delays", "priorities", "transactions"})
+  @ValueSource(
+      strings = {"queues", "dead-letters", "deduplication", "delays", "priorities", "transactions"})
   void pikaProgramsPrintWhatTheirPageSays(String page, Cluster cluster) throws IOException {
     runProgram(page, PythonClient.require("pika"), cluster);
   }

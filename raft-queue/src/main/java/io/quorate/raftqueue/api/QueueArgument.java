@@ -178,9 +178,13 @@ public enum QueueArgument {
     return policyKey;
   }
 
-  /** Whether the key of a policy can remove messages or a queue while no client uses the queue. */
+  /**
+   * Whether the key of a policy can remove messages, keys or a queue while no client uses the
+   * queue.
+   */
   public static boolean canActOnIdleQueue(String policyKey) {
-    return Stream.of(EXPIRES, MAX_LENGTH, MAX_LENGTH_BYTES, MAX_AGE, CACHE_SIZE)
+    return Stream.of(
+            EXPIRES, MAX_LENGTH, MAX_LENGTH_BYTES, MAX_AGE, DEDUPLICATION, CACHE_SIZE, CACHE_TTL)
         .anyMatch(row -> row.policyKey().equals(policyKey));
   }
 

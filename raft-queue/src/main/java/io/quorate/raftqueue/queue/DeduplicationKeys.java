@@ -1,15 +1,20 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.ForgetKeys;
+import io.quorate.log.v1.KeyOrigin;
 import io.quorate.log.v1.KeyRule;
+import io.quorate.log.v1.KeyRulesRecord;
+import io.quorate.log.v1.KeySettings;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.queue.storage.Digest;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys by which a queue knows duplicates. A key counts while its message is in the queue, or is
@@ -17,6 +22,9 @@ import java.util.function.LongPredicate;
  *
  * <p>Apply looks a key up, since the leader does not know which messages before it will be stored.
  * Times and sizes come from the leader. The bounds decide the replicated state.
+ *
+ * <p>Invariant: from level 3 on, the end of each key is the {@link #endOf} the latest settings that
+ * a leader has written.
  */
 public final class DeduplicationKeys {
 
@@ -26,7 +34,7 @@ public final class DeduplicationKeys {
   /** The time of a key that only newer ones push out of the window. */
   public static final long WITHOUT_END = Long.MAX_VALUE - 1;
 
-  /** Memory of a key, with its places in the map and the set. */
+  /** About the memory of a key, with its places in the map and the set. */
   public static final int KEY_BYTES = 128;
 
   /** Keys that one operation forgets, so that it does not stall its shard. */
@@ -36,14 +44,21 @@ public final class DeduplicationKeys {
   static final int DIGEST_COLUMN = 101;
 
   private static final int NUMBERS_OF_KEY = 4;
+  private static final int MAX_SHARED_ORIGINS = 64;
 
   /** What the keys of all queues of a shard take. */
   static final class Total {
     long bytes;
   }
 
-  /** Equal and ordered by the hash alone: a map then stays fast for keys chosen to collide. */
-  private record Key(long high, long low, long untilMs, long position) implements Comparable<Key> {
+  /**
+   * Equal and ordered by the hash alone: a map then stays fast for keys chosen to collide.
+   *
+   * @param origin null for a key from level 2, of which only the end is known
+   */
+  private record Key(
+      long high, long low, long untilMs, long position, long storedMs, @Nullable KeyOrigin origin)
+      implements Comparable<Key> {
     static final Comparator<Key> BY_END =
         Comparator.comparingLong(Key::untilMs).thenComparingLong(Key::position);
 
@@ -71,28 +86,78 @@ public final class DeduplicationKeys {
   /** The window comes first. */
   private final TreeSet<Key> byEnd = new TreeSet<>(Key.BY_END);
 
+  /** Most keys have equal origins, which share their memory. */
+  private final Map<KeyOrigin, KeyOrigin> sharedOrigins = new HashMap<>();
+
+  private final LongPredicate isQueued;
   private int windowSize;
 
-  DeduplicationKeys(long queueId, Total total, Digest digest) {
+  /** Null until a leader has written them. */
+  private @Nullable KeySettings settings;
+
+  /**
+   * @param isQueued whether the message at a position is in the queue, and no letter
+   */
+  DeduplicationKeys(long queueId, Total total, Digest digest, LongPredicate isQueued) {
+    this.isQueued = isQueued;
     this.queueId = queueId;
     this.total = total;
     this.digest = digest;
   }
 
+  /** When the key of a message ends. The queue's settings come before those of the exchange. */
+  public static long endOf(KeySettings settings, KeyOrigin origin, long storedMs) {
+    long ttlMs = firstSet(settings.getTtlMs(), origin.getExchangeTtlMs());
+    if (ttlMs == 0 && settings.getSize() == 0 && origin.getExchangeSize() == 0) {
+      return WHILE_QUEUED;
+    }
+    ttlMs = firstSet(origin.getTtlMs(), ttlMs);
+    return ttlMs == 0 ? WITHOUT_END : storedMs + ttlMs;
+  }
+
+  /** How many keys the window may have when such a key enters it. */
+  public static long capacity(KeySettings settings, KeyOrigin origin) {
+    return firstSet(settings.getSize(), firstSet(origin.getExchangeSize(), KeyHeaders.MAX_KEYS));
+  }
+
+  private static long firstSet(long first, long second) {
+    return first != 0 ? first : second;
+  }
+
   void restore(QueueRecord record) {
-    for (int i = 0; i < record.getKeysCount(); i += NUMBERS_OF_KEY) {
+    KeyRulesRecord rules = record.getKeyRules();
+    settings = record.hasKeyRules() ? rules.getSettings() : null;
+    for (int i = 0; i < record.getKeysCount() / NUMBERS_OF_KEY; i++) {
+      int first = i * NUMBERS_OF_KEY;
+      int origin = record.hasKeyRules() ? rules.getOriginNumbers(i) : 0;
       put(
           new Key(
-              record.getKeys(i),
-              record.getKeys(i + 1),
-              record.getKeys(i + 2),
-              record.getKeys(i + 3)));
+              record.getKeys(first),
+              record.getKeys(first + 1),
+              record.getKeys(first + 2),
+              record.getKeys(first + 3),
+              origin == 0 ? 0 : rules.getStoredMs(i),
+              origin == 0 ? null : rules.getOrigins(origin - 1)));
     }
   }
 
   void addTo(QueueRecord.Builder record) {
+    KeyRulesRecord.Builder rules =
+        settings == null || keys.isEmpty()
+            ? null
+            : record.getKeyRulesBuilder().setSettings(settings);
+    Map<KeyOrigin, Integer> numbers = new HashMap<>();
     for (Key key : byEnd) {
       record.addKeys(key.high).addKeys(key.low).addKeys(key.untilMs).addKeys(key.position);
+      if (rules != null) {
+        KeyOrigin origin = key.origin;
+        if (origin != null && numbers.putIfAbsent(origin, numbers.size() + 1) == null) {
+          rules.addOrigins(origin);
+        }
+        rules
+            .addOriginNumbers(origin == null ? 0 : numbers.getOrDefault(origin, 0))
+            .addStoredMs(key.storedMs);
+      }
     }
   }
 
@@ -110,14 +175,80 @@ public final class DeduplicationKeys {
     return end < WITHOUT_END ? end : Long.MAX_VALUE;
   }
 
+  /** Whether any key has its end from other settings. */
+  public boolean isBehind(KeySettings present) {
+    return settings != null && !keys.isEmpty() && !settings.equals(present);
+  }
+
+  /**
+   * Gives all keys the ends that they have under other settings. A key that has ended does not come
+   * back. This takes one step, as a purge does, so that no lookup meets keys of two rules.
+   */
+  void follow(KeySettings present, long nowMs) {
+    boolean isBehind = isBehind(present);
+    settings = present;
+    if (!isBehind) {
+      return;
+    }
+    long capacity = 0;
+    for (Key key : List.copyOf(byEnd)) {
+      long untilMs = endUnder(present, key);
+      if (Math.min(untilMs, key.untilMs) <= nowMs && key.origin != null) {
+        remove(key);
+        continue;
+      }
+      if (untilMs != key.untilMs) {
+        remove(key);
+        put(new Key(key.high, key.low, untilMs, key.position, key.storedMs, key.origin));
+      }
+      if (untilMs != WHILE_QUEUED) {
+        capacity =
+            Math.max(
+                capacity, key.origin == null ? KeyHeaders.MAX_KEYS : capacity(present, key.origin));
+      }
+    }
+    while (windowSize > capacity) {
+      remove(byEnd.first());
+    }
+  }
+
+  /** Returns 0 for a key that these settings do not keep. */
+  private long endUnder(KeySettings present, Key key) {
+    KeyOrigin origin = key.origin;
+    if (origin == null) {
+      return key.untilMs;
+    }
+    long untilMs = endOf(present, origin, key.storedMs);
+    boolean isWanted = present.getIsOn() || origin.getHasExchange();
+    return isWanted && (untilMs != WHILE_QUEUED || isQueued.test(key.position)) ? untilMs : 0;
+  }
+
   boolean isDuplicate(KeyRule rule) {
-    Key known = keys.get(new Key(rule.getHigh(), rule.getLow(), 0, 0));
-    return known != null && known.untilMs > rule.getNowMs() && !rule.getIsDeadLetter();
+    Key known = keys.get(new Key(rule.getHigh(), rule.getLow(), 0, 0, 0, null));
+    if (known == null || known.untilMs <= rule.getNowMs() || rule.getIsDeadLetter()) {
+      return false;
+    }
+    if (!rule.hasSettings()) {
+      return true;
+    }
+    if (known.origin != null) { // the leader asks before the keys have followed its settings
+      return endUnder(rule.getSettings(), known) > rule.getNowMs();
+    }
+    // Its rule is unknown, so it counts if the present rule could have made it.
+    return rule.getUntilMs() == WHILE_QUEUED
+        ? isQueued.test(known.position)
+        : known.untilMs <= rule.getUntilMs();
   }
 
   /** The queue has stored a message that is no duplicate. */
   void add(KeyRule rule, long position) {
-    Key key = new Key(rule.getHigh(), rule.getLow(), rule.getUntilMs(), position);
+    KeyOrigin origin = null;
+    if (rule.hasSettings()) {
+      follow(rule.getSettings(), rule.getNowMs());
+      origin = share(rule.getOrigin());
+    }
+    long storedMs = origin == null ? 0 : rule.getNowMs();
+    Key key = new Key(rule.getHigh(), rule.getLow(), rule.getUntilMs(), position, storedMs, origin);
     Key earlier = keys.get(key);
     if (earlier != null) {
       remove(earlier);
@@ -130,6 +261,13 @@ public final class DeduplicationKeys {
     put(key);
   }
 
+  private KeyOrigin share(KeyOrigin origin) {
+    if (sharedOrigins.size() == MAX_SHARED_ORIGINS) {
+      sharedOrigins.clear();
+    }
+    return sharedOrigins.computeIfAbsent(origin, first -> first);
+  }
+
   /** A message has left the queue, or has become a letter. */
   void onLeft(long position) {
     Key key = keys.size() == windowSize ? null : byEnd.ceiling(whileQueued(position));
@@ -138,7 +276,7 @@ public final class DeduplicationKeys {
     }
   }
 
-  void onPurged(LongPredicate isQueued) {
+  void onPurged() {
     byEnd.tailSet(whileQueued(0)).stream()
         .filter(key -> !isQueued.test(key.position))
         .toList()
@@ -146,10 +284,13 @@ public final class DeduplicationKeys {
   }
 
   private static Key whileQueued(long position) {
-    return new Key(0, 0, WHILE_QUEUED, position);
+    return new Key(0, 0, WHILE_QUEUED, position, 0, null);
   }
 
   void forget(ForgetKeys forget) {
+    if (forget.hasSettings()) {
+      follow(forget.getSettings(), forget.getUpToMs());
+    }
     for (int left = MAX_FORGOTTEN; left > 0 && windowSize > 0; left--) {
       if (byEnd.first().untilMs > forget.getUpToMs() && windowSize <= forget.getWindowSize()) {
         return;
@@ -180,6 +321,10 @@ public final class DeduplicationKeys {
     total.bytes += (long) sign * KEY_BYTES;
     digest.add(
         sign
-            * Digest.value(queueId, key.position, DIGEST_COLUMN, key.high + key.low + key.untilMs));
+            * Digest.value(
+                queueId,
+                key.position,
+                DIGEST_COLUMN,
+                key.high + key.low + key.untilMs + key.storedMs));
   }
 }

@@ -140,6 +140,7 @@ final class EntryApplier {
         return streams.applyStoreOffset(operation.getStoreOffset(), false);
       }
       case RETAIN -> streams.applyRetain(operation.getRetain());
+      case SHORTEN_DELAYS -> messages.applyShortenDelays(operation.getShortenDelays());
       case FORGET_KEYS -> messages.applyForgetKeys(operation.getForgetKeys());
       case CONTINUE_CANCELLATIONS -> messages.applyContinue(operation.getContinueCancellations());
       case MOVE_PART -> {

@@ -13,6 +13,7 @@ import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.RequestId;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Feedback;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.Column;
@@ -115,6 +116,7 @@ final class MessageApplier {
       state.ledger().add(queue.id(), Item.of(enqueue), 1);
       if (!isSetAside) {
         setValue(queue, Column.EXPIRES_AT, position, placement.getExpiresAtMs());
+        setValue(queue, Column.TTL_FROM, position, placement.getTtlFromMs());
         setValue(queue, Column.READY_AT, position, placement.getReadyAtMs());
         setValue(queue, Column.PRIORITY, position, placement.getPriority());
         setValue(queue, Column.KEY, position, placement.getGroup());
@@ -159,6 +161,10 @@ final class MessageApplier {
         }
       }
       return cancelledInEntry == before ? Outcome.UNROUTED : Outcome.ACCEPTED;
+    }
+    DeduplicationKeys keys = queue.keys();
+    if (keys != null && placement.getKey().hasSettings() && !isSetAside) {
+      keys.follow(placement.getKey().getSettings(), placement.getKey().getNowMs());
     }
     // A refusal stands: a queue that is set aside could not give another answer.
     if (placement.hasKey()
@@ -341,8 +347,26 @@ final class MessageApplier {
               : queue.messages().incrementDeliveryCount(position))) {
         long readyAt = requeue.getReadyAtMsCount() == 0 ? 0 : requeue.getReadyAtMs(i);
         setValue(queue, Column.READY_AT, position, readyAt);
+        if (readyAt != 0 && state.level() >= Release.LEVEL_3) {
+          // A delay that the consumer has asked for stays, whatever becomes of the policy.
+          setValue(queue, Column.RETRY_FROM, position, timeMs + requeue.getFeedback().getDelayMs());
+        }
         addFeedback(queue, position, requeue.getFeedback());
         listener.of(queue).onRequeued(queue, position, readyAt);
+      }
+    }
+  }
+
+  void applyShortenDelays(DeliveredMessages shorten) {
+    QueueState queue = reachMessages(shorten.getQueueId());
+    for (int i = 0; queue != null && i < shorten.getPositionsCount(); i++) {
+      long position = shorten.getPositions(i);
+      long formerMs = queue.messages().value(Column.READY_AT, position);
+      long fromMs = queue.messages().value(Column.RETRY_FROM, position);
+      long readyAtMs = Math.max(fromMs, shorten.getReadyAtMs(i));
+      if (fromMs != 0 && readyAtMs < formerMs && !queue.isDeadLetter(position)) {
+        setValue(queue, Column.READY_AT, position, readyAtMs);
+        listener.of(queue).onDelayShortened(queue, position, formerMs);
       }
     }
   }

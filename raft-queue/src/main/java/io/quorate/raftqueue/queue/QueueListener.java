@@ -41,6 +41,9 @@ public interface QueueListener {
 
   default void onRequeued(QueueState queue, long position, long readyAtMs) {}
 
+  /** A requeued message is ready earlier than at its former time. */
+  default void onDelayShortened(QueueState queue, long position, long formerMs) {}
+
   /** A message that was held for an operator's move is as it was before. */
   default void onWithdrawalUndone(QueueState queue, long position) {}
 

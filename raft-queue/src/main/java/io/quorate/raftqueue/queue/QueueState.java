@@ -93,7 +93,7 @@ public final class QueueState {
     this.producers = new Producers(id, record.getProducersList(), digest);
     this.keyTotal = keyTotal;
     if (record.getKeysCount() > 0) {
-      keys = new DeduplicationKeys(id, keyTotal, digest);
+      keys = new DeduplicationKeys(id, keyTotal, digest, this::isQueued);
       keys.restore(record);
     }
     record.getCancellationsList().forEach(this::addUnfinished);
@@ -225,7 +225,7 @@ public final class QueueState {
 
   void addKey(KeyRule rule, long position) {
     if (keys == null) {
-      keys = new DeduplicationKeys(id, keyTotal, digest);
+      keys = new DeduplicationKeys(id, keyTotal, digest, this::isQueued);
     }
     keys.add(rule, position);
   }
@@ -239,7 +239,7 @@ public final class QueueState {
 
   void releasePurgedKeys() {
     if (keys != null) {
-      keys.onPurged(this::isQueued);
+      keys.onPurged();
     }
   }
 

@@ -99,6 +99,11 @@ final class GuardedListener implements ApplyListener, QueueListener {
   }
 
   @Override
+  public void onDelayShortened(QueueState queue, long position, long formerMs) {
+    guard(() -> leader.of(queue).onDelayShortened(queue, position, formerMs));
+  }
+
+  @Override
   public void onWithdrawalUndone(QueueState queue, long position) {
     guard(() -> leader.of(queue).onWithdrawalUndone(queue, position));
   }

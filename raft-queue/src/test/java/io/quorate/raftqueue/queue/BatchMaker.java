@@ -15,6 +15,9 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.KeyOrigin;
+import io.quorate.log.v1.KeyRule;
+import io.quorate.log.v1.KeySettings;
 import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.OpenSession;
 import io.quorate.log.v1.Operation;
@@ -54,6 +57,7 @@ final class BatchMaker {
     DROP,
     ACK,
     REQUEUE,
+    SHORTEN_DELAYS,
     PURGE,
     WATERMARK,
     CONSUMED,
@@ -141,7 +145,7 @@ final class BatchMaker {
     boolean leaders =
         switch (step.kind()) {
           case OPEN, WATERMARK, CONSUMED, END, PURGE, CREATE, DELETE, FORGET -> true;
-          case DROP, PARK, RECOVER, FORGET_KEYS, CONTINUE_CANCELLATIONS -> true;
+          case DROP, PARK, RECOVER, SHORTEN_DELAYS, FORGET_KEYS, CONTINUE_CANCELLATIONS -> true;
           case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> step.session() == 0;
           case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE, PAUSE -> step.session() == 0;
           case TRANSACTION, HOLD, END_HOLD, CANCEL, APPEND, STORE_OFFSET, RETAIN ->
@@ -186,7 +190,10 @@ final class BatchMaker {
 
   /** Few names, so that they replace each other, and values of which one message can have two. */
   private static Feedback feedback(List<Long> numbers) {
-    Feedback.Builder feedback = Feedback.newBuilder().setFailed(numbers.size() % 2 == 0);
+    Feedback.Builder feedback =
+        Feedback.newBuilder()
+            .setFailed(numbers.size() % 2 == 0)
+            .setDelayMs(numbers.size() % 3 * 50);
     feedback.setIsUncounted(!feedback.getFailed() && numbers.get(0) % 2 == 0);
     for (long number : numbers) {
       if (number % 2 == 1) {
@@ -234,8 +241,8 @@ final class BatchMaker {
           enqueue
               .addQueueIds(id)
               .addPlacements(
-                  Placement.newBuilder()
-                      .setRefused((id + position) % 4 == 0)
+                  placement(id, position)
+                      .setTtlFromMs(position % 3 * 7)
                       .setExpiresAtMs(position * 1_000)
                       .setReadyAtMs(position % 5 * 100)
                       .setPriority((int) position % 3 - 1)
@@ -254,7 +261,9 @@ final class BatchMaker {
           operation.getContinueCancellationsBuilder().setQueueId(queue).setLimit(positions.size());
       case FORGET_KEYS ->
           operation.setForgetKeys(
-              ForgetKeys.newBuilder()
+              (position % 2 == 0
+                      ? ForgetKeys.newBuilder()
+                      : ForgetKeys.newBuilder().setSettings(keySettings(position)))
                   .setQueueId(queue)
                   .setUpToMs(position)
                   .setWindowSize(positions.size()));
@@ -324,8 +333,16 @@ final class BatchMaker {
               DeliveredMessages.newBuilder()
                   .setQueueId(queue)
                   .addAllPositions(positions)
-                  .addAllReadyAtMs(position % 2 == 0 ? positions : List.of())
+                  .addAllReadyAtMs(position % 2 == 0 ? times(positions, 200) : List.of())
                   .setFeedback(feedback(positions)));
+      case SHORTEN_DELAYS -> {
+        List<Long> many = LongStream.rangeClosed(1, position + 8).boxed().toList();
+        operation
+            .getShortenDelaysBuilder()
+            .setQueueId(queue)
+            .addAllPositions(many)
+            .addAllReadyAtMs(times(many, 20 * position));
+      }
       case PURGE ->
           operation.setPurge(
               Purge.newBuilder()
@@ -404,6 +421,9 @@ final class BatchMaker {
             .setUntilMs(ends[step.positions().size() % 3])
             .setWindowSize(1 + number % 4)
             .setIsDeadLetter(number % 7 == 3);
+        if (bodies % 5 != 0) {
+          addSettings(placement.getKeyBuilder(), step.positions().size());
+        }
       }
     }
     return enqueue;
@@ -480,5 +500,42 @@ final class BatchMaker {
     return position % 3 == 0 && position % 9 != 0
         ? Drop.newBuilder().setRoute(route)
         : Drop.newBuilder();
+  }
+
+  private static List<Long> times(List<Long> positions, long stepMs) {
+    return positions.stream().map(position -> position * stepMs).toList();
+  }
+
+  /** Some are refused, and most of those are dead letters, with or without a route. */
+  private static Placement.Builder placement(int queue, long number) {
+    Placement.Builder placement = Placement.newBuilder().setRefused((queue + number) % 4 == 0);
+    if (placement.getRefused() && queue != STREAM && number % 3 != 1) {
+      placement.setDeadLetter(true);
+      if (dropWithRoute(number).hasRoute()) {
+        placement.setRoute(dropWithRoute(number).getRoute());
+      }
+    }
+    return placement;
+  }
+
+  private static KeySettings keySettings(long number) {
+    return KeySettings.newBuilder()
+        .setIsOn(number % 5 != 4)
+        .setSize(number % 3)
+        .setTtlMs(number % 4 * 4)
+        .build();
+  }
+
+  /** Makes it a rule of level 3. */
+  private void addSettings(KeyRule.Builder rule, int choice) {
+    KeySettings settings = keySettings(choice);
+    KeyOrigin.Builder origin = KeyOrigin.newBuilder().setTtlMs(bodies % 7 == 0 ? 20 : 0);
+    if (!settings.getIsOn() || bodies % 3 == 0) {
+      origin.setHasExchange(true).setExchangeSize(bodies % 2 * 2).setExchangeTtlMs(bodies % 9);
+    }
+    rule.setSettings(settings)
+        .setOrigin(origin)
+        .setUntilMs(DeduplicationKeys.endOf(settings, rule.getOrigin(), rule.getNowMs()))
+        .setWindowSize(DeduplicationKeys.capacity(settings, rule.getOrigin()));
   }
 }

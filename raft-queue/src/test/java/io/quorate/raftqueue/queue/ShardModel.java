@@ -9,7 +9,9 @@ import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.KeyOrigin;
 import io.quorate.log.v1.KeyRule;
+import io.quorate.log.v1.KeySettings;
 import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
@@ -43,6 +45,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +62,7 @@ final class ShardModel {
     int returns;
     long failures;
     long delayKey;
+    long retryFrom;
     final Map<String, Annotation> annotations = new LinkedHashMap<>();
 
     QueuedMessage(long position, Message body, Placement placement) {
@@ -84,11 +88,12 @@ final class ShardModel {
       }
     }
 
-    void requeue(long readyAt, Feedback feedback) {
+    void requeue(long readyAt, Feedback feedback, long retryFromMs) {
       add(feedback);
       returns += feedback.getIsUncounted() ? 0 : 1;
       if (readyAt != 0) {
         placement = placement.toBuilder().setReadyAtMs(readyAt).build();
+        retryFrom = retryFromMs;
       }
     }
   }
@@ -96,6 +101,20 @@ final class ShardModel {
   private record Key(KeyRule rule, long position) {
     boolean isInWindow() {
       return rule.getUntilMs() != DeduplicationKeys.WHILE_QUEUED;
+    }
+
+    Key under(KeySettings settings) {
+      KeyOrigin origin = rule.getOrigin();
+      long end =
+          settings.getIsOn() || origin.getHasExchange()
+              ? DeduplicationKeys.endOf(settings, origin, rule.getNowMs())
+              : 0;
+      return new Key(
+          rule.toBuilder()
+              .setUntilMs(end)
+              .setWindowSize(DeduplicationKeys.capacity(settings, origin))
+              .build(),
+          position);
     }
 
     boolean isSame(KeyRule other) {
@@ -126,6 +145,7 @@ final class ShardModel {
     final Long[] dropped = {0L, 0L, 0L, 0L, 0L, 0L, 0L};
 
     private final List<Key> keys = new ArrayList<>();
+    private @Nullable KeySettings keySettings;
 
     boolean isQueued(long position) {
       return messages.stream().anyMatch(m -> m.position == position && m.letter == 0);
@@ -147,7 +167,40 @@ final class ShardModel {
     boolean isDuplicate(KeyRule rule) {
       return !rule.getIsDeadLetter()
           && keys().stream()
-              .anyMatch(key -> key.isSame(rule) && key.rule.getUntilMs() > rule.getNowMs());
+              .anyMatch(
+                  key ->
+                      key.isSame(rule)
+                          && key.rule.getUntilMs() > rule.getNowMs()
+                          && fits(key, rule));
+    }
+
+    /** A key from level 2 counts at level 3 only if the present rule could have made it. */
+    boolean fits(Key key, KeyRule rule) {
+      return key.rule.hasSettings()
+          || !rule.hasSettings()
+          || (rule.getUntilMs() == DeduplicationKeys.WHILE_QUEUED
+              ? isQueued(key.position)
+              : key.rule.getUntilMs() <= rule.getUntilMs());
+    }
+
+    void follow(KeySettings present, long nowMs) {
+      if (present.equals(keySettings)) {
+        return;
+      }
+      keySettings = present;
+      Predicate<Key> hasEnded = key -> key.rule.hasSettings() && key.rule.getUntilMs() <= nowMs;
+      keys().removeIf(hasEnded);
+      keys.replaceAll(key -> key.rule.hasSettings() ? key.under(present) : key);
+      keys.removeIf(hasEnded);
+      long size =
+          keys().stream()
+              .filter(Key::isInWindow)
+              .mapToLong(key -> key.rule.hasSettings() ? key.rule.getWindowSize() : Long.MAX_VALUE)
+              .max()
+              .orElse(0);
+      while (windowSize() > size) {
+        keys().remove(0);
+      }
     }
 
     void addKey(Key added) {
@@ -282,7 +335,9 @@ final class ShardModel {
           count(ack.getQueueId(), reason, before - queue.messages.size());
         }
       }
+      case SHORTEN_DELAYS -> shorten(operation.getShortenDelays());
       case REQUEUE -> {
+        long retryFrom = level < 3 ? 0 : now + operation.getRequeue().getFeedback().getDelayMs();
         Queue queue = queues.get(operation.getRequeue().getQueueId());
         if (queue != null) {
           for (int i = 0; i < operation.getRequeue().getPositionsCount(); i++) {
@@ -293,7 +348,8 @@ final class ShardModel {
                     : operation.getRequeue().getReadyAtMs(i);
             queue.messages.stream()
                 .filter(m -> m.position == position && m.letter == 0)
-                .forEach(m -> m.requeue(readyAt, kept(operation.getRequeue().getFeedback())));
+                .forEach(
+                    m -> m.requeue(readyAt, kept(operation.getRequeue().getFeedback()), retryFrom));
           }
         }
       }
@@ -516,6 +572,9 @@ final class ShardModel {
       case FORGET_KEYS -> {
         ForgetKeys forget = operation.getForgetKeys();
         Queue queue = queues.getOrDefault(forget.getQueueId(), new Queue());
+        if (forget.hasSettings()) {
+          queue.follow(forget.getSettings(), forget.getUpToMs());
+        }
         queue.keys().removeIf(key -> key.rule.getUntilMs() <= forget.getUpToMs());
         while (queue.windowSize() > forget.getWindowSize()) {
           queue.keys().remove(0);
@@ -525,6 +584,26 @@ final class ShardModel {
           throw new AssertionError("no such operation is generated");
     }
     return Outcome.ACCEPTED;
+  }
+
+  private void shorten(DeliveredMessages delays) {
+    for (int i = 0; i < delays.getPositionsCount(); i++) {
+      for (QueuedMessage m : queues.getOrDefault(delays.getQueueId(), new Queue()).messages) {
+        if (m.position == delays.getPositions(i) && m.retryFrom != 0 && m.letter == 0) {
+          long readyAt =
+              Math.min(m.placement.getReadyAtMs(), Math.max(m.retryFrom, delays.getReadyAtMs(i)));
+          m.placement = m.placement.toBuilder().setReadyAtMs(readyAt).build();
+        }
+      }
+    }
+  }
+
+  private void keepRefused(Queue queue, Enqueue enqueue, Placement placement) {
+    QueuedMessage message =
+        new QueuedMessage(queue.next++, enqueue.getMessage(), Placement.getDefaultInstance());
+    message.letter = nextLetter(queue, Drop.Reason.LENGTH_VALUE);
+    queue.messages.add(message);
+    queue.route = placement.hasRoute() ? placement.getRoute() : queue.route;
   }
 
   private Outcome enqueue(Enqueue enqueue, boolean committed) {
@@ -546,6 +625,9 @@ final class ShardModel {
               && !enqueue.hasForwarder()
               && isFenced(enqueue.toBuilder().clearQueueIds().addQueueIds(id).build());
       long cancelledKey = enqueue.getKeys().getCancelledKey();
+      if (placement.getKey().hasSettings() && !isFenced && !isTaken(queue, enqueue)) {
+        queue.follow(placement.getKey().getSettings(), placement.getKey().getNowMs());
+      }
       if (isTaken(queue, enqueue)) {
         count(id, "duplicate", 1);
         accepted = true;
@@ -570,7 +652,12 @@ final class ShardModel {
       } else if (placement.getRefused() || isFenced) {
         refused = true;
         queue.dropped[4]++;
-        count(id, "refused", 1);
+        if (placement.getDeadLetter()) {
+          count(id, enqueue.hasForwarder() ? "transaction" : "published", 1);
+          keepRefused(queue, enqueue, placement);
+        } else {
+          count(id, "refused", 1);
+        }
       } else {
         accepted = true;
         producers(enqueue).forEach(queue::take);
@@ -726,7 +813,9 @@ final class ShardModel {
         message.placement.getGroup(),
         message.failures,
         message.isHistory ? 1L : 0L,
-        message.delayKey);
+        message.delayKey,
+        message.placement.getTtlFromMs(),
+        message.retryFrom);
   }
 
   private static long digest(long queue, String producer, long epoch, Set<Long> numbers) {
@@ -829,6 +918,7 @@ final class ShardModel {
       }
       for (Key key : queue.keys()) {
         long hash = key.rule.getHigh() + key.rule.getLow() + key.rule.getUntilMs();
+        hash += key.rule.hasSettings() ? key.rule.getNowMs() : 0;
         digest += Digest.value(entry.getKey(), key.position, DeduplicationKeys.DIGEST_COLUMN, hash);
       }
       for (UnfinishedCancellation one : queue.unfinished) {

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
+import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
@@ -157,9 +158,7 @@ final class ShardScript {
       case "max-length" -> shard.limitLength(Long.parseLong(first));
       case "drop-head" -> shard.dropBeyond(Long.parseLong(first));
       case "expires" -> shard.expire(Long.parseLong(first));
-      case "policy" ->
-          shard.useSettings(
-              QueueSettings.of(Map.of(), Map.of(first, Long.valueOf(words.get(1))), Map.of()));
+      case "policy" -> shard.useSettings(QueueSettings.of(Map.of(), policy(words), Map.of()));
       case "dead-letters" -> shard.keepDeadLetters();
       case "orphans" -> shard.setOrphans(words);
       case "bounds" ->
@@ -312,6 +311,23 @@ final class ShardScript {
             .setCommittedAtMs(number(words, "committed", 0));
     if (number(words, "key", 0) != 0) {
       enqueue.getKeysBuilder().setDelayKey(number(words, "key", 0));
+    }
+    if (number(words, "ttl", 0) != 0) {
+      enqueue.setTtlMs(number(words, "ttl", 0));
+    }
+    if (number(words, "unique", 0) != 0) {
+      enqueue
+          .getKeysBuilder()
+          .addKeysBuilder()
+          .setHeader(KeyHeaders.DEDUPLICATION)
+          .setLow(number(words, "unique", 0));
+    }
+    if (number(words, "window", 0) != 0) {
+      enqueue
+          .getKeysBuilder()
+          .addWindowsBuilder()
+          .setHeader(KeyHeaders.DEDUPLICATION)
+          .setSize(number(words, "window", 0));
     }
     frontend.client.publish(enqueue, 1, outcome("publish " + message));
   }
@@ -529,5 +545,19 @@ final class ShardScript {
         .mapToLong(word -> Long.parseLong(word.substring(option.length() + 1)))
         .findFirst()
         .orElse(otherwise);
+  }
+
+  /** The words are keys and values in turn. */
+  private static Map<String, Object> policy(List<String> words) {
+    Map<String, Object> keys = new HashMap<>();
+    for (int i = 0; i < words.size(); i += 2) {
+      String value = words.get(i + 1);
+      if (value.matches("-?[0-9]+")) {
+        keys.put(words.get(i), Long.valueOf(value));
+      } else {
+        keys.put(words.get(i), value.equals("true") ? Boolean.TRUE : value);
+      }
+    }
+    return keys;
   }
 }

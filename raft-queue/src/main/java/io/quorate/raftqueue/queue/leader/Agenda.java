@@ -95,6 +95,7 @@ public final class Agenda {
 
   private static boolean hasTimers(QueueMessages messages) {
     return messages.anyChunkHas(Column.EXPIRES_AT)
+        || messages.anyChunkHas(Column.TTL_FROM)
         || messages.anyChunkHas(Column.READY_AT)
         || messages.anyChunkHas(Column.DEAD_LETTER);
   }

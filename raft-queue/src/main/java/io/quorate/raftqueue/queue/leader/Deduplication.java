@@ -1,10 +1,13 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.ForgetKeys;
+import io.quorate.log.v1.KeyOrigin;
 import io.quorate.log.v1.KeyRule;
+import io.quorate.log.v1.KeySettings;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.Collections;
@@ -39,22 +42,40 @@ final class Deduplication {
     if (key == null) {
       return null;
     }
-    long size = firstSet(settings.cacheSize(), exchange == null ? 0 : exchange.getSize());
-    long ttlMs = firstSet(settings.cacheTtl(), exchange == null ? 0 : exchange.getTtlMs());
+    KeySettings present = keySettings(settings);
+    KeyOrigin origin = origin(keys, exchange);
     long now = queue.clusterTimeMs();
-    long untilMs = DeduplicationKeys.WHILE_QUEUED;
-    if (size != 0 || ttlMs != 0) {
-      ttlMs = firstSet(keys.getTtlMs(), ttlMs);
-      untilMs = ttlMs == 0 ? DeduplicationKeys.WITHOUT_END : now + ttlMs;
+    KeyRule.Builder rule =
+        KeyRule.newBuilder()
+            .setHigh(key.getHigh())
+            .setLow(key.getLow())
+            .setNowMs(now)
+            .setUntilMs(DeduplicationKeys.endOf(present, origin, now))
+            .setWindowSize(DeduplicationKeys.capacity(present, origin))
+            .setIsDeadLetter(keys.getIsDeadLetter());
+    if (queue.level() >= Release.LEVEL_3) {
+      rule.setSettings(present).setOrigin(origin);
     }
-    return KeyRule.newBuilder()
-        .setHigh(key.getHigh())
-        .setLow(key.getLow())
-        .setNowMs(now)
-        .setUntilMs(untilMs)
-        .setWindowSize(firstSet(size, KeyHeaders.MAX_KEYS))
-        .setIsDeadLetter(keys.getIsDeadLetter())
+    return rule.build();
+  }
+
+  private static KeySettings keySettings(QueueSettings settings) {
+    return KeySettings.newBuilder()
+        .setIsOn(settings.deduplicationHeader() != null)
+        .setSize(settings.cacheSize())
+        .setTtlMs(settings.cacheTtl())
         .build();
+  }
+
+  private static KeyOrigin origin(MessageKeys keys, MessageKeys.@Nullable Window exchange) {
+    KeyOrigin.Builder origin = KeyOrigin.newBuilder().setTtlMs(keys.getTtlMs());
+    if (exchange != null) {
+      origin
+          .setHasExchange(true)
+          .setExchangeSize(exchange.getSize())
+          .setExchangeTtlMs(exchange.getTtlMs());
+    }
+    return origin.build();
   }
 
   private MessageKeys.@Nullable Window windowOfExchange(MessageKeys keys) {
@@ -78,12 +99,8 @@ final class Deduplication {
     return null;
   }
 
-  private static long firstSet(long first, long second) {
-    return first != 0 ? first : second;
-  }
-
   /**
-   * Forgets the keys that have ended, and those beyond a size that a policy has lowered.
+   * Forgets the keys that have ended, and lets the others follow a policy that has changed.
    *
    * @return when to call it again, in milliseconds since 1970; {@code Long.MAX_VALUE} for never
    */
@@ -93,16 +110,34 @@ final class Deduplication {
     if (keys == null || isForgetting) {
       return Long.MAX_VALUE;
     }
-    long size = firstSet(queue.settings().cacheSize(), KeyHeaders.MAX_KEYS);
     long end = keys.nextEndMs();
     long dueMs = end == Long.MAX_VALUE ? end : end + FORGET_AFTER_MS;
     long now = queue.clusterTimeMs();
-    if (dueMs > now && keys.windowSize() <= size) {
+    CatalogProof current = isBehind(keys, queue.settings()) ? queue.currentCatalog() : null;
+    if (dueMs > now && current == null) {
       return dueMs;
     }
+    ForgetKeys.Builder forget =
+        ForgetKeys.newBuilder().setUpToMs(now).setWindowSize(KeyHeaders.MAX_KEYS);
+    if (current != null) {
+      KeySettings present = keySettings(queue.settings(current));
+      forget.setWindowSize(capacity(present));
+      if (keys.isBehind(present)) { // never below level 3
+        forget.setSettings(present);
+      }
+    }
     isForgetting = true;
-    queue.propose(ForgetKeys.newBuilder().setUpToMs(now).setWindowSize(size));
+    queue.propose(forget);
     return Long.MAX_VALUE;
+  }
+
+  private static boolean isBehind(DeduplicationKeys keys, QueueSettings settings) {
+    KeySettings present = keySettings(settings);
+    return keys.isBehind(present) || keys.windowSize() > capacity(present);
+  }
+
+  private static long capacity(KeySettings settings) {
+    return DeduplicationKeys.capacity(settings, KeyOrigin.getDefaultInstance());
   }
 
   boolean isForgetting() {
@@ -111,9 +146,7 @@ final class Deduplication {
 
   /** Whether {@link #forget} has something to do, now or later. */
   static boolean mayForget(@Nullable DeduplicationKeys keys, QueueSettings settings) {
-    return keys != null
-        && (keys.nextEndMs() != Long.MAX_VALUE
-            || keys.windowSize() > firstSet(settings.cacheSize(), KeyHeaders.MAX_KEYS));
+    return keys != null && (keys.nextEndMs() != Long.MAX_VALUE || isBehind(keys, settings));
   }
 
   void onForgotten() {

@@ -87,6 +87,16 @@ final class DelayedMessages {
         && !delivered.contains(position);
   }
 
+  /** Counts a message no longer that had another time; false if it was not delayed. */
+  boolean remove(QueueMessages messages, long position, long formerMs) {
+    if (formerMs <= releasedUpToMs(messages, position) || delivered.contains(position)) {
+      return false;
+    }
+    delayedCount--;
+    delayedBytes -= messages.payload(position);
+    return true;
+  }
+
   private long releasedUpToMs(QueueMessages messages, long position) {
     return isReleasing() && delayed.isDue(messages.chunkOf(position), releasedUpToMs)
         ? allReleasedUpToMs

@@ -74,8 +74,7 @@ final class Delays {
   }
 
   private long retryTime(QueueSettings rules, int requeues, long askedMs) {
-    long ownMs =
-        (long) Math.min((double) rules.retryDelay() * requeues, (double) rules.maxRetryDelay());
+    long ownMs = RetryDelays.delayMs(rules, requeues);
     return requeues > rules.deliveryLimit() ? 0 : queue.clusterTimeMs() + Math.max(ownMs, askedMs);
   }
 

@@ -43,6 +43,15 @@ final class DueMessages {
     }
   }
 
+  /** Returns false if the message has no time. */
+  boolean addMessage(QueueMessages messages, long position) {
+    long atMs = messages.value(column, position);
+    if (atMs != 0) {
+      add(messages, messages.chunkOf(position), atMs);
+    }
+    return atMs != 0;
+  }
+
   /** A message of a chunk has a time. */
   void add(QueueMessages messages, long chunk, long atMs) {
     Due known = current.get(chunk);

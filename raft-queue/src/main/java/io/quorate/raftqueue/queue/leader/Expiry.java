@@ -1,23 +1,31 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 
 /**
  * The time to live of messages ({@code x-message-ttl}, and their own). A message expires only after
  * it has had one chance to be delivered, so a waiting consumer gets it even with a time of 0.
+ *
+ * <p>A message stores the end of its own time to live, but only the beginning of its queue's. So no
+ * timer is left of a policy that has changed.
  */
 final class Expiry {
 
   private final QueueContext queue;
   private final DueMessages expiring = new DueMessages(Column.EXPIRES_AT);
+  private final DueMessages aging = new DueMessages(Column.TTL_FROM);
 
   /** Messages from here on have not had their chance to be delivered: they do not expire yet. */
   private long fresh = Long.MAX_VALUE;
@@ -29,28 +37,57 @@ final class Expiry {
     this.queue = queue;
   }
 
-  static long ttl(QueueSettings settings, Enqueue enqueue) {
-    return enqueue.hasTtlMs()
-        ? Math.min(settings.messageTtl(), enqueue.getTtlMs())
-        : settings.messageTtl();
+  static long ownTtl(Enqueue enqueue) {
+    return enqueue.hasTtlMs() ? enqueue.getTtlMs() : QueueSettings.UNLIMITED;
+  }
+
+  /** Gives a new message its times. */
+  void place(Placement.Builder placement, long readyAtMs, long ownTtl, long queueTtl) {
+    long fixedTtl = Math.min(ownTtl, queueTtl);
+    if (queueTtl < ownTtl && queue.level() >= Release.LEVEL_3) {
+      placement.setTtlFromMs(readyAtMs);
+      fixedTtl = ownTtl;
+    }
+    if (fixedTtl != QueueSettings.UNLIMITED) {
+      placement.setExpiresAtMs(readyAtMs + fixedTtl);
+    }
   }
 
   /** As {@link DueMessages#next}. */
   long nextMs() {
-    return expiring.next();
+    long fromMs = aging.next();
+    return fromMs == Long.MAX_VALUE
+        ? expiring.next()
+        : Math.min(expiring.next(), endOfQueueTtl(fromMs, queue.settings()));
+  }
+
+  private static long endOfQueueTtl(long fromMs, QueueSettings settings) {
+    return settings.messageTtl() == QueueSettings.UNLIMITED
+        ? Long.MAX_VALUE
+        : fromMs + settings.messageTtl();
+  }
+
+  /** Returns {@code Long.MAX_VALUE} if the message does not expire. */
+  private static long endOf(QueueMessages messages, long position, QueueSettings settings) {
+    long fixedMs = messages.value(Column.EXPIRES_AT, position);
+    long fromMs =
+        settings.messageTtl() == QueueSettings.UNLIMITED
+            ? 0
+            : messages.value(Column.TTL_FROM, position);
+    return Math.min(
+        fixedMs == 0 ? Long.MAX_VALUE : fixedMs,
+        fromMs == 0 ? Long.MAX_VALUE : endOfQueueTtl(fromMs, settings));
   }
 
   void watchAll(QueueMessages messages) {
     expiring.addAll(messages);
+    aging.addAll(messages);
   }
 
   /** False if the message never expires. */
   private boolean watch(QueueMessages messages, long position) {
-    long expiresAt = messages.value(Column.EXPIRES_AT, position);
-    if (expiresAt != 0) {
-      expiring.add(messages, messages.chunkOf(position), expiresAt);
-    }
-    return expiresAt != 0;
+    boolean hasFixedEnd = expiring.addMessage(messages, position);
+    return aging.addMessage(messages, position) || hasFixedEnd;
   }
 
   void onEnqueued(QueueMessages messages, long position) {
@@ -73,9 +110,10 @@ final class Expiry {
     watch(messages, position);
   }
 
-  boolean isExpired(QueueMessages messages, long position, int deliveryCount) {
-    long expiresAt = messages.value(Column.EXPIRES_AT, position);
-    return expiresAt != 0
+  boolean isExpired(
+      QueueMessages messages, long position, int deliveryCount, QueueSettings settings) {
+    long expiresAt = endOf(messages, position, settings);
+    return expiresAt != Long.MAX_VALUE
         && (deliveryCount > 0 || (position < fresh && !released.contains(position)))
         && expiresAt <= queue.clusterTimeMs()
         && !isOwed(deliveryCount);
@@ -105,15 +143,21 @@ final class Expiry {
   }
 
   boolean anyDue() {
-    return expiring.next() != Long.MAX_VALUE && expiring.next() <= queue.clusterTimeMs();
+    long nextMs = nextMs();
+    return nextMs != Long.MAX_VALUE && nextMs <= queue.clusterTimeMs();
   }
 
   /** After {@link #endChances}. Many take several bursts. */
-  List<Long> takeExpired(QueueMessages messages) {
-    return expiring.take(
-        messages,
-        queue.clusterTimeMs(),
-        position -> queue.messages().isReady(position) && !isOwed(messages.deliveryCount(position)),
-        MessageSize.MAX_POSITIONS);
+  List<Long> takeExpired(QueueMessages messages, QueueSettings settings) {
+    long now = queue.clusterTimeMs();
+    LongPredicate canExpire =
+        position -> queue.messages().isReady(position) && !isOwed(messages.deliveryCount(position));
+    List<Long> ended = expiring.take(messages, now, canExpire, MessageSize.MAX_POSITIONS);
+    List<Long> aged =
+        aging.take(messages, now - settings.messageTtl(), canExpire, MessageSize.MAX_POSITIONS);
+    if (ended.isEmpty() || aged.isEmpty()) {
+      return ended.isEmpty() ? aged : ended;
+    }
+    return Stream.concat(ended.stream(), aged.stream()).sorted().distinct().toList();
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.Request;
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.CreateQueue;
+import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.Operation;
@@ -170,6 +171,16 @@ final class FifoLeader extends ScheduledQueue
   }
 
   @Override
+  public void proposeShorterDelays(DeliveredMessages.Builder delays) {
+    context.append(Operation.newBuilder().setShortenDelays(delays.setQueueId(id())));
+  }
+
+  @Override
+  public int level() {
+    return context.definitions().level();
+  }
+
+  @Override
   public void propose(ContinueCancellations.Builder next) {
     context.append(Operation.newBuilder().setContinueCancellations(next.setQueueId(id())));
   }
@@ -300,6 +311,7 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   int deliver(int maxSteps) {
+    rules.lease.follow(settings());
     if (isRemnant() && !isSetAside()) {
       windUp();
       return 0;
@@ -416,7 +428,16 @@ final class FifoLeader extends ScheduledQueue
     if (state.messages().deliveryCount(position) == 0) {
       watermark.onUncountedDelivery(position);
     }
+    rules.retries.onRequeued(state.messages(), position);
     onReturned(state.messages(), position, readyAtMs);
+  }
+
+  @Override
+  public void onDelayShortened(QueueState state, long position, long formerMs) {
+    if (states.onDelayShortened(state.messages(), position, formerMs)) {
+      rules.onDelayPassed(state.messages(), position);
+    }
+    touch();
   }
 
   @Override

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *   release    DELAYED                           --> READY
  *   onEnqueued, onReturned                       --> READY, DELAYED
  *   onLetterReleased                             --> LETTER, GONE
+ *   onDelayShortened                             --> READY, DELAYED
  *   onHeld                                       --> HELD
  *   onRemoved, onCancelling, onPurged            --> LETTER, GONE
  * </pre>
@@ -221,6 +222,12 @@ final class MessageStates implements MessageView {
     if (!withdrawnLetters.isEmpty()) {
       withdrawnLetters.remove(position);
     }
+  }
+
+  /** Returns whether the message has become ready. */
+  boolean onDelayShortened(QueueMessages messages, long position, long formerMs) {
+    return delayed.remove(messages, position, formerMs)
+        && onReturned(messages, position, messages.value(Column.READY_AT, position));
   }
 
   void onHeld(QueueMessages messages, long position) {

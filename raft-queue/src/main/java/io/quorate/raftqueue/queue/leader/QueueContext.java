@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.ContinueCancellations;
+import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -40,6 +41,9 @@ interface QueueContext {
   /** Whether a consumer that is not handed over yet may have a message. */
   boolean anyMayBeUnacked();
 
+  /** The feature level of the cluster. */
+  int level();
+
   long nanoTime();
 
   /** The time of the cluster, in milliseconds since 1970. */
@@ -54,4 +58,6 @@ interface QueueContext {
   void propose(ForgetKeys.Builder forget);
 
   void propose(ContinueCancellations.Builder next);
+
+  void proposeShorterDelays(DeliveredMessages.Builder delays);
 }

@@ -11,6 +11,7 @@ final class QueueLease {
   private final BooleanSupplier areConsumersKnown;
   private final Runnable onEnded;
   private long lastUsedNanos;
+  private boolean hasRule;
   private boolean leaseScheduled;
 
   /** When it is checked next whether the queue is used; valid if that is scheduled. */
@@ -29,9 +30,20 @@ final class QueueLease {
     schedule();
   }
 
+  /** The time before a policy has set {@code expires} does not count. */
+  void follow(QueueSettings settings) {
+    boolean hadRule = hasRule;
+    hasRule = settings.expires() != QueueSettings.UNLIMITED;
+    if (hasRule && !hadRule) {
+      lastUsedNanos = queue.nanoTime();
+    }
+  }
+
   /** Checks later whether the queue is used, if its settings ask for that. */
   void schedule() {
-    long expires = queue.settings().expires();
+    QueueSettings settings = queue.settings();
+    follow(settings);
+    long expires = settings.expires();
     if (expires == QueueSettings.UNLIMITED) {
       return;
     }
@@ -57,6 +69,7 @@ final class QueueLease {
 
   /** If the lease has not ended, it is checked again later. */
   boolean hasEnded(QueueSettings settings) {
+    follow(settings);
     if (settings.expires() == QueueSettings.UNLIMITED) {
       return false;
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The features that the settings of a queue switch on, and the order in which they see each event.
- * Replicas apply the outcome and know no settings, so a change of a policy needs no operation: the
- * next decision follows it.
+ * Replicas apply the outcome and know no settings, so the next decision follows a change of a
+ * policy. Only keys and retry delays need an operation for that.
  *
  * <p>The features are called by name and not from a list: their order matters, and the compiler can
  * inline these calls, which are made for each message.
@@ -30,6 +30,7 @@ final class QueueRules {
 
   final LengthLimit length;
   final Delays delays;
+  final RetryDelays retries;
   final QueueLease lease;
   final Deduplication deduplication;
   private final Expiry expiry;
@@ -51,6 +52,7 @@ final class QueueRules {
             () -> queue.leaders.consumersKnown(queue.id()),
             queue.deletion()::closeIfExpired);
     this.deduplication = new Deduplication(queue);
+    this.retries = new RetryDelays(queue);
     this.expiry = new Expiry(queue);
     this.deliveryLimit = new DeliveryLimit(queue);
     this.lastValues = new LastValues(queue);
@@ -112,7 +114,8 @@ final class QueueRules {
     }
     length.onProposed(bytes);
     QueueSettings present = current == null ? QueueSettings.NONE : settings;
-    long ttl = Math.min(Expiry.ttl(present, enqueue), LastValues.ttl(present, enqueue));
+    long ownTtl = Math.min(Expiry.ownTtl(enqueue), LastValues.ttl(present, enqueue));
+    long ttl = Math.min(ownTtl, present.messageTtl());
     int priority = ReadyMessages.priority(settings, enqueue);
     long key =
         settings.lastValue()
@@ -130,9 +133,7 @@ final class QueueRules {
       readyAt += enqueue.getDelayMs() + 1; // a part of the current millisecond has passed
       placement.setReadyAtMs(readyAt);
     }
-    if (ttl != QueueSettings.UNLIMITED) {
-      placement.setExpiresAtMs(readyAt + ttl);
-    }
+    expiry.place(placement, readyAt, ownTtl, present.messageTtl());
     return placement.build();
   }
 
@@ -146,18 +147,18 @@ final class QueueRules {
   /** Makes up to about so many messages ready whose delay has passed, and returns their number. */
   int releaseDelayed(QueueState state, int max) {
     delays.continueCancellations(state);
+    retries.shorten(state.messages());
     if (queue.states.nextReleaseMs() == Long.MAX_VALUE && !queue.states.isReleasing()) {
       return 0;
     }
     QueueMessages messages = state.messages();
     return queue.states.release(
-        messages,
-        delays.passedUpToMs(),
-        max,
-        position -> {
-          expiry.onDelayPassed(messages, position);
-          lastValues.onReady(messages, position);
-        });
+        messages, delays.passedUpToMs(), max, position -> onDelayPassed(messages, position));
+  }
+
+  void onDelayPassed(QueueMessages messages, long position) {
+    expiry.onDelayPassed(messages, position);
+    lastValues.onReady(messages, position);
   }
 
   /** A message was requeued, or its consumer was lost. */
@@ -184,7 +185,7 @@ final class QueueRules {
   private @Nullable Removal removalOf(
       QueueMessages messages, long position, QueueSettings settings) {
     int deliveryCount = messages.deliveryCount(position);
-    if (expiry.isExpired(messages, position, deliveryCount)) {
+    if (expiry.isExpired(messages, position, deliveryCount, settings)) {
       return Removal.EXPIRED;
     } else if (DeliveryLimit.isExceeded(deliveryCount, settings)) {
       return Removal.DELIVERY_LIMIT;
@@ -224,7 +225,7 @@ final class QueueRules {
     if (waiting) {
       return;
     }
-    drop(messages, expiry.takeExpired(messages), Removal.EXPIRED, current);
+    drop(messages, expiry.takeExpired(messages, settings), Removal.EXPIRED, current);
     List<Long> excess = new ArrayList<>();
     long oldest;
     while (excess.size() < MessageSize.MAX_POSITIONS // the rest when these are gone

@@ -28,5 +28,12 @@ public enum Column {
    */
   HISTORY,
   /** A hash of the key by which a delayed message can be cancelled. From level 2 on. */
-  DELAY_KEY
+  DELAY_KEY,
+  /**
+   * When the queue's time to live has begun for a message, in milliseconds since 1970. The present
+   * settings decide when it ends. From level 3 on.
+   */
+  TTL_FROM,
+  /** The time to which the queue's retry delay was added for {@link #READY_AT}. From level 3 on. */
+  RETRY_FROM
 }
