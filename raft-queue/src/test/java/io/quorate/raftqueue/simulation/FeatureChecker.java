@@ -107,7 +107,9 @@ final class FeatureChecker {
         long endMs = published.get(other.payload).atMs() + ttl - 2 * Simulation.CLOCK_ERROR_MS;
         sim.check(
             // a new leader has no settings of a queue that is being deleted
-            sim.isDeleted(message.queue) || (ttl != 0 && sim.timeMs() >= endMs),
+            sim.policies().hasChangedSince(message.queue, published.get(other.payload).atMs())
+                || sim.isDeleted(message.queue)
+                || (ttl != 0 && sim.timeMs() >= endMs),
             message.tag(),
             "stored although %s has its key",
             other.payload);
@@ -118,11 +120,22 @@ final class FeatureChecker {
   }
 
   void onDuplicate(long queue, String payload) {
-    sim.check(
-        !mayCount(queue, published.get(payload).key()).isEmpty(),
-        "q" + queue,
-        "%s is dropped as a duplicate of nothing",
-        payload);
+    long key = published.get(payload).key();
+    if (sim.policies().isOn()) {
+      sim.policies()
+          .checkDuplicate(
+              queue,
+              payload,
+              stored.getOrDefault(queue, List.of()).stream()
+                  .filter(other -> published.get(other.payload).key() == key)
+                  .toList());
+    } else {
+      sim.check(
+          !mayCount(queue, key).isEmpty(),
+          "q" + queue,
+          "%s is dropped as a duplicate of nothing",
+          payload);
+    }
     duplicates.add(queue + "/" + payload);
   }
 

@@ -19,6 +19,7 @@ import java.util.SplittableRandom;
  * @param batchDelayUs as on a saturated processor
  * @param recoveries whether the shard goes back, after a lost majority or a restore
  * @param keys whether the queues have the rules of {@link FeatureChecker}
+ * @param policies whether the queues get their settings from {@link SimPolicies} instead
  */
 record Features(
     int level,
@@ -45,7 +46,8 @@ record Features(
     boolean failingDisks,
     boolean recoveries,
     boolean streams,
-    boolean keys) {
+    boolean keys,
+    boolean policies) {
 
   static final int MAX_BODY_BYTES = 16 << 20;
   static final int MAX_FAN_OUT = 2_000;
@@ -56,10 +58,11 @@ record Features(
   static Features draw(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     boolean isLevel2 = random.nextInt(10) > 0;
+    boolean isLevel3 = isLevel2 && seed % 7 > 1; // not drawn, as below
     boolean deadLetters = random.nextInt(3) == 0;
     int fanOut = random.nextInt(6) == 0 ? anyScale(random, MAX_FAN_OUT) : 0;
     return new Features(
-        isLevel2 ? Release.LEVEL_2 : 1,
+        isLevel3 ? Release.LEVEL_3 : isLevel2 ? Release.LEVEL_2 : 1,
         random.nextBoolean() ? random.nextInt(100) : -1,
         deadLetters,
         isLevel2 && deadLetters && seed % 3 == 0, // not drawn, as below
@@ -88,7 +91,8 @@ record Features(
         random.nextInt(4) == 0,
         isLevel2 && random.nextInt(4) == 0,
         isLevel2 && random.nextInt(3) == 0,
-        isLevel2 && seed % 6 == 1);
+        isLevel2 && seed % 6 == 1,
+        isLevel3 && seed % 7 > 4);
   }
 
   /** Only where no other check needs each message to be accepted. */

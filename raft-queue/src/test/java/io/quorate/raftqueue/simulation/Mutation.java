@@ -21,11 +21,11 @@ enum Mutation {
   /** A purge is applied again ten entries later. */
   PURGE_REPEATED("purged by a purge that was requested before"),
   /** A new leader does not know which purges an earlier one has carried out. */
-  PURGE_RESULT_LOST("without a reply that says so", 92),
+  PURGE_RESULT_LOST("without a reply that says so", 95),
   /** A purge removes unacknowledged messages. */
   PURGE_TAKES_UNACKED("purged while"),
   /** An operation that is sent again is applied again. */
-  DEDUP_OFF("is queued twice", 10),
+  DEDUP_OFF("is queued twice", 38),
 
   /** Queues take a numbered message each time that it is published. */
   NUMBERS_IGNORED("is queued twice"),
@@ -48,7 +48,7 @@ enum Mutation {
   /** Snapshots lack the delivery watermarks. */
   SNAPSHOT_INCOMPLETE("differs from the log"),
   /** Leaders use their own clocks, and that of node 2 is an hour ahead. */
-  OWN_CLOCK("before its delay", 37),
+  OWN_CLOCK("before its delay", 53),
   /** Leaders deliver the messages of a group to any consumer. */
   GROUPS_IGNORED("has messages of its group"),
   /** Leaders deliver as fast as they can. */
@@ -60,7 +60,7 @@ enum Mutation {
   /** A cancellation also removes messages that were due. */
   CANCELS_DUE_MESSAGES("cancelled and delivered"),
   /** A leader delivers although it may have been deposed. */
-  LEASE_IGNORED("delivered by", 53),
+  LEASE_IGNORED("delivered by", 185),
 
   // ---- between frontends and leaders: LinkMutator
 
@@ -69,13 +69,13 @@ enum Mutation {
   /** A message whose queues were deleted is confirmed. */
   UNROUTED_CONFIRMED("is confirmed, but no queue has taken it"),
   /** A new leader does not tell which operations an earlier one refused. */
-  REFUSAL_FORGOTTEN("is confirmed, but no queue has taken it", 6),
+  REFUSAL_FORGOTTEN("is confirmed, but no queue has taken it", 30),
   /** A transaction acks its messages without forwarding the results. */
-  TRANSACTION_TORN("and its result is missing", 486),
+  TRANSACTION_TORN("and its result is missing", 488),
   /** Other shards do not learn that a transaction has committed: its acks have no effect. */
-  COMMIT_NOT_FORWARDED("although it was not acked", 80),
+  COMMIT_NOT_FORWARDED("although it was not acked", 266),
   /** A transaction commits after its acks were requeued. */
-  CANCEL_FORGOTTEN("although it was not acked", 588),
+  CANCEL_FORGOTTEN("although it was not acked", 962),
   /** Other shards do not check the epochs of numbered messages in a transaction. */
   EPOCH_UNCHECKED("had ended"),
   /** No delivery is flagged redelivered. */
@@ -85,7 +85,7 @@ enum Mutation {
   /** One delivery in twenty has another body. */
   BODY_CHANGED("was never queued"),
   /** Deliveries that are sent together are reversed. */
-  DELIVERIES_REVERSED("first received after", 6),
+  DELIVERIES_REVERSED("first received after", 8),
   /** One delivery in twenty is not sent. */
   DELIVERY_LOST("leader reports", 6),
   /** One message in ten is delivered to a second consumer while the first one has it. */
@@ -95,7 +95,7 @@ enum Mutation {
   /** Consumers receive one message more than they granted. */
   CREDIT_EXCEEDED("received more than it granted"),
   /** Consumers are accepted beside an exclusive one. */
-  EXCLUSIVE_IGNORED("is not the only consumer"),
+  EXCLUSIVE_IGNORED("is not the only consumer", 10),
   /** Consumers are not notified that their queue is deleted. */
   DELETION_NOT_NOTIFIED("was not notified"),
 
@@ -108,16 +108,27 @@ enum Mutation {
   /** A shard that has lost its majority numbers its dead letters as before. */
   RECOVERY_KEEPS_NUMBERS("as a repetition", 97),
   /** After a restore, shards remember numbers that their source is going to give again. */
-  RESTORE_KEEPS_NUMBERS("as a repetition", 127),
+  RESTORE_KEEPS_NUMBERS("as a repetition", 438),
   /** A leader proposes operations that fit into no entry. */
   OVERSIZED_PROPOSED("bytes in flight", 119),
   /** Dead letters without a destination keep their numbers, and later ones cannot pass. */
   ORPHANS_NOT_PARKED("waits behind dead letters", 9),
 
+  // ---- policies that change: SimProcess
+
+  /** A leader takes its catalog for current while it lags. */
+  OLD_CATALOG_TRUSTED("by a rule that was not in force", 6),
+
+  /** A message keeps the end that a policy gave it, as at level 2. */
+  TIMERS_OUTLIVE_POLICY("by a rule that was not in force: EXPIRED", 5),
+
+  /** A key keeps the end that a policy gave it, as at level 2. */
+  KEYS_OUTLIVE_POLICY("duplicate by a rule that was not in force", 13),
+
   // ---- streams: SimStreams and LogMutator
 
   /** A snapshot counts before the segments that it lists are on disk. */
-  SEGMENTS_NOT_FORCED("lacks records", 4),
+  SEGMENTS_NOT_FORCED("lacks records", 6),
   /** A follower installs a snapshot, and copies its segments afterwards. */
   SNAPSHOT_BEFORE_SEGMENTS("lacks records", 4),
   /** A transaction stores its offset whichever is stored. */
@@ -147,6 +158,14 @@ enum Mutation {
     return finding;
   }
 
+  boolean isOfPolicies() {
+    return this == OLD_CATALOG_TRUSTED || decidesAtLevel2();
+  }
+
+  boolean decidesAtLevel2() {
+    return this == TIMERS_OUTLIVE_POLICY || this == KEYS_OUTLIVE_POLICY;
+  }
+
   boolean isOfStreams() {
     return compareTo(SEGMENTS_NOT_FORCED) >= 0;
   }
@@ -164,6 +183,8 @@ enum Mutation {
       case RECOVERY_KEEPS_NUMBERS, RESTORE_KEEPS_NUMBERS ->
           isSmall && run.faults() && run.recoveries() && run.deadLetters();
       case RATE_IGNORED, KEYS_IGNORED, CANCELS_DUE_MESSAGES -> isSmall && run.keys();
+      case OLD_CATALOG_TRUSTED, TIMERS_OUTLIVE_POLICY -> isSmall && run.policies() && !run.keys();
+      case KEYS_OUTLIVE_POLICY -> isSmall && run.policies() && run.keys();
       case QUOTA_IGNORED -> isSmall && run.hasQuota();
       case ORPHANS_NOT_PARKED -> isSmall && run.orphans();
       case NUMBERS_IGNORED, DEAD_LETTER_LOST -> isSmall && run.deadLetters();

@@ -110,6 +110,7 @@ final class Oracle implements ApplyListener, QueueListener {
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }
+    sim.policies().onCommitted(batch);
     Batch empty = batch.toBuilder().clearRuns().build();
     state.apply(empty, this);
     int cancelledBefore = features.cancelled();
@@ -140,6 +141,15 @@ final class Oracle implements ApplyListener, QueueListener {
     sim.log(tag, "%s is in queue %d at %d", payload, queue.id(), position);
     TrackedMessage message = new TrackedMessage(queue.id(), position, payload, index);
     message.expiresAtMs = queue.messages().value(Column.EXPIRES_AT, position);
+    long ttlFromMs = queue.messages().value(Column.TTL_FROM, position);
+    sim.check(
+        ttlFromMs == 0 || sim.features().level() >= Release.LEVEL_3,
+        tag,
+        "a field of a higher level");
+    if (ttlFromMs != 0 && !sim.policies().isOn()) {
+      message.expiresAtMs = ttlFromMs + sim.queueSettings(queue.id()).messageTtl();
+    }
+    sim.policies().onEnqueued(message);
     message.readyAtMs = queue.messages().value(Column.READY_AT, position);
     sim.check(
         messages.find(queue.id(), position) == null,
@@ -297,7 +307,11 @@ final class Oracle implements ApplyListener, QueueListener {
           case REJECTED -> fromClient && !message.ackRequestedBy.isEmpty();
           case REFUSED, ACKED -> false;
         };
-    sim.check(valid, message.tag(), "dropped without a reason: %s", reason);
+    if (sim.policies().isOn() && reason != Removal.REJECTED) {
+      sim.policies().checkDropped(message, reason, queue.messages().count());
+    } else {
+      sim.check(valid, message.tag(), "dropped without a reason: %s", reason);
+    }
     sim.check(
         message.deadLettered || rules.deadLetterExchange() == null,
         message.tag(),
@@ -331,6 +345,16 @@ final class Oracle implements ApplyListener, QueueListener {
       message.readyAtMs = Math.max(message.readyAtMs, readyAtMs);
       checkNotUnacked(message, "requeued");
     }
+  }
+
+  @Override
+  public void onDelayShortened(QueueState queue, long position, long formerMs) {
+    TrackedMessage message = messages.find(queue.id(), position);
+    message.readyAtMs = queue.messages().value(Column.READY_AT, position);
+    sim.log(message.tag(), "its delay is %d ms shorter", formerMs - message.readyAtMs);
+    sim.policies()
+        .checkShortened(
+            message, message.readyAtMs - queue.messages().value(Column.RETRY_FROM, position));
   }
 
   @Override

@@ -44,6 +44,7 @@ class ShardSimulationTest {
     int digests = 0;
     int cancelled = 0;
     int moved = 0;
+    int removedByPolicies = 0;
     long recordsRead = 0;
     LongStream range = LongStream.range(FIRST, FIRST + SEEDS);
     for (long seed : LongStream.concat(range, LongStream.of(WITH_A_FAILING_DISK)).toArray()) {
@@ -55,6 +56,7 @@ class ShardSimulationTest {
         diskFailures += simulation.diskFailures();
         cancelled += simulation.oracle().features().cancelled();
         moved += simulation.operator().moved();
+        removedByPolicies += simulation.policies().removals();
         digests += simulation.digestsChecked();
         recordsRead += simulation.streams().checker().recordsRead();
       } catch (RuntimeException | AssertionError e) {
@@ -74,6 +76,7 @@ class ShardSimulationTest {
     assertThat(diskFailures).isGreaterThan(SEEDS / 100);
     assertThat(cancelled).isGreaterThan(SEEDS / 10);
     assertThat(moved).isGreaterThan(SEEDS);
+    assertThat(removedByPolicies).isGreaterThan(SEEDS);
     assertThat(digests).isGreaterThan(SEEDS);
     assertThat(recordsRead).isGreaterThan(100L * SEEDS);
     System.out.printf(

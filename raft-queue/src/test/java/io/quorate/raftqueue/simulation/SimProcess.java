@@ -69,6 +69,8 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   private final AtomicLong ids = new AtomicLong();
   private long lastQueueId;
   private int catalog;
+  private int knownPolicies;
+  private Object settingsVersion = new Object();
 
   /** Nothing renews the lease on the catalog in advance, so leaders often have to wait for it. */
   private long leaseEndUs;
@@ -478,7 +480,10 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   }
 
   private void learn(long change) {
-    if (change > 0) {
+    if (change == Simulation.POLICY_CHANGE) {
+      knownPolicies++;
+      settingsVersion = new Object();
+    } else if (change > 0) {
       defined.add(change);
       lastQueueId = change == Simulation.FIRST_QUEUES ? change + sim.unlistedQueues() : change;
     } else {
@@ -519,12 +524,14 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
     if (sim.streams().ids().contains(queueId)) {
       return sim.streams().settings(queueId);
     }
-    return defined.contains(queueId) ? sim.leaderSettings(queueId) : QueueSettings.NONE;
+    return defined.contains(queueId)
+        ? sim.leaderSettings(queueId, knownPolicies)
+        : QueueSettings.NONE;
   }
 
   @Override
   public int level() {
-    return sim.features().level();
+    return sim.leaderLevel();
   }
 
   @Override
@@ -534,11 +541,14 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
 
   @Override
   public Object settingsVersion() {
-    return "";
+    return settingsVersion;
   }
 
   @Override
   public boolean isCurrent() {
+    if (sim.isMutated(Mutation.OLD_CATALOG_TRUSTED)) {
+      return true;
+    }
     return catalog == sim.catalog().size() && time.now() < leaseEndUs;
   }
 
@@ -554,7 +564,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
 
   @Override
   public boolean canPoliciesActOnIdleQueues() {
-    return false;
+    return sim.policies().isOn();
   }
 
   @Override
@@ -572,7 +582,9 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
 
   @Override
   public List<QueueDefinition> queuesOf(int shard, long afterId, int max) {
-    return List.of();
+    return sim.policies().isOn()
+        ? defined.stream().filter(id -> id > afterId).limit(max).map(this::find).toList()
+        : List.of();
   }
 
   @Override

@@ -48,6 +48,9 @@ final class Simulation implements AutoCloseable {
   /** The queues at the start. Those of {@link FanOut} have the next ids. */
   static final long FIRST_QUEUES = 3;
 
+  /** In the catalog, it stands for the next change of {@link SimPolicies}. */
+  static final long POLICY_CHANGE = 0;
+
   /** By how much the clocks of leaders may be wrong. */
   static final long CLOCK_ERROR_MS = 10;
 
@@ -148,6 +151,7 @@ final class Simulation implements AutoCloseable {
   private final SimStreams streams;
   private final Oracle oracle;
   private final SimOperator operator;
+  private final SimPolicies policies;
   private final SimRaft raft;
   private final OtherShard otherShard = new OtherShard(this);
 
@@ -175,6 +179,9 @@ final class Simulation implements AutoCloseable {
     this.streams =
         new SimStreams(
             this, features.streams() && (mutation == Mutation.NONE || mutation.isOfStreams()));
+    this.policies =
+        new SimPolicies(
+            this, features.policies() && (mutation == Mutation.NONE || mutation.isOfPolicies()));
     this.oracle = new Oracle(this);
     this.operator = new SimOperator(this);
     this.logMutator = new LogMutator(mutation);
@@ -212,6 +219,7 @@ final class Simulation implements AutoCloseable {
     workload.start();
     faults.start();
     streams.start();
+    policies.start();
     if (features.level() >= Release.LEVEL_2 && seed % 5 < 2 && mutation == Mutation.NONE) {
       operator.start(); // not drawn, so that the other seeds stay as they are
     }
@@ -226,6 +234,7 @@ final class Simulation implements AutoCloseable {
     workload.stop();
     operator.stop();
     streams.stop();
+    policies.stop();
     time.pass(4_000_000);
     resting = true;
     workload.checkAtRest();
@@ -365,6 +374,15 @@ final class Simulation implements AutoCloseable {
     return raft;
   }
 
+  SimPolicies policies() {
+    return policies;
+  }
+
+  /** The feature level at which leaders decide. */
+  int leaderLevel() {
+    return mutation.decidesAtLevel2() ? Release.LEVEL_2 : features.level();
+  }
+
   SimOperator operator() {
     return operator;
   }
@@ -448,11 +466,19 @@ final class Simulation implements AutoCloseable {
     return features.firstRule() >= 0;
   }
 
-  /** If queues have rules, each has another one. */
+  boolean mayHaveRules(long id) {
+    return !isFanOut(id)
+        && !(deadLetters() && id == DEAD_LETTERS)
+        && !(transactions() && id == RESULTS);
+  }
+
+  /** The present settings. If queues have rules, each has another one. */
   QueueSettings queueSettings(long id) {
-    if (isFanOut(id)
-        || (deadLetters() && id == DEAD_LETTERS)
-        || (transactions() && id == RESULTS)) {
+    return queueSettings(id, policies.changes());
+  }
+
+  private QueueSettings queueSettings(long id, int knownPolicies) {
+    if (!mayHaveRules(id)) {
       return QueueSettings.NONE;
     }
     QueueSettings rules =
@@ -460,6 +486,7 @@ final class Simulation implements AutoCloseable {
             ? RULES.get((int) ((id + features.firstRule()) % RULES.size()))
             : QueueSettings.NONE;
     rules = features.keys() ? FeatureChecker.settings(id + seed / 6) : rules;
+    rules = policies.isOn() ? policies.settings(id, knownPolicies) : rules;
     return deadLetters() ? withDeadLetters(rules, features.history() ? "history" : null) : rules;
   }
 
@@ -549,9 +576,9 @@ final class Simulation implements AutoCloseable {
     return QueueSettings.of(arguments, Map.of(), Map.of());
   }
 
-  /** As {@link #queueSettings}, for a leader. */
-  QueueSettings leaderSettings(long id) {
-    QueueSettings rules = queueSettings(id);
+  /** As {@link #queueSettings}, for a leader whose catalog has so many changes of policies. */
+  QueueSettings leaderSettings(long id, int knownPolicies) {
+    QueueSettings rules = queueSettings(id, knownPolicies);
     return (mutation == Mutation.GROUPS_IGNORED && rules.messageGroups())
             || (mutation == Mutation.RATE_IGNORED && rules.deliveryIntervalNanos() > 0)
             || (mutation == Mutation.KEYS_IGNORED && rules.deduplicationHeader() != null)

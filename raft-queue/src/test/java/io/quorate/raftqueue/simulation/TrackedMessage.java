@@ -34,6 +34,10 @@ final class TrackedMessage {
   /** 0 if it does not expire. */
   long expiresAtMs;
 
+  // The leader has decided between these times to store it.
+  long storedFromMs;
+  long storedToMs;
+
   /** 0 without one. */
   final long group;
 

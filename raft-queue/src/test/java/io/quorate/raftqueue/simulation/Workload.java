@@ -183,6 +183,7 @@ final class Workload {
             .setGroup(group);
     if (sim.anyRules() && time.oneIn(10)) {
       enqueue.setTtlMs(time.between(0, 200));
+      sim.policies().onPublished(payload, enqueue.getTtlMs());
     }
     if (queues.stream().allMatch(queue -> sim.queueSettings(queue).maxPriority() > 0)) {
       enqueue.setPriority(time.between(0, 12));
@@ -408,6 +409,12 @@ final class Workload {
     }
     sim.check(stats.isDone(), "q" + queue, "no stats of queue %d", queue);
     sim.check(peek.isDone(), "q" + queue, "no messages of queue %d", queue);
+    if (sim.features().orphans()
+        && sim.isAutoDelete(queue)
+        && lostAllConsumers(queue)
+        && sim.isDeleted(queue)) {
+      return; // its deletion has waited for dead letters that have just got a destination
+    }
     checkPeeked(queue, stats.join(), peek.join());
     sim.operator().checkOldest(queue, stats.join());
     long unacked = sim.oracle().unacked(queue);
