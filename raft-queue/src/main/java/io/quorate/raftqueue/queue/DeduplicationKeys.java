@@ -124,6 +124,17 @@ public final class DeduplicationKeys {
     return first != 0 ? first : second;
   }
 
+  /** Whether the lists of keys in a record fit each other. */
+  public static boolean isValid(QueueRecord record) {
+    KeyRulesRecord rules = record.getKeyRules();
+    int withRules = record.hasKeyRules() ? record.getKeysCount() / NUMBERS_OF_KEY : 0;
+    return record.getKeysCount() % NUMBERS_OF_KEY == 0
+        && rules.getOriginNumbersCount() == withRules
+        && rules.getStoredMsCount() == withRules
+        && rules.getOriginNumbersList().stream()
+            .allMatch(number -> number >= 0 && number <= rules.getOriginsCount());
+  }
+
   void restore(QueueRecord record) {
     KeyRulesRecord rules = record.getKeyRules();
     settings = record.hasKeyRules() ? rules.getSettings() : null;

@@ -7,6 +7,7 @@ import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.SessionRecord;
 import io.quorate.log.v1.SnapshotHeader;
 import io.quorate.log.v1.SnapshotRecord;
+import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.Pages;
@@ -195,6 +196,9 @@ public final class ShardSnapshot implements AutoCloseable {
         throw new IOException(
             "queue %d of a snapshot: lists of unequal length".formatted(record.getQueueId()));
       }
+    }
+    if (!DeduplicationKeys.isValid(record)) {
+      throw new IOException("queue %d of a snapshot: invalid keys".formatted(record.getQueueId()));
     }
     state.restoreQueue(record);
   }
