@@ -33,6 +33,7 @@ class FailoverIT {
     failOver(
         cluster,
         "failover-kill",
+        LIMIT,
         cluster::kill,
         leader -> {
           cluster.start(leader);
@@ -45,6 +46,7 @@ class FailoverIT {
     failOver(
         cluster,
         "failover-freeze",
+        LIMIT.plusMillis(500),
         cluster::pause,
         leader -> {
           cluster.resume(leader);
@@ -56,8 +58,8 @@ class FailoverIT {
     void run(int leader);
   }
 
-  private static void failOver(Cluster cluster, String queue, Step fault, Step repair)
-      throws Exception {
+  private static void failOver(
+      Cluster cluster, String queue, Duration limit, Step fault, Step repair) throws Exception {
     try (Load load = new Load(cluster, queue, LoadOptions.moderate()).declareQueue(1)) {
       load.publisher(1, 2).publisher(2, 3).publisher(3, 1);
       load.consumer(1, 3).consumer(2, 1).consumer(3, 2);
@@ -81,7 +83,7 @@ class FailoverIT {
       Duration gap = Load.longestGap(history, others, before, after);
       System.out.printf(
           "%s: longest gap between confirms on the other nodes: %d ms%n", queue, gap.toMillis());
-      assertThat(gap).as("the longest gap between confirms on the other nodes").isLessThan(LIMIT);
+      assertThat(gap).as("the longest gap between confirms on the other nodes").isLessThan(limit);
     } finally {
       cluster.heal();
     }

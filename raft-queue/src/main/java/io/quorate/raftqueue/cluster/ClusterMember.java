@@ -316,7 +316,7 @@ public final class ClusterMember implements AutoCloseable {
         new SlowCluster(
             config.nodeId(),
             config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN),
-            raft::lastingPatienceMs,
+            raft::repeatedPauseMs,
             raft::promiseMs));
     this.fitness =
         new FitnessMonitor(
@@ -324,7 +324,6 @@ public final class ClusterMember implements AutoCloseable {
             incarnation,
             new FitnessMonitor.Parts(
                 groups, replicas, members, leaders, links, diskAlarm, diskSpace, problems),
-            raft::patienceMs,
             this::ready,
             background,
             this::fail);

@@ -44,7 +44,12 @@ final class MaintenanceTasks {
         new MemoryAlarm(
             () -> member.replicas.residentBytes() + member.streams.listBytes(),
             LimitSettings.memoryAlarmBytes(member.config.settings()));
-    this.balancer = new LeaderBalancer(member.config, member.status(), member.fitness::report);
+    this.balancer =
+        new LeaderBalancer(
+            member.config,
+            member.status(),
+            member.fitness::report,
+            node -> member.router.relayedNodes().containsKey(node));
     this.queueBalancer =
         new QueueBalancer(
             member.config,

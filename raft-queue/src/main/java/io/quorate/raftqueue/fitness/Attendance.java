@@ -32,6 +32,9 @@ public final class Attendance {
    */
   private static final long NEEDED_MS = 30_000;
 
+  /** For how long a node that has sat out may still be catching up. */
+  private static final long PROBATION_MS = 30_000;
+
   /**
    * A group with a replica on this node.
    *
@@ -72,7 +75,6 @@ public final class Attendance {
 
   private final int node;
   private final Fitness fitness;
-  private final Probation probation = new Probation();
 
   /** The groups that are sat out, with the last time at which another node led them. */
   private final Map<Integer, Long> satOut = new HashMap<>();
@@ -85,10 +87,14 @@ public final class Attendance {
   /** The last time at which this node did not sit out, or only for lack of room. */
   private long servedMs;
 
+  /** The last time at which a replica sat out. */
+  private long satOutMs;
+
   public Attendance(int node, Fitness fitness) {
     this.node = node;
     this.fitness = fitness;
     this.servedMs = fitness.nowMs();
+    this.satOutMs = servedMs - FitnessReport.LONG_STEADY_MS;
   }
 
   /**
@@ -122,18 +128,19 @@ public final class Attendance {
       }
     }
     if (!satOut.isEmpty()) {
-      probation.restart(nowMs);
+      satOutMs = nowMs;
     }
+    boolean isOnProbation = nowMs - satOutMs < PROBATION_MS;
     if (satOut.isEmpty() || fitness.ailments().equals(Set.of(Ailment.LOW_DISK))) {
       servedMs = nowMs;
     }
     Set<Ailment> strains = fitness.strains();
-    if (probation.isOn(nowMs)) {
+    if (isOnProbation) {
       // Work that stalls every leader must not be passed round in a circle.
       strains.add(Ailment.STALLED_LOOP);
     }
-    return new FitnessReport(fitness.ailments(), strains, satOut.keySet(), probation.isOn(nowMs))
-        .withSteadyMs(fitness.steadyMs());
+    return new FitnessReport(fitness.ailments(), strains, satOut.keySet(), isOnProbation)
+        .withSteadyMs(Math.min(fitness.steadyMs(), nowMs - satOutMs));
   }
 
   /** Whether clients should move to other nodes. One that is only low on disk serves them well. */

@@ -12,8 +12,8 @@ import java.util.Set;
  *
  * <p>An ailment is <em>acute</em> while its measure is beyond the limit. The node has the ailment
  * for up to two more limits, so that it does not flap. A <em>strain</em> begins at half the
- * measure: when a cause that all nodes share makes one of them unfit, the others have reported the
- * strain before.
+ * measure, or with the first pause: when a cause that all nodes share makes one of them unfit, the
+ * others have reported the strain before.
  */
 public final class Fitness {
 
@@ -65,6 +65,8 @@ public final class Fitness {
   // Waits without the time for which the process stood still, which is not the fault of the disk.
   private long diskWaitMs;
   private long loopWaitMs;
+
+  /** A full disk stays full during a pause, and its alarm blocks publishers meanwhile. */
   private long alarmMs;
 
   public Fitness(long nowMs) {
@@ -75,11 +77,11 @@ public final class Fitness {
   /**
    * Takes the measures of one tick.
    *
-   * @param patienceMs the election timeout of the node. The limit follows it, so that a cluster
-   *     which is slow as a whole is judged by its own pace
+   * @param minTimeoutMs the minimum election timeout. The limit follows it, so that a cluster which
+   *     is set up for slow machines is judged by that pace
    */
-  public void observe(long timeMs, Signs signs, long patienceMs) {
-    observe(timeMs, TICK_MS, signs, patienceMs);
+  public void observe(long timeMs, Signs signs, long minTimeoutMs) {
+    observe(timeMs, TICK_MS, signs, minTimeoutMs);
   }
 
   /**
@@ -87,17 +89,20 @@ public final class Fitness {
    *
    * @param plannedMs the longest time since the last tick that is no delay
    */
-  public void observe(long timeMs, long plannedMs, Signs signs, long patienceMs) {
+  public void observe(long timeMs, long plannedMs, Signs signs, long minTimeoutMs) {
     long lateMs = timeMs - nowMs - plannedMs;
     long ranMs = plannedMs + (lateMs > MIN_PAUSE_MS ? 0 : lateMs);
     nowMs = timeMs;
-    limitMs = Math.max(MIN_LIMIT_MS, 2 * patienceMs);
+    limitMs = Math.max(MIN_LIMIT_MS, 2 * minTimeoutMs);
     diskWaitMs = Math.min(signs.diskWaitMs(), diskWaitMs + ranMs);
     loopWaitMs = signs.hasStarted() ? Math.min(signs.ledLoopWaitMs(), loopWaitMs + ranMs) : 0;
-    alarmMs = signs.hasDiskAlarm() ? alarmMs + ranMs : 0;
+    alarmMs = signs.hasDiskAlarm() ? alarmMs + (alarmMs > 0 ? plannedMs + lateMs : ranMs) : 0;
     long pausedMs = countPauses(signs.hasStarted() ? lateMs : 0);
 
-    boolean isBusy = signs.isSaturated() || !signs.hasStarted() || pausedMs > PAUSE_WINDOW_MS / 6;
+    boolean isBusy = signs.isSaturated() || !signs.hasStarted() || pausedMs > 0;
+    if (signs.hasStarted() && diskWaitMs > limitMs / 2) {
+      lastPauseMs = nowMs;
+    }
     judge(Ailment.HANGING_DISK, diskWaitMs > limitMs, signs.diskWaitMs() > MIN_LIMIT_MS / 2);
     judge(
         Ailment.STALLED_LOOP,
@@ -119,14 +124,26 @@ public final class Fitness {
   private void judge(Ailment ailment, boolean isAcute, boolean isStrained) {
     if (isAcute) {
       acuteSince.putIfAbsent(ailment, nowMs);
-      // The disk alarm does not flap, and another node may wait for this one to have room.
-      ailingUntil.put(ailment, nowMs + (ailment == Ailment.LOW_DISK ? MIN_LIMIT_MS : 2 * limitMs));
     } else {
       acuteSince.remove(ailment);
+    }
+    // A disk whose next write is slow again has not recovered.
+    boolean isRelapse =
+        ailment == Ailment.HANGING_DISK && isStrained && ailments().contains(ailment);
+    if (isAcute || isRelapse) {
+      ailingUntil.put(ailment, nowMs + lingerMs(ailment));
     }
     if (isAcute || isStrained) {
       strainedUntil.put(ailment, nowMs + MIN_LIMIT_MS);
     }
+  }
+
+  /** A node whose own disk is sick may be waiting for this one's to recover. */
+  private long lingerMs(Ailment ailment) {
+    return switch (ailment) {
+      case HANGING_DISK, LOW_DISK -> MIN_LIMIT_MS;
+      case STALLED_LOOP, PAUSES -> 2 * limitMs;
+    };
   }
 
   /** Empty if this node is fit. */
@@ -157,7 +174,7 @@ public final class Fitness {
     return diskWaitMs;
   }
 
-  /** Since the last pause, however short. */
+  /** Since the last pause of the process or of its disk, however short. */
   long steadyMs() {
     return nowMs - lastPauseMs;
   }

@@ -14,8 +14,9 @@ import java.util.Set;
  * @param groupsSatOut the groups whose replica on the node sits out
  * @param isOnProbation whether the node sits out, or has done so too recently to be given a shard
  * @param incarnation rises with every start of the node; 0 if it is unknown
- * @param steadyMs since the last pause of its process, up to {@link #LONG_STEADY_MS}. A node that
- *     hears the report also counts from the last gap between two reports
+ * @param steadyMs since its process or its disk last paused, or a replica sat out, up to {@link
+ *     #LONG_STEADY_MS}. A node that hears the report also counts from the last gap between two
+ *     reports
  */
 public record FitnessReport(
     Set<Ailment> ailments,

@@ -130,7 +130,7 @@ public interface RaftGroup {
 
   /**
    * Names the other members that say that they sit out. A leader among them is silent on purpose,
-   * so this replica has no patience with it. Never blocks.
+   * so this replica waits only the minimum timeout for it. Never blocks.
    */
   default void setAbsentMembers(Set<Integer> nodes) {}
 

@@ -90,13 +90,10 @@ public interface RaftNode extends AutoCloseable {
   void wakeGroups();
 
   /**
-   * Returns how long this node now waits for a silent leader, in milliseconds: the minimum election
-   * timeout, or more after delays. Thread-safe.
+   * Returns the length of the pauses that this process has had repeatedly of late; 0 for none. They
+   * put off its elections. Thread-safe.
    */
-  int patienceMs();
-
-  /** Returns the same without the effect of a single delay, which passes soon. Thread-safe. */
-  int lastingPatienceMs();
+  long repeatedPauseMs();
 
   /**
    * Returns the longest election timeout that a leader needs from this node for its round trips.

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.limits.PublisherFlowControl;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 
 /** Classes of this package for a simulation. */
 public final class ClusterParts {
@@ -17,9 +18,10 @@ public final class ClusterParts {
 
   /** Returns the tick of a {@link LeaderBalancer}. */
   public static Runnable balancer(
-      int node, ClusterStatus status, IntFunction<FitnessReport> reports) {
+      int node, ClusterStatus status, IntFunction<FitnessReport> reports, IntPredicate isRelayed) {
     List<ClusterConfig.Node> nodes = List.of(new ClusterConfig.Node(node, "127.0.0.1", 1));
-    return new LeaderBalancer(ClusterConfig.of("test", node, nodes, Path.of("")), status, reports)
+    return new LeaderBalancer(
+            ClusterConfig.of("test", node, nodes, Path.of("")), status, reports, isRelayed)
         ::tick;
   }
 

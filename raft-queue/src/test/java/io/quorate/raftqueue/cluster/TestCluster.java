@@ -253,7 +253,6 @@ final class TestCluster implements AutoCloseable {
             .with(ShardSettings.SNAPSHOT_BYTES, snapshotBytes)
             // The nodes share one JVM, so each pause of its collector stops all of them.
             .with(ClusterSettings.ELECTION_TIMEOUT_MIN, Duration.ofMillis(300))
-            .with(ClusterSettings.ELECTION_TIMEOUT_MAX, Duration.ofMillis(600))
             .with(ClusterSettings.REQUEST_TIMEOUT, Duration.ofMillis(requestTimeoutMs))
             .with(PagingSettings.PAGE_OUT_BYTES, pageOutBytes)
             .with(ClusterSettings.SNAPSHOT_RATE, snapshotRate)

@@ -25,7 +25,7 @@ class AttendanceTest {
 
   private final List<Node> nodes = new ArrayList<>();
   private long now;
-  private long patienceMs = 200;
+  private long minTimeoutMs = 200;
   private boolean othersCanElect = true;
   private int group = GROUP;
   private List<Integer> failed = List.of();
@@ -81,7 +81,7 @@ class AttendanceTest {
         fitness.observe(
             now,
             new Fitness.Signs(diskMs, leads ? loopMs : 0, loopMs, hasAlarm, isSaturated, true),
-            patienceMs);
+            minTimeoutMs);
         List<Integer> voters = nodes.stream().map(node -> node.id).toList();
         Integer leader = othersCanElect ? (Integer) (id % nodes.size() + 1) : null;
         report =
@@ -367,32 +367,22 @@ class AttendanceTest {
   }
 
   @Test
-  void theLimitFollowsThePatience() {
-    patienceMs = 2_000;
+  void theLimitFollowsTheMinimumElectionTimeout() {
+    minTimeoutMs = 2_000;
     Node node = start(3);
     node.disk.blockedUntil = Long.MAX_VALUE;
     assertThat(runUntil(5_000, node::sitsOut)).isGreaterThan(4_000);
   }
 
   @Test
-  void theProbationDoublesWithEachRelapseUpToTenMinutes() {
+  void aNodeThatHasSatOutIsOnProbationAndCountsItsSteadinessAnew() {
     Node node = start(3);
     assertThat(node.report.isOnProbation()).isFalse();
-    List<Long> seconds = new ArrayList<>();
-    for (int relapse = 0; relapse < 7; relapse++) {
-      seconds.add(probationAfterAHang(node));
-    }
-    assertThat(seconds).containsExactly(30L, 60L, 120L, 240L, 480L, 600L, 600L);
-
-    run(2 * Probation.MAX_MS);
-    assertThat(probationAfterAHang(node)).isEqualTo(30);
-  }
-
-  private long probationAfterAHang(Node node) {
     node.disk.blockedUntil = now + 3_000;
     runUntil(2_000, node::sitsOut);
     runUntil(5_000, () -> !node.sitsOut());
-    return Math.round(runUntil(700_000, () -> !node.report.isOnProbation()) / 1_000.0);
+    assertThat(runUntil(31_000, () -> !node.report.isOnProbation())).isGreaterThan(29_000);
+    assertThat(node.report.steadyMs()).isEqualTo(30_000);
   }
 
   @Test

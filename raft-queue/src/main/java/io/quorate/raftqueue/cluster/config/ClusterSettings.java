@@ -169,9 +169,9 @@ public final class ClusterSettings {
       GROUP.declare(
           "raft.election-timeout-max",
           ValueTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(2)),
-          "400ms",
+          "1s",
           "How long replicas wait before they elect a new leader when the leader is "
-              + "connected but silent. Nodes wait longer after pauses and late heartbeats.");
+              + "connected but silent. Overloaded nodes wait twice as long.");
 
   public static final Setting<Long> APPEND_BYTES =
       GROUP.declare(

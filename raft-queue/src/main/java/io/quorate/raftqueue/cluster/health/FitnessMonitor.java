@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.DiskSpace;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.Members;
@@ -39,7 +40,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,7 +72,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
   private final long incarnation;
   private final long maxLocalBytes;
   private final Parts parts;
-  private final LongSupplier patienceMs;
+  private final long minTimeoutMs;
   private final BooleanSupplier isReady;
   private final Executor logger;
   private final Consumer<Throwable> onFailed;
@@ -106,7 +106,6 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
       ClusterConfig config,
       long incarnation,
       Parts parts,
-      LongSupplier patienceMs,
       BooleanSupplier isReady,
       Executor logger,
       Consumer<Throwable> onFailed) {
@@ -114,7 +113,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
     this.incarnation = incarnation;
     this.maxLocalBytes = config.settings().get(LimitSettings.DISK_FREE_LIMIT) / 4;
     this.parts = parts;
-    this.patienceMs = patienceMs;
+    this.minTimeoutMs = config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN);
     this.isReady = isReady;
     this.logger = logger;
     this.onFailed = onFailed;
@@ -182,7 +181,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
   private void tick() {
     hasStarted = hasStarted || isReady.getAsBoolean();
     boolean isSaturated = Saturation.MACHINE.isSaturated();
-    long patience = patienceMs.getAsLong();
+
     long nowMs = nowMs();
     LoopProbes.Waits waits = loops.measure(nowMs, shardLoops(), this::isLeader);
     fitness.observe(
@@ -195,7 +194,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
             parts.diskAlarm().isOn(),
             isSaturated,
             hasStarted),
-        patience);
+        minTimeoutMs);
 
     List<Attendance.Group> groups = fitness.ailments().isEmpty() ? List.of() : describeGroups();
     Map<Integer, Attendance.Heard> others = new HashMap<>(heard);

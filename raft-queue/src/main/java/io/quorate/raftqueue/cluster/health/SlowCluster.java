@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster.health;
 import io.quorate.raftqueue.api.admin.Problem;
 import java.util.List;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 
 /** Tells the operator that this node has raised its election timeout for some time. Thread-safe. */
 public final class SlowCluster implements Problem.Source {
@@ -12,30 +13,30 @@ public final class SlowCluster implements Problem.Source {
 
   private final int node;
   private final int minMs;
-  private final IntSupplier patienceMs;
+  private final LongSupplier pauseMs;
   private final IntSupplier promiseMs;
   private volatile long quickNanos = System.nanoTime();
 
   /**
-   * @param patienceMs the election timeout after repeated delays; one pause is no problem
+   * @param pauseMs the length of repeated pauses; one pause is no problem
    */
-  public SlowCluster(int node, int minMs, IntSupplier patienceMs, IntSupplier promiseMs) {
+  public SlowCluster(int node, int minMs, LongSupplier pauseMs, IntSupplier promiseMs) {
     this.promiseMs = promiseMs;
     this.node = node;
     this.minMs = minMs;
-    this.patienceMs = patienceMs;
+    this.pauseMs = pauseMs;
   }
 
   @Override
   public List<Problem> problems() {
     long now = System.nanoTime();
-    int currentMs = patienceMs.getAsInt();
+    long currentMs = minMs + pauseMs.getAsLong();
     int promisedMs = promiseMs.getAsInt();
     if (!isRaised(promisedMs)) {
       quickNanos = now;
     }
     if (isRaised(currentMs)) {
-      return notice("sees late heartbeats or pauses", currentMs);
+      return notice("has repeated pauses", currentMs);
     }
     // On a slow network heartbeats come in time, and only the promise to the leader grows.
     return now - quickNanos >= SLOW_NETWORK_NANOS
@@ -43,11 +44,11 @@ public final class SlowCluster implements Problem.Source {
         : List.of();
   }
 
-  private boolean isRaised(int timeoutMs) {
+  private boolean isRaised(long timeoutMs) {
     return 2L * timeoutMs >= 3L * minMs;
   }
 
-  private List<Problem> notice(String cause, int timeoutMs) {
+  private List<Problem> notice(String cause, long timeoutMs) {
     String text =
         "node %d %s, and has raised its election timeout from %d to %d ms"
             .formatted(node, cause, minMs, timeoutMs);

@@ -6,12 +6,12 @@ import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.fitness.FitnessReport;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,20 +27,6 @@ import org.slf4j.LoggerFactory;
 public final class LeaderBalancer {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
-
-  /** Ticks in a row for which the preferred leader must be reachable. */
-  private static final int MIN_TICKS = 10;
-
-  /**
-   * It doubles up to this with each transfer that fails or does not last: clients wait for both.
-   */
-  private static final int MAX_TICKS = 600;
-
-  /**
-   * The time without a pause or a silence after which a node gets back a shard that it has lost. It
-   * doubles with each relapse. A fault that returns sooner interrupts clients only once.
-   */
-  private static final long MIN_STEADY_MS = 30_000;
 
   /** Ticks without a commit after which a shard is idle: nobody waits for its transfer. */
   private static final int IDLE_TICKS = 5;
@@ -70,18 +56,21 @@ public final class LeaderBalancer {
   private final ClusterConfig config;
   private final ClusterStatus status;
   private final IntFunction<FitnessReport> reports;
+  private final IntPredicate isRelayed;
   private final Map<Integer, Misplaced> misplaced = new ConcurrentHashMap<>();
-  private final Map<Integer, Relapses> relapses = new HashMap<>();
-
-  /** Ticks that are required after failed transfers, by shard. */
-  private final Map<Integer, Integer> requiredTicks = new ConcurrentHashMap<>();
+  private final Map<Integer, ReturnBackoff> backoffs = new ConcurrentHashMap<>();
 
   /**
    * @param reports by node, also of this one
+   * @param isRelayed whether a node is reached through another one, which makes a transfer slow
    */
   public LeaderBalancer(
-      ClusterConfig config, ClusterStatus status, IntFunction<FitnessReport> reports) {
+      ClusterConfig config,
+      ClusterStatus status,
+      IntFunction<FitnessReport> reports,
+      IntPredicate isRelayed) {
     this.reports = reports;
+    this.isRelayed = isRelayed;
     this.config = config;
     this.status = status;
   }
@@ -104,7 +93,7 @@ public final class LeaderBalancer {
               .findFirst()
               .orElse(null);
       if (preferred != null) {
-        relapses(id).observe(group.leader(), preferred, reports.apply(preferred).incarnation());
+        backoff(id).observe(group.leader(), preferred, reports.apply(preferred).incarnation());
       }
       if (!group.role().equals("LEADER")
           || (id < 0 && mayLead)
@@ -126,7 +115,7 @@ public final class LeaderBalancer {
     shard.commitIndex = group.commitIndex();
     shard.idleTicks = shard.commitIndex == earlierIndex ? shard.idleTicks + 1 : 0;
     if (++shard.ticks >= requiredTicks(group.id(), mayLead)
-        && (!mayLead || isGoodTime(shard, preferred, relapses(group.id())))) {
+        && (!mayLead || isGoodTime(shard, preferred, backoff(group.id())))) {
       // Under load a follower always trails a little. One whose disk hangs stays where it is.
       long levelIndex = Math.max(earlierIndex, group.commitIndex() - ClusterStatus.MAX_LAG_ENTRIES);
       transferIfLevel(group.id(), shard, preferred, levelIndex);
@@ -137,31 +126,31 @@ public final class LeaderBalancer {
     return reports.apply(node).ailments().isEmpty();
   }
 
-  private boolean isGoodTime(Misplaced shard, int preferred, Relapses history) {
+  private boolean isGoodTime(Misplaced shard, int preferred, ReturnBackoff history) {
     FitnessReport target = reports.apply(preferred);
     FitnessReport own = reports.apply(config.nodeId());
     if (!isFit(preferred) || target.isOnProbation()) {
       return false;
     }
     boolean isCheapOrOverdue = shard.idleTicks >= IDLE_TICKS || shard.ticks >= MAX_STRAINED_TICKS;
-    double requiredMs =
-        Math.min(MIN_STEADY_MS * Math.pow(2, history.count()), FitnessReport.LONG_STEADY_MS);
-    if (history.hasLed() && target.steadyMs() < requiredMs) {
+    if (target.steadyMs() < history.requiredSteadyMs()) {
       // A node that pauses itself sees gaps in all pings, and is no better leader.
-      boolean isNoBetter = own.steadyMs() < MIN_STEADY_MS || own.strains().contains(Ailment.PAUSES);
+      boolean isNoBetter =
+          own.steadyMs() < ReturnBackoff.MIN_STEADY_MS || own.strains().contains(Ailment.PAUSES);
       return isNoBetter && isCheapOrOverdue;
     }
-    return (target.strains().isEmpty() && own.strains().isEmpty()) || isCheapOrOverdue;
+    return (target.strains().isEmpty() && own.strains().isEmpty() && !isRelayed.test(preferred))
+        || isCheapOrOverdue;
   }
 
-  private int requiredTicks(int shard, boolean mayLead) {
-    int required = requiredTicks.getOrDefault(shard, mayLead ? MIN_TICKS : 1);
-    int afterRelapses = (int) Math.min(MIN_TICKS * Math.pow(2, relapses(shard).count()), MAX_TICKS);
-    return mayLead ? Math.max(required, afterRelapses) : Math.min(required, MIN_TICKS);
+  private long requiredTicks(int shard, boolean mayLead) {
+    return mayLead
+        ? backoff(shard).requiredTicks(ReturnBackoff.MIN_TICKS)
+        : Math.min(backoff(shard).requiredTicks(1), ReturnBackoff.MIN_TICKS);
   }
 
-  private Relapses relapses(int shard) {
-    return relapses.computeIfAbsent(shard, id -> new Relapses());
+  private ReturnBackoff backoff(int shard) {
+    return backoffs.computeIfAbsent(shard, id -> new ReturnBackoff());
   }
 
   private void transferIfLevel(int group, Misplaced shard, int preferred, long levelIndex) {
@@ -184,11 +173,9 @@ public final class LeaderBalancer {
     LOG.info("{}: transferring leadership to node {}", Members.groupName(shard), preferred);
     status
         .transferLeadership(shard, preferred)
-        .thenRun(() -> requiredTicks.remove(shard))
         .exceptionally(
             failure -> {
-              requiredTicks.merge(
-                  shard, 2 * MIN_TICKS, (ticks, first) -> Math.min(2 * ticks, MAX_TICKS));
+              backoff(shard).onFailedTransfer();
               LOG.info(
                   "{}: leadership transfer failed: {}",
                   Members.groupName(shard),

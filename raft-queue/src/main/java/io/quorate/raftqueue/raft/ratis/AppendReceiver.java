@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.election.Election;
 import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.thread.Activity;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +22,10 @@ final class AppendReceiver implements AppendService {
 
   private final GroupRegistry groups;
   private final RaftIdentity identity;
-  private final PeerPings pings;
+
   private volatile @Nullable RaftServer server;
 
-  AppendReceiver(GroupRegistry groups, RaftIdentity identity, PeerPings pings) {
-    this.pings = pings;
+  AppendReceiver(GroupRegistry groups, RaftIdentity identity) {
     this.groups = groups;
     this.identity = identity;
   }
@@ -51,7 +50,7 @@ final class AppendReceiver implements AppendService {
     RatisGroup group = started(request.getServerRequest());
     if (group != null) {
       group.machine().onAppend(request);
-      group.onAppend(request, pingDueMs(request));
+      group.onAppend(request);
     }
     if (group == null || request.getEntriesCount() == 0) {
       return appendAndReply(current, request);
@@ -62,14 +61,6 @@ final class AppendReceiver implements AppendService {
         .append(
             group.machine()::lastStoredIndex,
             () -> group.appends().append(request, passed -> appendAndReply(current, passed)));
-  }
-
-  private long pingDueMs(AppendEntriesRequestProto request) {
-    Integer leader =
-        Promise.asksForNap(request)
-            ? RatisGroup.nodeOf(RaftPeerId.valueOf(request.getServerRequest().getRequestorId()))
-            : null;
-    return leader == null ? PeerPings.NEVER : pings.dueMs(leader);
   }
 
   private static CompletableFuture<AppendEntriesReplyProto> appendAndReply(
@@ -117,7 +108,7 @@ final class AppendReceiver implements AppendService {
     }
     int promiseMs = group.promiseFor(request);
     return group.voting().guard().mayAcknowledge(reply.getTerm(), promiseMs, System.nanoTime())
-        ? Promise.state(reply, promiseMs, group.timeouts().isNapping())
+        ? Promise.state(reply, promiseMs, group.election().state() == Election.State.NAPPING)
         : null;
   }
 
@@ -136,7 +127,7 @@ final class AppendReceiver implements AppendService {
         && !request.getLastRaftConfigurationLogEntryProto().hasConfigurationEntry()) {
       throw new IOException("invalid last chunk of a snapshot: expected the members, got none");
     }
-    group.timeouts().ignoreNextGap();
+    group.onSnapshotChunk(request);
     InstallSnapshotReplyProto reply = group.installer().install(request);
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
       group.machine().onSnapshotChunk(request);

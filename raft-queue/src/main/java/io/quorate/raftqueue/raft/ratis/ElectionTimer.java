@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.election.ElectionClock;
 import io.quorate.raftqueue.thread.Activity;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PeriodicTask;
@@ -10,50 +12,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts elections when a leader is silent for its election timeout (decision 0010).
- *
- * <p>Ratis's own timer checks the leader once per timeout, so it can take two timeouts to detect a
- * failure. This timer differs in three ways:
- *
- * <ul>
- *   <li>It checks every {@value #TICK_MS} ms once a leader is late.
- *   <li>It has no {@link Patience} if there is no connection to the leader's node.
- *   <li>Each follower has its own timeout, so that two followers do not split the votes.
- * </ul>
- *
- * Ratis's timer remains active as a fallback.
- *
- * <p>A working leader is not disturbed: an election needs pre-votes from a majority, and a follower
- * that has heard from the leader within its own timeout refuses them. {@link VoteGuard} protects
- * the leader's lease.
+ * The only election timer of a node: it ticks the {@link Election} of each replica, and keeps the
+ * {@link ElectionClock} running. It sleeps for as long as no leader can be late.
  */
 final class ElectionTimer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionTimer.class);
 
   /** Milliseconds between two checks. */
-  static final int TICK_MS = 20;
+  static final int TICK_MS = Election.TICK_MS;
 
   private static final int IDLE_SLEEP_MS = 1_000;
 
   private final long minTimeoutMs;
-  private final Patience patience;
+  private final ElectionClock clock;
   private final Collection<ElectionCandidate> candidates;
   private final KeptSignal alarm = new KeptSignal();
   private volatile boolean closed;
 
-  // The timer's thread only.
-  private long lastTickMs;
+  /** The timer's thread only. */
   private long sleepMs = TICK_MS;
-  private long pausedUntilMs;
 
   /**
    * @param candidates this node's replica of each group
    */
   ElectionTimer(
-      RatisConfig.Limits limits, Patience patience, Collection<ElectionCandidate> candidates) {
-    this.patience = patience;
+      RatisConfig.Limits limits, ElectionClock clock, Collection<ElectionCandidate> candidates) {
+    this.clock = clock;
     this.minTimeoutMs = limits.electionTimeoutMinMs();
     this.candidates = candidates;
+  }
+
+  static long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
   }
 
   void start() {
@@ -66,8 +56,7 @@ final class ElectionTimer implements AutoCloseable {
   }
 
   private void run() {
-    lastTickMs = GroupTimeouts.nowMs();
-    pausedUntilMs = lastTickMs;
+
     Runnable tick = PeriodicTask.guarded("the election timer", this::tick);
     try {
       alarm.await(sleepMs, TimeUnit.MILLISECONDS);
@@ -81,21 +70,9 @@ final class ElectionTimer implements AutoCloseable {
   }
 
   private void tick() {
-    long nowMs = GroupTimeouts.nowMs();
-    long lateMs = nowMs - lastTickMs - sleepMs;
-    patience.recordDelay(lateMs, nowMs);
-    patience.recordLoad(Saturation.MACHINE.isSaturated(), nowMs);
-    patience.advance(nowMs);
-    if (lateMs + Math.min(sleepMs, minTimeoutMs / 2) > minTimeoutMs) {
-      // The process was paused. Appends that arrived during the pause must be read first.
-      pausedUntilMs = nowMs + minTimeoutMs;
-    }
-    lastTickMs = nowMs;
-    sleepMs = TICK_MS;
-    if (nowMs >= pausedUntilMs) {
-      candidates.forEach(ElectionTimer::check);
-      sleepMs = idleMs();
-    }
+    candidates.forEach(ElectionTimer::check);
+    sleepMs = idleMs();
+    clock.onTick(sleepMs, Saturation.MACHINE.isSaturated());
   }
 
   private static void check(ElectionCandidate candidate) {
@@ -111,7 +88,7 @@ final class ElectionTimer implements AutoCloseable {
     long busyMs = Saturation.MACHINE.isSaturated() ? 0 : minTimeoutMs / 2;
     long idleMs = Activity.PROCESS.isIdle() ? IDLE_SLEEP_MS : busyMs;
     for (ElectionCandidate candidate : candidates) {
-      idleMs = Math.min(idleMs, candidate.idleMs());
+      idleMs = Math.min(idleMs, candidate.group().election().idleMs());
     }
     return Math.max(TICK_MS, idleMs);
   }

@@ -63,7 +63,7 @@ final class FollowerPromises {
     sendTimes.renewLease(lease, call, Promise.stated(reply, minTimeoutMs));
     if (Promise.grantsNap(reply)) {
       grantedCall = call;
-      group.timeouts().onNapGranted();
+      group.election().onNapGranted();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.election.Election;
 import io.quorate.raftqueue.thread.Activity;
 import java.util.concurrent.CompletableFuture;
 
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 final class GroupSleep {
 
   /** The longest time between two heartbeats. */
-  static final int NAP_MS = 2_000;
+  static final int NAP_MS = Election.NAP_MS;
 
   private static final int LEASE_POLL_MS = 1;
 
@@ -41,7 +42,7 @@ final class GroupSleep {
   }
 
   private void wake() {
-    wokeMs = GroupTimeouts.nowMs();
+    wokeMs = ElectionTimer.nowMs();
     group.followers().wakeAppenders();
   }
 
@@ -55,7 +56,7 @@ final class GroupSleep {
   /** See {@link io.quorate.raftqueue.raft.RaftGroup#isWaking}. Ends also without a majority. */
   boolean isWaking() {
     long woke = wokeMs;
-    return woke != PeerPings.NEVER && GroupTimeouts.nowMs() - woke <= NAP_MS;
+    return woke != PeerPings.NEVER && ElectionTimer.nowMs() - woke <= NAP_MS;
   }
 
   /** See {@link io.quorate.raftqueue.raft.RaftGroup#awaken}. */

@@ -83,7 +83,7 @@ final class LeadershipHandoff {
       CompletableFuture<Void> result) {
     if (group.followers().isLevel(RatisGroup.peerId(toNode), index)) {
       start(toNode, result);
-    } else if (waitedMs >= group.timeouts().requestMs()
+    } else if (waitedMs >= group.election().requestTimeoutMs()
         || !division.getInfo().isLeader()
         || !group.runLater(
             () -> awaitTarget(division, toNode, index, waitedMs + POLL_MS, result), POLL_MS)) {
@@ -97,7 +97,7 @@ final class LeadershipHandoff {
   private void start(int toNode, CompletableFuture<Void> result) {
     transfers.incrementAndGet();
     // This replica can learn of the new term before the target's vote request, and must not stand.
-    group.timeouts().onElection(group.currentTerm() + 1);
+    group.election().onTransfer(toNode);
     submit(RatisGroup.peerId(toNode))
         .whenComplete(
             (reply, failure) -> {
@@ -170,7 +170,7 @@ final class LeadershipHandoff {
                     group.groupId(),
                     group.calls().next(),
                     target,
-                    group.timeouts().requestMs())));
+                    group.election().requestTimeoutMs())));
   }
 
   /**
@@ -180,7 +180,6 @@ final class LeadershipHandoff {
    */
   void recordRequest(long leaderTerm) {
     request = new Request(leaderTerm + 1, System.nanoTime());
-    group.timeouts().beforeCandidacy(leaderTerm + 1);
   }
 
   /**

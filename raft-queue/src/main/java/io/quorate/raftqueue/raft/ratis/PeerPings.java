@@ -25,16 +25,13 @@ final class PeerPings {
     return unreachable.contains(node);
   }
 
-  /** Returns by how much the ping was late. */
-  long onPing(int node, int nextInMs) {
-    long nowMs = GroupTimeouts.nowMs();
-    Long wasDueMs = dueMs.put(node, nowMs + nextInMs);
-    return wasDueMs == null ? 0 : Math.max(0, nowMs - wasDueMs);
+  void onPing(int node, int nextInMs) {
+    dueMs.put(node, ElectionTimer.nowMs() + nextInMs);
   }
 
   /** Returns whether the ping of a connected node is late by more than a margin. */
   boolean isAnyLate(int marginMs) {
-    long latestMs = GroupTimeouts.nowMs() - marginMs;
+    long latestMs = ElectionTimer.nowMs() - marginMs;
     return dueMs.values().stream().anyMatch(due -> due < latestMs);
   }
 

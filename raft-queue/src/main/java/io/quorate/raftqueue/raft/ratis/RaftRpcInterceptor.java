@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import java.io.IOException;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -9,8 +8,7 @@ import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -80,7 +78,10 @@ final class RaftRpcInterceptor implements ServerInterceptor {
           guarded.voteRequest = request;
           RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
           if (group != null && !request.getPreVote()) {
-            group.timeouts().onElection(request.getCandidateTerm());
+            group
+                .election()
+                .onVoteRequest(
+                    RatisGroup.sender(request.getServerRequest()), request.getCandidateTerm());
           }
         } else if (message instanceof StartLeaderElectionRequestProto request) {
           RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
@@ -129,18 +130,6 @@ final class RaftRpcInterceptor implements ServerInterceptor {
         : null;
   }
 
-  private static boolean mayGrantPreVote(RatisGroup group, RaftRpcRequestProto header) {
-    if (group.voting().guard().isBound(System.nanoTime())) {
-      return false;
-    }
-    group.timeouts().onPreVoteGranted(node(header.getRequestorId()), node(header.getReplyId()));
-    return true;
-  }
-
-  private static int node(ByteString peer) {
-    return Objects.requireNonNull(RatisGroup.nodeOf(RaftPeerId.valueOf(peer)));
-  }
-
   /** Returns the header of a request; null for a request that no node sends by gRPC. */
   private static @Nullable RaftRpcRequestProto header(Object message) {
     if (message instanceof RequestVoteRequestProto request) {
@@ -170,7 +159,8 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       }
       if (reply instanceof RequestVoteReplyProto vote && !maySend(vote)) {
         // The call fails at the candidate, which counts no vote from this replica.
-        abort(Status.ABORTED.withDescription("no vote before the leader's lease has expired"));
+        abort(
+            Status.ABORTED.withDescription("the replica is bound to another leader or candidate"));
       } else {
         super.sendMessage(reply);
       }
@@ -197,9 +187,16 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       if (request == null || group == null) {
         return true;
       }
+      int candidate = RatisGroup.sender(request.getServerRequest());
       if (request.getPreVote()) {
         return !reply.getServerReply().getSuccess()
-            || mayGrantPreVote(group, request.getServerRequest());
+            || group
+                .election()
+                .grantPreVote(
+                    candidate,
+                    TermIndex.valueOf(request.getCandidateLastEntry())
+                            .compareTo(TermIndex.valueOf(reply.getLastEntry()))
+                        > 0);
       }
       try {
         group.forceLogDirectory();
@@ -207,6 +204,9 @@ final class RaftRpcInterceptor implements ServerInterceptor {
         group.reportLogFailure(e);
         return false;
       }
+      group
+          .election()
+          .onVote(candidate, request.getCandidateTerm(), reply.getServerReply().getSuccess());
       return !reply.getServerReply().getSuccess()
           || (group.members().areKnown()
               && !group.machine().lacksInstalledSnapshot(request)

@@ -7,9 +7,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -51,7 +49,7 @@ final class RaftRpcServices implements GrpcServices {
    * A request that fails within this time has used a connection to an earlier process of the other
    * node. It was not sent and can be repeated.
    */
-  static final int STALE_CHANNEL_MS = 250;
+  private static final int STALE_CHANNEL_MS = 250;
 
   private final GrpcServicesImpl delegate;
   private final GroupRegistry groups;
@@ -76,43 +74,12 @@ final class RaftRpcServices implements GrpcServices {
     }
     group.failedElection().onVoteRequest();
     try {
-      RequestVoteReplyProto reply = requestVote(group, request);
+      RequestVoteReplyProto reply = group.voting().request(request, channels);
       // The other replica does not know this one as a member. Ratis would close this one, although
       // the other may be behind.
       return reply.getShouldShutdown() ? reply.toBuilder().setShouldShutdown(false).build() : reply;
     } finally {
       group.failedElection().onVoteRequestEnded();
-    }
-  }
-
-  private RequestVoteReplyProto requestVote(RatisGroup group, RequestVoteRequestProto request)
-      throws IOException {
-    boolean isTransfer =
-        group.voting().prepareRequest(request.getPreVote(), request.getCandidateTerm());
-    if (!group.machine().admitElection(request)) {
-      throw new IOException("this replica does not have its log yet");
-    }
-    int waitMs = group.timeouts().voteMs(isTransfer);
-    long startMs = GroupTimeouts.nowMs();
-    // The call outlives the wait. Only a late reply tells a slow member from a dead one.
-    CompletableFuture<RequestVoteReplyProto> replied =
-        channels
-            .requestVote(isTransfer ? TransferFlag.set(request) : request)
-            .thenApply(
-                reply -> {
-                  boolean isRefusal = !request.getPreVote() && !reply.getServerReply().getSuccess();
-                  group.voting().onReply(GroupTimeouts.nowMs() - startMs, isRefusal);
-                  return reply;
-                });
-    try {
-      return replied.get(waitMs, TimeUnit.MILLISECONDS);
-    } catch (ExecutionException e) {
-      throw new IOException(e.getCause());
-    } catch (TimeoutException e) {
-      throw new IOException("no vote within " + waitMs + " ms", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("the election has ended", e);
     }
   }
 

@@ -82,7 +82,7 @@ public record RatisConfig(
    * @param electionTimeoutMinMs minimum election timeout in milliseconds, at least 50. The
    *     heartbeat interval is half of it
    * @param electionTimeoutMaxMs maximum election timeout in milliseconds, greater than the minimum.
-   *     A leader steps down when it has not reached a majority for this time
+   *     A leader steps down when it has not reached a majority for twice this time
    * @param appendBytesInFlight unacknowledged bytes, for each follower and group, at which a leader
    *     stops sending entries
    * @param snapshotRate maximum bytes of a snapshot per second that a leader sends to a follower

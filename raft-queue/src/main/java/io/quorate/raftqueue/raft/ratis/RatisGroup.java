@@ -5,6 +5,8 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftGroup.Standing;
 import io.quorate.raftqueue.raft.ReplicatedState;
+import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.election.ElectionClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -36,7 +39,7 @@ final class RatisGroup implements RaftGroup {
 
   private final int id;
   private final RaftGroupId groupId;
-  private final PeerAddresses addresses;
+
   private final GroupMembers members;
   private final Proposer proposer;
   private final Runnable wakeTimer;
@@ -48,7 +51,7 @@ final class RatisGroup implements RaftGroup {
   private final Followers followers;
   private final Voting voting;
   private final Applier applier;
-  private final GroupTimeouts timeouts;
+  private final Election election;
   private final LeadershipHandoff handoff;
   private final GroupStateMachine machine;
   private final SnapshotTaker snapshotTaker;
@@ -90,12 +93,13 @@ final class RatisGroup implements RaftGroup {
       PeerAddresses addresses,
       RaftServer server,
       ReplicatedState state,
-      Patience patience,
+      ElectionClock clock,
+      PeerPings pings,
       Runnable wakeTimer,
       ScheduledExecutorService background) {
     this.id = id;
     this.groupId = groupId;
-    this.addresses = addresses;
+
     this.server = server;
     this.limits = config.limits();
     this.state = state;
@@ -105,7 +109,13 @@ final class RatisGroup implements RaftGroup {
     this.members = new GroupMembers(this, server, addresses);
     this.proposer = new Proposer(this, leadership);
     this.followers = new Followers(this, config, addresses);
-    this.timeouts = new GroupTimeouts(limits, patience);
+    this.election =
+        new Election(
+            config.node(),
+            limits.electionTimeoutMinMs(),
+            limits.electionTimeoutMaxMs(),
+            clock,
+            new ElectionInputs(this, pings));
     this.handoff = new LeadershipHandoff(this, server);
     this.voting = new Voting(this, limits);
     SnapshotStore snapshots = new SnapshotStore();
@@ -183,8 +193,8 @@ final class RatisGroup implements RaftGroup {
     return applier;
   }
 
-  GroupTimeouts timeouts() {
-    return timeouts;
+  Election election() {
+    return election;
   }
 
   LeadershipHandoff handoff() {
@@ -196,13 +206,27 @@ final class RatisGroup implements RaftGroup {
     return Promise.granted(request, limits.electionTimeoutMinMs());
   }
 
-  /** See {@link GroupTimeouts#onAppend}. */
-  void onAppend(AppendEntriesRequestProto request, long pingDueMs) {
-    boolean wasNapping = timeouts.isNapping();
-    timeouts.onAppend(request.getLeaderTerm(), promiseFor(request), pingDueMs);
-    if (wasNapping && !timeouts.isNapping()) {
+  /** See {@link Election#onAppend}. */
+  void onAppend(AppendEntriesRequestProto request) throws IOException {
+    int leader = sender(request.getServerRequest());
+    if (election.refusesAppend(leader, request.getLeaderTerm())) {
+      throw new IOException("the replica of group " + id + " has agreed to elect another leader");
+    }
+    if (election.onAppend(
+        leader, request.getLeaderTerm(), promiseFor(request), Promise.asksForNap(request))) {
       wakeTimer.run();
     }
+  }
+
+  /** A leader sends no heartbeats beside a snapshot, so each chunk counts as one. */
+  void onSnapshotChunk(InstallSnapshotRequestProto request) {
+    int promiseMs = Math.max(election.promiseMs(), limits.electionTimeoutMinMs());
+    election.onAppend(
+        sender(request.getServerRequest()), request.getLeaderTerm(), promiseMs, false);
+  }
+
+  static int sender(RaftRpcRequestProto header) {
+    return Objects.requireNonNull(nodeOf(RaftPeerId.valueOf(header.getRequestorId())));
   }
 
   boolean isSittingOut() {
@@ -243,7 +267,7 @@ final class RatisGroup implements RaftGroup {
     }
     this.sitsOut = sitsOut;
     if (sitsOut) {
-      timeouts.ignoreNextGap();
+
       long epoch = leadership.epoch();
       runLater(() -> proposer.endEpoch(epoch, SITS_OUT), 0);
     }
@@ -338,8 +362,9 @@ final class RatisGroup implements RaftGroup {
   }
 
   void setDivision(RaftServer.Division startedDivision) throws IOException {
-    timeouts.observe(startedDivision.getInfo());
-    RatisInternals.setTimeouts(startedDivision, timeouts, addresses.all().size() == 1);
+    RatisInternals.setTimeouts(
+        startedDivision,
+        new GroupTimeouts(startedDivision.getInfo(), election, limits.electionTimeoutMinMs()));
     RatisInternals.wrapServerExecutor(startedDivision, ReplyExecutor::new);
     failedElection = new FailedElection(startedDivision);
     division = startedDivision;
@@ -548,7 +573,7 @@ final class RatisGroup implements RaftGroup {
 
   /** Reports a {@link FailedElection} as a log failure. Called at each tick of the timer. */
   void detectFailedElection(boolean isCandidate) {
-    if (failedElection().tick(isCandidate, timeouts.roundMs())) {
+    if (failedElection().tick(isCandidate, 2 * limits.electionTimeoutMinMs())) {
       LogDirectory directory = Objects.requireNonNull(logDirectory, "the group has started");
       reportLogFailure(DurableFiles.incompleteWrite(directory.path().resolve(VoteFiles.VOTE)));
     }

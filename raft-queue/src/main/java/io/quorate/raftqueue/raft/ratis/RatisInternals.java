@@ -30,16 +30,19 @@ final class RatisInternals {
 
   private RatisInternals() {}
 
-  /**
-   * Makes a division read its timeouts from another object, before it starts.
-   *
-   * @param isAlone whether the first election keeps its own, very short timeouts
-   */
-  static void setTimeouts(
-      RaftServer.Division division, DivisionProperties timeouts, boolean isAlone)
+  /** Makes a division read its timeouts from another object, before it starts. */
+  static void setTimeouts(RaftServer.Division division, DivisionProperties timeouts)
       throws IOException {
     replace(division, "divisionProperties", DivisionProperties.class, old -> timeouts);
-    read(division, "firstElectionSinceStartup", AtomicBoolean.class).set(isAlone);
+    read(division, "firstElectionSinceStartup", AtomicBoolean.class).set(false);
+  }
+
+  /**
+   * Makes a follower ask for pre-votes, as its own timer would. The caller holds the division's
+   * lock.
+   */
+  static void stand(RaftServer.Division division) throws IOException {
+    call(division, "changeToCandidate", boolean.class, false);
   }
 
   /** Wraps the executor on which a follower completes appends, before the division starts. */

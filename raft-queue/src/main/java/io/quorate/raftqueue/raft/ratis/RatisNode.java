@@ -7,6 +7,7 @@ import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.StoredReplica;
+import io.quorate.raftqueue.raft.election.ElectionClock;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
@@ -58,8 +59,8 @@ public final class RatisNode implements RaftNode {
   private final VoteChannels channels;
   private final ScheduledThreadPoolExecutor background;
   private final List<ElectionCandidate> candidates = new CopyOnWriteArrayList<>();
-  private final Patience patience;
-  private final PeerPings pings;
+  private final ElectionClock clock = new ElectionClock(ElectionTimer::nowMs);
+  private final PeerPings pings = new PeerPings();
   private final ElectionTimer electionTimer;
   private long reservedBytes;
   private boolean started;
@@ -70,9 +71,7 @@ public final class RatisNode implements RaftNode {
       PeerAddresses addresses,
       VoteChannels channels,
       RaftServer server,
-      GroupRegistry registry,
-      PeerPings pings) {
-    this.pings = pings;
+      GroupRegistry registry) {
     this.config = config;
     this.addresses = addresses;
     this.channels = channels;
@@ -80,8 +79,8 @@ public final class RatisNode implements RaftNode {
     this.registry = registry;
     this.background = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-background"));
     background.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    this.patience = new Patience(config.limits().electionTimeoutMinMs(), GroupTimeouts.nowMs());
-    this.electionTimer = new ElectionTimer(config.limits(), patience, candidates);
+
+    this.electionTimer = new ElectionTimer(config.limits(), clock, candidates);
   }
 
   /**
@@ -108,8 +107,8 @@ public final class RatisNode implements RaftNode {
     config.peers().forEach(peer -> addresses.put(peer.node(), peer.host(), peer.port()));
     GroupRegistry registry = new GroupRegistry();
     RaftIdentity identity = new RaftIdentity(config);
-    PeerPings pings = new PeerPings();
-    AppendReceiver receiver = new AppendReceiver(registry, identity, pings);
+
+    AppendReceiver receiver = new AppendReceiver(registry, identity);
     ClusterKey key = config.key();
     StreamNegotiator streams =
         new StreamNegotiator(receiver, RatisProperties.MAX_MESSAGE_BYTES, key, protocols);
@@ -144,14 +143,12 @@ public final class RatisNode implements RaftNode {
             .build();
     receiver.setServer(server);
     GroupStarter.prepare(server);
-    RatisProperties.onServerBuilt(server.getProperties(), config.limits());
     RatisProperties.setStorage(server.getProperties(), config.dataDirectory());
-    return new RatisNode(config, addresses, channels, server, registry, pings);
+    return new RatisNode(config, addresses, channels, server, registry);
   }
 
   @Override
   public void addPeer(int node, String host, int port) {
-    RatisProperties.onPeerAdded(server.getProperties(), config.limits());
     addresses.put(node, host, port);
   }
 
@@ -175,7 +172,8 @@ public final class RatisNode implements RaftNode {
             addresses,
             server,
             state,
-            patience,
+            clock,
+            pings,
             electionTimer::wake,
             background);
     group.setReservedBytes(reservedBytes);
@@ -198,7 +196,6 @@ public final class RatisNode implements RaftNode {
   private void load(RatisGroup group, List<Integer> founders) throws IOException {
     files(group.id()).repair();
     group.members().setJoins(founders.isEmpty());
-    group.timeouts().setLaterFounder(founders.indexOf(config.node()) > 0);
     // With all nodes as members a replica that joins can vote before it is a member. The leader may
     // die when only a part of the members knows that this one was added: they need its vote.
     List<RaftPeer> voters = founders.isEmpty() ? addresses.all() : addresses.members(founders);
@@ -217,9 +214,11 @@ public final class RatisNode implements RaftNode {
     ElectionCandidate candidate =
         new ElectionCandidate(group, server.getDivision(group.groupId()), config, pings);
     candidate.start();
+    group.election().start(founders.indexOf(config.node()) > 0);
     group.setStarted();
     groups.add(group);
     candidates.add(candidate);
+    electionTimer.wake();
   }
 
   @Override
@@ -339,27 +338,19 @@ public final class RatisNode implements RaftNode {
 
   @Override
   public void onPing(int node, int nextInMs) {
-    long lateMs = pings.onPing(node, nextInMs);
-    if (lateMs > 0 && candidates.stream().anyMatch(candidate -> candidate.napsUnder(node))) {
-      patience.recordDelay(lateMs, GroupTimeouts.nowMs()); // it stood for a heartbeat
-    }
+    pings.onPing(node, nextInMs);
   }
 
   @Override
-  public int patienceMs() {
-    return patience.millis();
-  }
-
-  @Override
-  public int lastingPatienceMs() {
-    return patience.lastingMs();
+  public long repeatedPauseMs() {
+    return clock.repeatedPauseMs();
   }
 
   @Override
   public int promiseMs() {
     int longest = 0;
     for (RatisGroup group : groups) {
-      longest = Math.max(longest, group.timeouts().recentPromiseMs());
+      longest = Math.max(longest, group.election().promiseMs());
     }
     return longest;
   }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.election.Election;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,7 +45,7 @@ final class RatisProperties {
   private static final int MAX_PREALLOCATED_BYTES = MIB;
 
   /** Milliseconds without a reply after which an append counts as lost. */
-  static final int REQUEST_TIMEOUT_MS = 3000;
+  static final int REQUEST_TIMEOUT_MS = Election.REQUEST_MS;
 
   /** Entries that a new member may be behind when it becomes a voter. */
   private static final int MAX_STAGING_GAP_ENTRIES = 16;
@@ -55,14 +56,6 @@ final class RatisProperties {
    */
   private static final int STAGING_TIMEOUT_MS = 10_000;
 
-  /**
-   * Timeouts of the first election on a node that knows no other one: there is no leader to wait
-   * for. Not 0, so that votes can arrive if another node is a member after all.
-   */
-  private static final int ALONE_MIN_MS = 10;
-
-  private static final int ALONE_MAX_MS = 20;
-
   private static final TimeDuration NEVER = TimeDuration.valueOf(36500, TimeUnit.DAYS);
 
   private RatisProperties() {}
@@ -71,9 +64,7 @@ final class RatisProperties {
     RaftProperties p = new RaftProperties();
     p.set(RaftConfigKeys.Rpc.TYPE_KEY, RaftRpcFactory.Type.class.getName());
     setTimeouts(p, config.limits());
-    if (config.peers().size() == 1) {
-      setFirstElection(p, ALONE_MIN_MS, ALONE_MAX_MS);
-    }
+
     setLog(p, config.limits());
     setReplication(p, config.limits());
     setNetwork(p, config);
@@ -93,26 +84,6 @@ final class RatisProperties {
     // minute. Whether a pause costs the leadership is for the followers to decide.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, NEVER);
     RaftServerConfigKeys.setCloseThreshold(p, NEVER);
-  }
-
-  /**
-   * The server has read its limit for pauses. Each replica reads the same key for another purpose:
-   * how long a leader that lost its majority waits before its next election. With Ratis's default,
-   * a group in which only this replica is up to date would have no leader for 10 s.
-   */
-  static void onServerBuilt(RaftProperties p, RatisConfig.Limits limits) {
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-        p, millis(limits.electionTimeoutMaxMs()));
-  }
-
-  /** Another node is known now: each replica first waits for a leader, as in a later election. */
-  static void onPeerAdded(RaftProperties p, RatisConfig.Limits limits) {
-    setFirstElection(p, limits.electionTimeoutMinMs(), limits.electionTimeoutMaxMs());
-  }
-
-  private static void setFirstElection(RaftProperties p, int minMs, int maxMs) {
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, millis(minMs));
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, millis(maxMs));
   }
 
   private static void setLog(RaftProperties p, RatisConfig.Limits limits) {

@@ -168,7 +168,7 @@ final class StreamLogAppender extends LogAppenderBase
       sideHeartbeats.activate();
     }
     long waitedNanos = Math.max(current.stalledNanos(), pending.oldestAgeNanos(System.nanoTime()));
-    long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(group.timeouts().requestMs());
+    long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(group.election().requestTimeoutMs());
     if (Math.min(waitedNanos, sideHeartbeats.silentNanos()) > timeoutNanos
         || waitedNanos > MAX_APPEND_NANOS) {
       LOG.info("{}: no reply within {} ms", this, TimeUnit.NANOSECONDS.toMillis(waitedNanos));

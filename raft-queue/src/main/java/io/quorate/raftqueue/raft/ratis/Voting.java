@@ -1,13 +1,20 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.election.Election;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.server.RaftServer;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 
 /** The votes that a replica requests for itself. Thread-safe. */
 final class Voting {
   private static final String LEASE_HOLDS = "no election before the leader's lease has expired";
+
+  private static final String NO_VOTE = "no vote in this round";
+  private static final RequestVoteReplyProto NO_REPLY = RequestVoteReplyProto.getDefaultInstance();
 
   private final RatisGroup group;
   private final VoteGuard guard;
@@ -27,6 +34,79 @@ final class Voting {
   }
 
   /**
+   * Asks one member for its vote or pre-vote, as often and as long as the {@link Election} says.
+   *
+   * @throws IOException if there is no answer that Ratis should count
+   */
+  RequestVoteReplyProto request(RequestVoteRequestProto request, VoteChannels channels)
+      throws IOException {
+    Election.Request question =
+        group.election().request(request.getPreVote(), request.getCandidateTerm());
+    while (question.isOpen()) {
+      RequestVoteReplyProto reply =
+          await(question, send(request, channels).exceptionally(failure -> NO_REPLY));
+      Election.Answer answer = classify(request, reply);
+      long delayMs = question.onAnswer(answer);
+      if (delayMs != Election.Request.FINAL) {
+        await(
+            question,
+            new CompletableFuture<RequestVoteReplyProto>()
+                .completeOnTimeout(NO_REPLY, delayMs, TimeUnit.MILLISECONDS));
+      } else if (answer == Election.Answer.NONE) {
+        break;
+      } else {
+        return reply;
+      }
+    }
+    throw new IOException(NO_VOTE);
+  }
+
+  private CompletableFuture<RequestVoteReplyProto> send(
+      RequestVoteRequestProto request, VoteChannels channels) throws IOException {
+    try {
+      boolean isTransfer = prepareRequest(request.getPreVote(), request.getCandidateTerm());
+      if (!group.machine().admitElection(request)) {
+        throw new IOException("this replica does not have its log yet");
+      }
+      return channels.requestVote(isTransfer ? TransferFlag.set(request) : request);
+    } catch (IOException e) {
+      if (request.getPreVote()) {
+        throw e;
+      }
+      return CompletableFuture.failedFuture(
+          e); // the term has begun, so waiting is cheaper than giving up
+    }
+  }
+
+  private static Election.Answer classify(
+      RequestVoteRequestProto request, RequestVoteReplyProto reply) {
+    if (!reply.hasServerReply()) {
+      return Election.Answer.NONE;
+    }
+    if (reply.getTerm() > request.getCandidateTerm()) {
+      return Election.Answer.LATER_TERM;
+    }
+    return reply.getServerReply().getSuccess() ? Election.Answer.GRANTED : Election.Answer.REFUSED;
+  }
+
+  /**
+   * Ends soon after the round: Ratis answers a new leader or a rival only when a request has ended.
+   */
+  private RequestVoteReplyProto await(
+      Election.Request question, CompletableFuture<RequestVoteReplyProto> reply)
+      throws IOException {
+    Thread thread = Thread.currentThread();
+    reply.thenRun(() -> LockSupport.unpark(thread));
+    while (question.isOpen() && !thread.isInterrupted() && !group.isClosed()) {
+      if (reply.isDone()) {
+        return reply.join();
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(Election.TICK_MS));
+    }
+    throw new IOException(NO_VOTE);
+  }
+
+  /**
    * Prepares a vote request to another member. Except for pre-votes, this replica's vote for itself
    * is made durable.
    *
@@ -34,7 +114,7 @@ final class Voting {
    * @throws IOException if the {@link VoteGuard} does not permit the vote, or the vote cannot be
    *     made durable
    */
-  boolean prepareRequest(boolean preVote, long term) throws IOException {
+  private boolean prepareRequest(boolean preVote, long term) throws IOException {
     if (group.isSittingOut()) {
       throw new IOException(RatisGroup.SITS_OUT);
     }
@@ -42,10 +122,7 @@ final class Voting {
       throw new IOException(SnapshotInstaller.RESTORES);
     }
     if (preVote) {
-      if (guard.isBound(System.nanoTime())) {
-        throw new IOException(LEASE_HOLDS);
-      }
-      group.timeouts().beforeCandidacy(term + 1);
+
       return false;
     }
     boolean isTransfer = group.handoff().isTarget(term);
@@ -54,21 +131,11 @@ final class Voting {
         if (!guard.mayVote(term, isTransfer, System.nanoTime())) {
           throw new IOException(LEASE_HOLDS);
         }
-        group.timeouts().onElection(term);
         group.forceLogDirectory();
         votedTerm = term;
       }
     }
     // The request may have expired during the write.
     return isTransfer && group.handoff().isTarget(term);
-  }
-
-  /** A member has replied to a vote request. Once there is a leader, that says nothing new. */
-  void onReply(long waitedMs, boolean isRefusal) {
-    RaftServer.Division division = group.machine().division();
-    if (division.getInfo().getLeaderId() == null) {
-      int rank = group.members().all().indexOf(RatisGroup.nodeOf(division.getId()));
-      group.timeouts().onVoteReply(waitedMs, isRefusal, rank);
-    }
   }
 }

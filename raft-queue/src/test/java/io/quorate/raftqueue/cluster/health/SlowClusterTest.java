@@ -12,16 +12,16 @@ class SlowClusterTest {
 
   @Test
   void repeatedDelaysAreNamedAtOnce() {
-    assertThat(new SlowCluster(1, 200, () -> 280, () -> 0).problems()).isEmpty();
-    assertThat(new SlowCluster(1, 200, () -> 700, () -> 0).problems().get(0).text())
-        .contains("late heartbeats or pauses", "from 200 to 700 ms");
+    assertThat(new SlowCluster(1, 200, () -> 80, () -> 0).problems()).isEmpty();
+    assertThat(new SlowCluster(1, 200, () -> 500, () -> 0).problems().get(0).text())
+        .contains("repeated pauses", "from 200 to 700 ms");
   }
 
   @Test
   @Timeout(60)
   void aSlowNetworkIsNamedAlthoughHeartbeatsComeInTime() throws InterruptedException {
     AtomicInteger promiseMs = new AtomicInteger(680);
-    SlowCluster slow = new SlowCluster(1, 200, () -> 200, promiseMs::get);
+    SlowCluster slow = new SlowCluster(1, 200, () -> 0, promiseMs::get);
     while (slow.problems().isEmpty()) {
       Thread.sleep(50);
     }

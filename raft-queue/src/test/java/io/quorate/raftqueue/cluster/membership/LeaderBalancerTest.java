@@ -78,7 +78,8 @@ class LeaderBalancerTest {
                         }
                         default -> throw new UnsupportedOperationException(method.getName());
                       }),
-          node -> reports.getOrDefault(node, FitnessReport.FIT));
+          node -> reports.getOrDefault(node, FitnessReport.FIT),
+          node -> false);
 
   @Test
   void aNodeThatLosesItsReplicaHandsOverAtOnce() {
@@ -183,6 +184,16 @@ class LeaderBalancerTest {
 
     handOverFor(200);
     assertThat(handOverFor(5)).isEqualTo(10);
+  }
+
+  @Test
+  void aFailedTransferAndARelapseDoubleTheSameWait() {
+    members = List.of(4, 1, 2);
+    refuses = true;
+    tick(10, 0);
+    refuses = false;
+    assertThat(handOverFor(5)).isEqualTo(20);
+    assertThat(handOverFor(5)).isEqualTo(40);
   }
 
   @Test

@@ -39,7 +39,6 @@ class ElectionTimerTest {
       long stopped = System.nanoTime();
       cluster.running.values().forEach(member -> member.node.reachable(dead, false));
       cluster.leader();
-      // Ratis's own timer needs up to 10 s.
       assertThat(Duration.ofNanos(System.nanoTime() - stopped))
           .isLessThan(Duration.ofMillis(MIN_MS + 2_500));
       cluster.propose("after", null);
@@ -76,7 +75,6 @@ class ElectionTimerTest {
     }
   }
 
-  /** Waits for the first election, which Ratis's timer starts: there is no leader before it. */
   private static int awaitFirstLeader(TestCluster cluster) {
     TestCluster.await(
         Duration.ofSeconds(60),

@@ -404,8 +404,8 @@ class RatisNodeTest {
                 TermIndexProto.newBuilder().setTerm(candidate.currentTerm()).setIndex(1000))
             .build();
     try {
-      return candidate.rpcServices().requestVote(request).getServerReply().getSuccess();
-    } catch (IOException | RuntimeException e) {
+      return candidate.rpcServices().requestPreVote(request).join().getServerReply().getSuccess();
+    } catch (RuntimeException e) {
       return false;
     }
   }

@@ -262,7 +262,7 @@ class ScriptedLeaderTest {
     files = cluster.directory(1);
     GroupRegistry groups = new GroupRegistry();
     groups.add(replica);
-    receiver = new AppendReceiver(groups, new RaftIdentity(cluster.config(1)), new PeerPings());
+    receiver = new AppendReceiver(groups, new RaftIdentity(cluster.config(1)));
     receiver.setServer(replica.machine().division().getRaftServer());
   }
 

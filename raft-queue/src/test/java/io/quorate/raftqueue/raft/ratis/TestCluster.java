@@ -23,12 +23,12 @@ final class TestCluster implements AutoCloseable {
   static final RatisConfig.Limits LIMITS = new RatisConfig.Limits(300, 600, 8 << 20, 1 << 30);
 
   /**
-   * For a test that needs one leader throughout. Followers wait 4 s for it, and it waits 12 s for
+   * For a test that needs one leader throughout. Followers wait 4 s for it, and it waits 8 s for
    * them. Heartbeats and leases are as with {@link #LIMITS}.
    */
   static final RatisConfig.Limits STEADY = new RatisConfig.Limits(300, 4_000, 8 << 20, 1 << 30);
 
-  /** For a node that votes but must not lead: it draws its election timeout from 23 days. */
+  /** For a node that votes but must not lead: its turn comes after more than a day. */
   static final RatisConfig.Limits NEVER_A_CANDIDATE =
       new RatisConfig.Limits(300, 2_000_000_000, 8 << 20, 1 << 30);
 

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.simulation.liveness;
 
-import static io.quorate.raftqueue.raft.ratis.TimeoutParts.MIN_MS;
+import static io.quorate.raftqueue.raft.ratis.LeaseParts.MIN_MS;
 
-import io.quorate.raftqueue.raft.ratis.TimeoutParts;
+import io.quorate.raftqueue.raft.ratis.LeaseParts;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -18,7 +18,7 @@ final class Appender {
   private static final int RECONNECT_MAX_MS = 250;
 
   final int follower;
-  final TimeoutParts.Lease lease;
+  final LeaseParts.Lease lease;
   int match;
   long repliedMs;
 
@@ -49,7 +49,7 @@ final class Appender {
     this.replica = replica;
     this.cluster = replica.node.cluster;
     this.follower = follower;
-    this.lease = replica.node.timeouts.new Lease();
+    this.lease = replica.node.leases.new Lease();
     this.next = replica.lastIndex() + 1;
     this.beforePending = replica.lastIndex();
     this.repliedMs = cluster.nowMs();
@@ -57,7 +57,7 @@ final class Appender {
 
   void send() {
     long nowMs = cluster.nowMs();
-    if (stream != null && nowMs - progressMs > replica.timeouts.requestMs()) {
+    if (stream != null && nowMs - progressMs > replica.election.requestTimeoutMs()) {
       stream.close();
     }
     if (stream == null) {
@@ -85,7 +85,7 @@ final class Appender {
       heartbeatMs = nowMs;
       send(stream, next - 1, List.of(), 0);
     }
-    if (pendingBytes >= TimeoutParts.LARGE_BYTES && heartbeatMs == nowMs) {
+    if (pendingBytes >= LeaseParts.LARGE_BYTES && heartbeatMs == nowMs) {
       if (side == null || !side.isOpen()) {
         side = replica.node.links.connect(follower, () -> {});
       }
@@ -105,6 +105,7 @@ final class Appender {
             leader.neededPromiseMs());
     long sentNanos = cluster.nanos();
     int sentAttempt = attempt;
+    boolean isCopy = !entries.isEmpty() && leader.isOld(previous + 1);
     on.out.send(
         bytes,
         () ->
@@ -122,6 +123,9 @@ final class Appender {
                                 replica.follow(reply.term());
                               } else {
                                 lease.renew(sentNanos, reply.promiseMs());
+                                if (isCopy && reply.isSuccess() && leader.needs(follower)) {
+                                  cluster.checks.onNeededCopy(replica.shard, bytes);
+                                }
                                 onAccepted(reply, sentAttempt == attempt, !entries.isEmpty());
                               }
                             })));

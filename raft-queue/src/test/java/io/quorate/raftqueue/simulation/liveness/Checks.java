@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.simulation.liveness;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -32,6 +33,11 @@ final class Checks {
   private final long[] termsBefore = new long[Plan.SHARDS];
   private final int allowedTerms;
   private long longestMs;
+
+  private record Copy(int shard, long fromMs, long toMs) {}
+
+  /** In the order of their ends. */
+  private final List<Copy> copies = new ArrayList<>();
 
   Checks(Cluster cluster) {
     this.cluster = cluster;
@@ -72,18 +78,40 @@ final class Checks {
   }
 
   /** A client that the promise covers goes on, or the run ends. */
-  void onWait(String client, String operation, long sinceMs) {
+  void onWait(String client, int shard, String operation, long sinceMs) {
     operations++;
     long fromMs = Math.max(sinceMs, plan.hasRandomPhase() ? Plan.HEALED_MS : Plan.STARTED_MS);
     if (cluster.nowMs() - fromMs > BOUND_MS) {
       cluster.trace(0, client + " has waited for a " + operation + " since " + fromMs);
     }
-    if (cluster.nowMs() - fromMs > longestMs) {
-      longestMs = cluster.nowMs() - fromMs;
+    long waitedMs = cluster.nowMs() - fromMs - copyingMs(shard, fromMs);
+    if (waitedMs > longestMs) {
+      longestMs = waitedMs;
       findings.put(
           Kind.WAIT,
           "%s waits %d ms for a %s, from %d".formatted(client, longestMs, operation, fromMs));
     }
+  }
+
+  /** A replica that the majority needs has acknowledged entries that it had missed. */
+  void onNeededCopy(int shard, long bytes) {
+    long takenMs = bytes * 8 / plan.megabits() / 1_000 + plan.roundTripMs() + plan.diskMs();
+    copies.add(new Copy(shard, cluster.nowMs() - takenMs, cluster.nowMs()));
+  }
+
+  /** The only allowance: the time that network and disk took for such entries, counted once. */
+  private long copyingMs(int shard, long sinceMs) {
+    long total = 0;
+    long untilMs = cluster.nowMs();
+    for (int i = copies.size() - 1; i >= 0 && copies.get(i).toMs() > sinceMs; i--) {
+      Copy copy = copies.get(i);
+      long fromMs = Math.max(sinceMs, copy.fromMs());
+      if (copy.shard() == shard && fromMs < untilMs) {
+        total += Math.min(untilMs, copy.toMs()) - fromMs;
+        untilMs = fromMs;
+      }
+    }
+    return total;
   }
 
   void onVote(Replica voter, long term) {
@@ -109,7 +137,7 @@ final class Checks {
             "nodes %d and %d have the lease of shard %d"
                 .formatted(holder.id, other.id, holder.shard));
       }
-      if (other != holder && !other.timeouts.isBound() && holder.leader.countsOn(other.id)) {
+      if (other != holder && !other.guard.isBound(0) && holder.leader.countsOn(other.id)) {
         find(
             Kind.PROMISE,
             "node %d is free to vote in shard %d, against the lease of node %d"

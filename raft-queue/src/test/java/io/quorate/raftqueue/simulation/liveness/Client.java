@@ -180,7 +180,7 @@ final class Client {
 
   void checkWait() {
     if (isCovered && sinceMs != Long.MAX_VALUE) {
-      cluster.checks.onWait(name, awaited, sinceMs);
+      cluster.checks.onWait(name, shard, awaited, sinceMs);
     }
   }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 
 /** One run: the nodes, the network between them, and the clients. */
 final class Cluster {
@@ -28,9 +29,13 @@ final class Cluster {
   int traceHash;
 
   Cluster(long seed, Mutation mutation, boolean isTracing) {
+    this(seed, Plan::draw, mutation, isTracing);
+  }
+
+  Cluster(long seed, Function<SplittableRandom, Plan> plans, Mutation mutation, boolean isTracing) {
     SplittableRandom random = new SplittableRandom(seed);
     this.time = new SimTime(seed, 0);
-    this.plan = Plan.draw(random);
+    this.plan = plans.apply(random);
     this.mutation = mutation;
     this.isTracing = isTracing;
     this.checks = new Checks(this);
@@ -41,7 +46,6 @@ final class Cluster {
     for (int i = 0; i < Plan.SHARDS; i++) {
       int shard = i;
       replicas.add(plan.members(shard).stream().map(id -> node(id).addReplica(shard)).toList());
-      at(50, () -> replicas(shard).get(0).election.stand(true));
       nodes.forEach(node -> clients.add(new Client(node, shard, Plan.Greed.NOTHING)));
     }
     if (plan.greed() != Plan.Greed.NOTHING) {

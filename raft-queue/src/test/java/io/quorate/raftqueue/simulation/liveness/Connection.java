@@ -2,6 +2,8 @@ package io.quorate.raftqueue.simulation.liveness;
 
 import io.quorate.raftqueue.link.route.RouteChooser;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 
 /**
@@ -17,6 +19,10 @@ final class Connection {
 
   final Pipe out;
   final Pipe back;
+
+  /** What fails each open call when the connection closes. */
+  final List<Runnable> calls = new ArrayList<>();
+
   private final Cluster cluster;
   private final int relay;
   private final Runnable onClosed;
@@ -39,6 +45,7 @@ final class Connection {
     if (isOpen) {
       isOpen = false;
       cluster.node(out.from).host.run(onClosed);
+      calls.forEach(failed -> cluster.node(out.from).host.after(0, failed));
     }
   }
 

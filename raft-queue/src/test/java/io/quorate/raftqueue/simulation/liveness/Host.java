@@ -69,6 +69,10 @@ final class Host {
     fillings += by;
   }
 
+  boolean works() {
+    return pauses + hangs == 0;
+  }
+
   boolean isPaused() {
     return pauses > 0;
   }

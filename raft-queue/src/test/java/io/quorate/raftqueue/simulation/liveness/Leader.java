@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.simulation.liveness;
 
-import io.quorate.raftqueue.raft.ratis.TimeoutParts;
+import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.LeaseParts;
 import io.quorate.raftqueue.shard.EntryWindow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ final class Leader {
 
   private void checkMajorityLater() {
     replica.node.host.after(
-        replica.timeouts.maxMs(),
+        replica.election.majorityTimeoutMs(),
         () -> {
           if (isCurrent() && keepsLeading()) {
             checkMajorityLater();
@@ -83,7 +84,7 @@ final class Leader {
 
   /** Steps down without recent replies of a majority. */
   boolean keepsLeading() {
-    long sinceMs = cluster.nowMs() - replica.timeouts.maxMs();
+    long sinceMs = cluster.nowMs() - replica.election.majorityTimeoutMs();
     if (!isMajority(appender -> appender.repliedMs >= sinceMs)) {
       replica.follow(term);
     }
@@ -106,6 +107,20 @@ final class Leader {
             || isMajority(appender -> appender.lease.isValid()));
   }
 
+  /** Whether an entry is older than the work in progress: committed, or of an earlier term. */
+  boolean isOld(int index) {
+    return index <= replica.commit || index < firstIndex;
+  }
+
+  /** Whether the other followers that work and have the old entries are too few for a majority. */
+  boolean needs(int follower) {
+    return !isMajority(
+        other ->
+            other.follower != follower
+                && replica.on(other.follower).worksWith(replica)
+                && !isOld(replica.on(other.follower).lastIndex() + 1));
+  }
+
   boolean countsOn(int follower) {
     return appenders.stream()
         .anyMatch(appender -> appender.follower == follower && appender.lease.isValid());
@@ -119,7 +134,7 @@ final class Leader {
     long roundTrip = roundTrips[(roundTrips.length - 1) / 2];
     boolean isUnknown =
         roundTrip == Long.MAX_VALUE || cluster.mutation == Mutation.PROMISE_IGNORES_ROUND_TRIP;
-    return TimeoutParts.neededPromiseMs(isUnknown ? 0 : roundTrip);
+    return LeaseParts.neededPromiseMs(isUnknown ? 0 : roundTrip);
   }
 
   // ---- the log
@@ -250,11 +265,15 @@ final class Leader {
         () -> {
           replica.trace("transfers to node " + to);
           transfers++;
-          replica.timeouts.onElection(term + 1);
+          replica.election.onTransfer(to);
           endEpoch();
           result.whenComplete(
-              (done, failure) ->
-                  replica.node.host.after(TimeoutParts.FAILED_TRANSFER_MS, () -> transfers--));
+              (done, failure) -> {
+                if (isCurrent()) {
+                  replica.follow(term);
+                  replica.votes.onTransfer(term);
+                }
+              });
           await(
               () -> isCurrent() && target.match == replica.lastIndex(),
               result,
@@ -264,7 +283,7 @@ final class Leader {
                       .links
                       .votes(to)
                       .out
-                      .send(0, () -> replica.on(to).election.onTransfer(term)));
+                      .send(0, () -> replica.on(to).votes.onTransfer(term)));
           await(() -> replica.leaderId == to, result, () -> result.complete(null));
         });
     return result;
@@ -273,7 +292,7 @@ final class Leader {
   private void await(BooleanSupplier condition, CompletableFuture<Void> result, Runnable then) {
     poll(
         condition,
-        cluster.nowMs() + replica.timeouts.requestMs(),
+        cluster.nowMs() + replica.election.requestTimeoutMs(),
         isMet -> {
           if (isMet) {
             then.run();
@@ -287,7 +306,7 @@ final class Leader {
     if (condition.getAsBoolean() || cluster.nowMs() >= deadlineMs) {
       then.accept(condition.getAsBoolean());
     } else {
-      replica.node.host.after(TimeoutParts.TICK_MS, () -> poll(condition, deadlineMs, then));
+      replica.node.host.after(Election.TICK_MS, () -> poll(condition, deadlineMs, then));
     }
   }
 }

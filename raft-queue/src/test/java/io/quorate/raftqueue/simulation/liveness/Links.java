@@ -168,6 +168,10 @@ final class Links {
                           })));
     }
 
+    void close() {
+      connection.close();
+    }
+
     private void open() {
       if (isEnded || (connection != null && connection.isOpen())) {
         return;

@@ -9,6 +9,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -22,7 +23,8 @@ class LivenessSimulationTest {
 
   /** Beside the default seeds: the product has missed its promise in these. */
   private static final long[] REGRESSIONS = {
-    27, 72, 120, 133, 181, 294, 303, 348, 352, 503, 976, 1722
+    27, 68, 72, 113, 120, 133, 172, 181, 202, 293, 294, 303, 348, 352, 433, 503, 580, 609, 693, 698,
+    916, 976, 1001, 1078, 1149, 1175, 1256, 1276, 1372, 1457, 1604, 1722, 1945, 1967, 7177
   };
 
   @Test
@@ -65,6 +67,28 @@ class LivenessSimulationTest {
     assertThat(new Cluster(mutation.seed, Mutation.NONE, false).run().findings).isEmpty();
     assertThat(new Cluster(mutation.seed, mutation, false).run().findings)
         .containsKey(mutation.check);
+  }
+
+  /** In virtual time, on a local network. The links of a killed process close at once. */
+  @ParameterizedTest
+  @CsvSource({"true, 500", "false, 1500"})
+  void replacesALeaderInTime(boolean isKilled, int boundMs) {
+    for (int seed = 0; seed < 20; seed++) {
+      int nodes = seed % 2 == 0 ? 3 : 5;
+      Plan plan = new Plan(nodes, nodes, 1_000, 5, Plan.Greed.NOTHING, false, List.of(), 0, 0);
+      Cluster cluster = new Cluster(seed, random -> plan, Mutation.NONE, false);
+      cluster.nodes.forEach(node -> node.links.start());
+      cluster.time.pass((Plan.STARTED_MS + 37L * seed) * 1_000);
+      assertThat(cluster.replicas(0).get(0).hasLease()).as("the first founder leads").isTrue();
+      cluster.node(1).host.pause(1);
+      if (isKilled) {
+        cluster.nodes.stream().skip(1).forEach(node -> node.links.link(1).close());
+      }
+      cluster.time.pass(boundMs * 1_000L);
+      assertThat(cluster.replicas(0))
+          .as("seed %d", seed)
+          .anyMatch(replica -> replica.hasLease() && replica.term == 2);
+    }
   }
 
   @Test

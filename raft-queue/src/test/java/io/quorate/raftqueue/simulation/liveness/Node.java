@@ -12,7 +12,9 @@ import io.quorate.raftqueue.fitness.Fitness;
 import io.quorate.raftqueue.fitness.FitnessReport;
 import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
-import io.quorate.raftqueue.raft.ratis.TimeoutParts;
+import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.election.ElectionClock;
+import io.quorate.raftqueue.raft.ratis.LeaseParts;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.EnumSet;
@@ -39,7 +41,8 @@ final class Node {
   final int id;
   final Host host;
   final Links links;
-  final TimeoutParts timeouts;
+  final LeaseParts leases;
+  final ElectionClock clock;
   final PublisherFlowControl flowControl;
   final LeaderDirectory leaders = new LeaderDirectory(Runnable::run);
   final Map<Integer, Replica> replicas = new TreeMap<>();
@@ -53,23 +56,26 @@ final class Node {
   private FitnessReport report = FitnessReport.FIT;
   private long reportedMs;
   private long probedMs = Long.MAX_VALUE;
-  private long tickMs;
-  private long noElectionBeforeMs;
 
   Node(Cluster cluster, int id) {
     this.cluster = cluster;
     this.id = id;
     this.host = new Host(cluster);
     this.links = new Links(this);
-    this.timeouts = new TimeoutParts(cluster::nanos, cluster.mutation != Mutation.NO_PATIENCE);
+    this.leases = new LeaseParts(cluster::nanos);
+    this.clock = new ElectionClock(cluster::nowMs);
     this.flowControl = new PublisherFlowControl(IN_FLIGHT_BYTES, cluster::nanos);
     flowControl.setShards(IntStream.range(0, Plan.SHARDS).boxed().collect(Collectors.toSet()));
     this.attendance = new Attendance(id, fitness);
     boolean isBlind = cluster.mutation == Mutation.BALANCER_IGNORES_FITNESS;
     host.every(
         BALANCER_MS,
-        ClusterParts.balancer(id, status(), of -> isBlind ? FitnessReport.FIT : report(of)));
-    host.every(TimeoutParts.TICK_MS, this::tickElections);
+        ClusterParts.balancer(
+            id,
+            status(),
+            of -> isBlind ? FitnessReport.FIT : report(of),
+            of -> !links.relaysTo(of)));
+    host.every(Election.TICK_MS, this::tickElections);
     host.every(Fitness.TICK_MS, this::checkFitness);
     host.every(DISK_CHECK_MS, this::checkAlarm);
     probeDisk();
@@ -80,19 +86,12 @@ final class Node {
   }
 
   private void tickElections() {
-    long gapMs = cluster.nowMs() - tickMs;
-    tickMs += gapMs;
-    timeouts.onTick(gapMs - TimeoutParts.TICK_MS);
-    if (gapMs > TimeoutParts.MIN_MS) {
-      noElectionBeforeMs = tickMs + TimeoutParts.MIN_MS;
-    }
+    clock.onTick(Election.TICK_MS, false);
     for (Replica replica : replicas.values()) {
       if (replica.leader != null) {
         replica.leader.replicate();
       }
-      if (tickMs >= noElectionBeforeMs) {
-        replica.election.checkLeader();
-      }
+      replica.votes.tick();
     }
   }
 
@@ -152,7 +151,7 @@ final class Node {
         nowMs,
         new Fitness.Signs(
             Math.max(0, nowMs - probedMs), loopMs, loopMs, host.isLowOnDisk(), false, true),
-        timeouts.patienceMs());
+        LeaseParts.MIN_MS);
     boolean takesPart =
         fitness.ailments().isEmpty() || cluster.mutation == Mutation.NOBODY_SITS_OUT;
     Map<Integer, Attendance.Heard> others = new HashMap<>(heard);

@@ -1,7 +1,8 @@
 package io.quorate.raftqueue.simulation.liveness;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
-import io.quorate.raftqueue.raft.ratis.TimeoutParts;
+import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.LeaseParts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A model of a replica in Ratis: its term, its log, and its side of appends. */
-final class Replica {
+final class Replica implements Election.Replica {
+  private static final int MAX_MS = 1_000;
+
   record Entry(long term, long bytes) {}
 
   /**
@@ -36,7 +39,8 @@ final class Replica {
   final int id;
   final int shard;
   final List<Integer> members;
-  final TimeoutParts.Group timeouts;
+  final LeaseParts.Guard guard;
+  final Votes votes;
   final Election election;
   final List<Entry> log = new ArrayList<>(List.of(new Entry(0, 0)));
   long term;
@@ -49,7 +53,6 @@ final class Replica {
   @Nullable Leader leader;
 
   int commit;
-  long heardMs;
   int writingAppends;
   boolean sitsOut;
 
@@ -65,14 +68,49 @@ final class Replica {
     this.id = node.id;
     this.shard = shard;
     this.members = cluster.plan.members(shard);
-    this.timeouts =
-        node.timeouts
-        .new Group(() -> leader != null, this::isCandidate, () -> leaderId != 0, () -> term);
-    this.election = new Election(this);
+    this.guard = node.leases.new Guard();
+    int maxMs = cluster.mutation == Mutation.SHORT_TIMEOUT ? 2 * LeaseParts.MIN_MS : MAX_MS;
+    this.election = new Election(id, LeaseParts.MIN_MS, maxMs, node.clock, this);
+    this.votes = new Votes(this);
+    election.start(members.get(0) != id);
   }
 
-  private boolean isCandidate() {
-    return election.isCandidate;
+  @Override
+  public Election.Role role() {
+    if (leader != null) {
+      return Election.Role.LEADER;
+    }
+    return votes.isCandidate ? Election.Role.CANDIDATE : Election.Role.FOLLOWER;
+  }
+
+  @Override
+  public long term() {
+    return term;
+  }
+
+  @Override
+  public List<Integer> voters() {
+    return members;
+  }
+
+  @Override
+  public boolean isBound(long inMs) {
+    return guard.isBound(inMs);
+  }
+
+  @Override
+  public boolean isWriting() {
+    return writingAppends > 0;
+  }
+
+  @Override
+  public boolean isGone(int other) {
+    return !node.links.isUp(other) || node.report(other).groupsSatOut().contains(shard);
+  }
+
+  @Override
+  public long untilPingMs(int other) {
+    throw new IllegalStateException("the clients of the simulation let no group sleep");
   }
 
   int lastIndex() {
@@ -87,6 +125,11 @@ final class Replica {
     return cluster.node(member).replicas.get(shard);
   }
 
+  /** Whether this replica could acknowledge an entry of that leader now. */
+  boolean worksWith(Replica leading) {
+    return !sitsOut && node.host.works() && leading.leader.countsOn(id);
+  }
+
   boolean hasLease() {
     return leader != null && leader.hasLease();
   }
@@ -95,9 +138,6 @@ final class Replica {
     if (now != sitsOut) {
       sitsOut = now;
       trace(now ? "sits out" : "takes part");
-      if (now) {
-        timeouts.onSittingOut();
-      }
     }
   }
 
@@ -135,28 +175,31 @@ final class Replica {
       votedFor = 0;
       leaderId = 0;
     }
-    election.follow();
+    votes.end();
   }
 
   /**
    * @param reply gets null if the stream is closed instead
    */
   void onAppend(Append append, Consumer<@Nullable Reply> reply) {
-    if (sitsOut) {
+    boolean isRefused =
+        cluster.mutation != Mutation.OLD_LEADER_INTERRUPTS
+            && election.refusesAppend(append.leader(), append.term());
+    if (sitsOut || isRefused) {
       reply.accept(null);
       return;
     }
     if (append.askedMs() != askedMs) {
       askedMs = append.askedMs();
-      grantedMs = TimeoutParts.grantedPromiseMs(askedMs);
+      grantedMs = LeaseParts.grantedPromiseMs(askedMs);
     }
     int statedMs = grantedMs;
-    int keptMs = cluster.mutation == Mutation.SHORTENED_PROMISE ? TimeoutParts.MIN_MS : statedMs;
-    timeouts.onAppend(append.term(), keptMs);
+    int keptMs = cluster.mutation == Mutation.SHORTENED_PROMISE ? LeaseParts.MIN_MS : statedMs;
+    election.onAppend(append.leader(), append.term(), keptMs, false);
     Acknowledger acknowledger =
         (isSuccess, index) ->
             reply.accept(
-                timeouts.mayAcknowledge(append.term(), keptMs)
+                guard.mayAcknowledge(append.term(), keptMs)
                     ? new Reply(append.term(), isSuccess, index, statedMs)
                     : null);
     locked(
@@ -167,7 +210,7 @@ final class Replica {
             follow(append.term());
             persist(() -> accept(append, acknowledger));
           } else {
-            if (election.isCandidate) {
+            if (votes.isCandidate) {
               follow(term);
             }
             accept(append, acknowledger);
@@ -181,7 +224,6 @@ final class Replica {
 
   private void accept(Append append, Acknowledger acknowledger) {
     leaderId = append.leader();
-    heardMs = cluster.nowMs();
     if (append.previous() > lastIndex()
         || log.get(append.previous()).term() != append.previousTerm()) {
       acknowledger.send(false, commit);
@@ -209,7 +251,6 @@ final class Replica {
     node.host.write(
         () -> {
           writingAppends--;
-          heardMs = cluster.nowMs();
           if (term == append.term()) {
             commit = Math.max(commit, Math.min(append.commit(), last));
           }
@@ -235,16 +276,6 @@ final class Replica {
   }
 
   void trace(String text) {
-    cluster.trace(
-        id,
-        "shard "
-            + shard
-            + " term "
-            + term
-            + ": "
-            + text
-            + " (patience "
-            + node.timeouts.patienceMs()
-            + ")");
+    cluster.trace(id, "shard " + shard + " term " + term + ": " + text);
   }
 }
