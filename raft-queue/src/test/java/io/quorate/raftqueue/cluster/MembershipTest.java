@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,12 +33,24 @@ class MembershipTest {
     return cluster.member(node).catalog().membership();
   }
 
+  /**
+   * The leader's planner changes the membership too, so a version that it overtook is read again.
+   */
   static void set(TestCluster cluster, int asked, int node, State state) throws Exception {
     Membership current = membership(cluster, asked);
-    cluster
-        .broker(asked)
-        .changeCatalog(new PutMembership(current.with(current.nodes().get(node).withState(state))))
-        .get(20, TimeUnit.SECONDS);
+    try {
+      cluster
+          .broker(asked)
+          .changeCatalog(
+              new PutMembership(current.with(current.nodes().get(node).withState(state))))
+          .get(20, TimeUnit.SECONDS);
+    } catch (ExecutionException e) {
+      if (!e.getMessage().contains("the membership has changed")) {
+        throw e;
+      }
+      TestCluster.await(() -> !membership(cluster, asked).equals(current));
+      set(cluster, asked, node, state);
+    }
   }
 
   /** Waits until each group has exactly the members that it should have. */
