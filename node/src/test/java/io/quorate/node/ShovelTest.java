@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -448,6 +449,24 @@ class ShovelTest {
       api.succeed("DELETE", "vhost-limits/%2F/max-bytes", "");
       api.succeed("DELETE", "vhosts/" + name, "");
     }
+  }
+
+  @Test
+  void theSourceOfAWaitingMoveDoesNotExpire() throws Exception {
+    declare(Route.LOCAL, null, Map.of("x-max-length", 1));
+    CommandCalls quorate = new CommandCalls(here.node(1));
+    publishWithKeys(3);
+    var moved =
+        CompletableFuture.runAsync(() -> quorate.succeed("queue move-messages " + from + " " + to));
+    while (source.messageCount(to) == 0 && !moved.isDone()) {
+      Thread.sleep(20);
+    }
+
+    new CommandCalls(here.node(1)).succeed("policy set %s ^%s$ expires=4000".formatted(from, from));
+    Thread.sleep(5_000);
+
+    assertThat(receive(source, to, 3)).isEqualTo(numbers(3));
+    moved.get();
   }
 
   @Test

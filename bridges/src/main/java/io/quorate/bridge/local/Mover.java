@@ -14,6 +14,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Repair;
@@ -85,7 +86,8 @@ public final class Mover implements Work {
       isBusy = true;
       queueId = source.ref().id();
       long before = forwarded();
-      CurrentCatalog.await(context.broker())
+      keepInUse(source)
+          .thenCompose(used -> CurrentCatalog.await(context.broker()))
           .thenComposeAsync(current -> movePart(current, source), context::post)
           .whenCompleteAsync(
               (result, failure) -> {
@@ -99,6 +101,13 @@ public final class Mover implements Work {
               },
               context::post);
     }
+  }
+
+  /** The source must not expire with the chosen messages while the target is full. */
+  private CompletableFuture<?> keepInUse(QueueDefinition source) {
+    return context.broker().catalog().settings(source).expires() == QueueSettings.UNLIMITED
+        ? CompletableFuture.completedFuture(null)
+        : context.broker().redeclare(source.ref());
   }
 
   private CompletableFuture<Repair.Result> movePart(

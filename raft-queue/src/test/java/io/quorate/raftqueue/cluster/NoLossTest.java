@@ -175,6 +175,28 @@ class NoLossTest {
   }
 
   @Test
+  void waitingDeadLettersKeepTheirStrategyUnderAnotherPolicy() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      Broker broker = cluster.broker(1);
+      Map<String, Object> strategy = Map.of("dead-letter-strategy", "at-least-once");
+      await(
+          broker.changeCatalog(
+              new CatalogChange.PutPolicy(
+                  new PolicyDefinition("/", "keep", false, "source", "queues", 0, strategy))));
+      QueueRef source =
+          declare(broker, "source", 0, Map.of("x-max-length", 0, "x-dead-letter-exchange", ""));
+      publish(broker, message("target", 1), List.of(source), 10);
+      TestCluster.await(() -> await(broker.stats(source)).deadLetters() == 10);
+
+      await(broker.changeCatalog(new CatalogChange.DeletePolicy("/", "keep", false)));
+      publish(broker, message("target", 1), List.of(source), 1);
+      Thread.sleep(1_500); // The queue tries again each second.
+
+      awaitReady(broker, declare(broker, "target", 1, Map.of()), 11);
+    }
+  }
+
+  @Test
   void aQueueExpiresAfterItHasForwardedWhatExpiredBefore() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       Broker broker = cluster.broker(1);

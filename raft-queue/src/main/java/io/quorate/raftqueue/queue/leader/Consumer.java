@@ -65,6 +65,10 @@ final class Consumer {
 
   /** Whether the broker itself consumes. No client can have this timeout. */
   boolean isBridge() {
+    return isBridge(state);
+  }
+
+  static boolean isBridge(ConsumerState state) {
     return state.getTimeoutMs() == ConsumerOptions.NO_TIMEOUT;
   }
 

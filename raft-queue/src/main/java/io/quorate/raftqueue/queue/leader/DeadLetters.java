@@ -72,7 +72,15 @@ final class DeadLetters extends Forwarder {
       routeSource = settings;
       presentRoute = DeadLetter.routeOf(settings);
     }
-    return presentRoute;
+    // The queue stores one route, and no policy may discard letters that were promised to stay.
+    QueueState state = count() == 0 ? null : queue.state();
+    LetterRoute stored = state == null ? null : state.letterRoute();
+    return presentRoute != null
+            && !presentRoute.getIsAtLeastOnce()
+            && stored != null
+            && stored.getIsAtLeastOnce()
+        ? presentRoute.toBuilder().setIsAtLeastOnce(true).build()
+        : presentRoute;
   }
 
   private boolean hasLevel3() {

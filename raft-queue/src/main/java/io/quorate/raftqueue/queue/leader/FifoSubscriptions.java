@@ -49,7 +49,9 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
     }
     if (consumer.isActive()) {
       queue.consumers().add(consumer);
-      queue.leaders.consumerAttached(queue);
+      if (!consumer.isBridge()) {
+        queue.leaders.consumerAttached(queue);
+      }
     }
     queue.touch();
   }

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dead letters that a queue owes when its deletion becomes due, with the messages that have
- * expired by then. Later ones do not count: a publisher would keep the queue for ever.
+ * expired by then. Later ones are a new debt, so that a publisher cannot hold up a request for
+ * ever.
  */
 final class OwedLetters implements QueueLeader.Debt {
   private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * is not closed at a request, but becomes a {@link Remnant}.
  *
  * <p>An auto-delete queue is deleted when it has lost its last consumer. That it has had one is
- * replicated before the consumer is confirmed, since the next leader may never hear of it.
+ * replicated before the consumer is confirmed, since the next leader may never hear of it. A bridge
+ * is not recorded, because the broker itself ends its consumer at each restart.
  */
 final class QueueDeletion {
 
@@ -162,10 +163,10 @@ final class QueueDeletion {
     if (isTooFull) {
       return refuse(frontend, request, "not empty");
     }
-    if (delete.getIfHadConsumer() && !isPaid) {
+    if (delete.getIfHadConsumer() && (!isPaid || owesLetters(current))) {
       return refuse(frontend, request, "dead letters wait"); // closeIfAbandoned deletes the queue
     }
-    if (!delete.getIfEmpty() && !delete.getIfHadConsumer() && needsRemnant(current)) {
+    if (!delete.getIfEmpty() && !delete.getIfHadConsumer() && owesLetters(current)) {
       // The requesting node leaves a remnant if the reply has letters. Those in the log count too.
       StatsReply stats = queue.statistics().ofQueue();
       frontend.reply(
@@ -190,10 +191,10 @@ final class QueueDeletion {
   }
 
   /**
-   * Also for the letters that came while the request waited. A queue that is set aside forwards
-   * none.
+   * Whether letters must outlive the queue, also those that came while its deletion waited. A queue
+   * that is set aside forwards none.
    */
-  private boolean needsRemnant(CatalogProof current) {
+  private boolean owesLetters(CatalogProof current) {
     QueueDefinition definition = definitions.find(queue.id());
     return definition != null
         && Remnant.isPossible(definition, definitions.level())
@@ -279,7 +280,12 @@ final class QueueDeletion {
       due.remove(occasion);
     } else if (current != null && debt.isPaid(current)) {
       due.remove(occasion);
-      close(null, CloseQueue.newBuilder());
+      if (owesLetters(current)) {
+        debtOf(occasion);
+        reviewLater();
+      } else {
+        close(null, CloseQueue.newBuilder());
+      }
     } else if (current != null || closing) {
       reviewLater();
     }

@@ -178,7 +178,9 @@ final class RequestHandler {
     return switch (request.getKindCase()) {
       case CONSUME ->
           !deletion.isPending()
-              && (!definitions.isAutoDelete(queue.id()) || deletion.recordConsumer())
+              && (!definitions.isAutoDelete(queue.id())
+                  || Consumer.isBridge(request.getConsume())
+                  || deletion.recordConsumer())
               && queue.serve(frontend, request);
       case REDECLARE ->
           !deletion.isPending() && deletion.redeclare() && queue.serve(frontend, request);
