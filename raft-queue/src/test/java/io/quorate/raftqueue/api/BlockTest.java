@@ -47,9 +47,9 @@ class BlockTest {
   @Test
   void aNewFieldOfMessagesNeedsADecision() {
     assertThat(Message.getDescriptor().getFields())
-        .as("MessageLayout stores all of these but the blind keys")
+        .as("MessageLayout stores all of these but the blind keys and the mark of a moved letter")
         .extracting(FieldDescriptor::getNumber)
-        .containsExactly(1, 2, 3, 4, 24, 25, 26, 27, 28, 29, 30, 125, 126);
+        .containsExactly(1, 2, 3, 4, 24, 25, 26, 27, 28, 29, 30, 125, 126, 127);
   }
 
   @Test

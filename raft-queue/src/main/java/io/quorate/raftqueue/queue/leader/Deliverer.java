@@ -167,6 +167,7 @@ final class Deliverer {
         position,
         new Unacked(consumer, false, autoAck ? message : null, get, now, bytes),
         dispatch.isByGroup());
+    queue.rules.length.onTaken(bytes);
     dispatch.onDelivered(queue);
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more
       queue.releases().autoAck(position, Objects.requireNonNull(ackFate));

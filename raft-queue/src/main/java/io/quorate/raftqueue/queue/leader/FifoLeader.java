@@ -68,8 +68,8 @@ final class FifoLeader extends ScheduledQueue
     QueueState state = state();
     if (state != null) {
       isPaused = state.isPaused();
-      rules.begin(state.messages());
       deadLetters.list(state.messages());
+      rules.begin(state.messages());
     }
   }
 
@@ -196,6 +196,7 @@ final class FifoLeader extends ScheduledQueue
         && consumers.isEmpty()
         && states.unacked().notReady() == 0
         && rules.length.proposed() == 0
+        && !rules.length.sparesAny()
         && !rules.delays.isCancelling()
         && !rules.deduplication.isForgetting()
         && settings().deliveryIntervalNanos() == 0 // a new leader begins without tokens
@@ -429,7 +430,11 @@ final class FifoLeader extends ScheduledQueue
       watermark.onUncountedDelivery(position);
     }
     rules.retries.onRequeued(state.messages(), position);
-    onReturned(state.messages(), position, readyAtMs);
+    Unacked delivery = states.unacked().get(position);
+    boolean isByBroker =
+        state.messages().deliveryCount(position) == 0
+            || (delivery != null && delivery.consumer().isBridge());
+    onReturned(state.messages(), position, readyAtMs, isByBroker);
   }
 
   @Override
@@ -447,11 +452,15 @@ final class FifoLeader extends ScheduledQueue
       touch();
       return;
     }
-    onReturned(state.messages(), position, state.messages().value(Column.READY_AT, position));
+    onReturned(state.messages(), position, state.messages().value(Column.READY_AT, position), true);
   }
 
-  private void onReturned(QueueMessages messages, long position, long readyAtMs) {
+  private void onReturned(
+      QueueMessages messages, long position, long readyAtMs, boolean isByBroker) {
     if (states.onReturned(messages, position, readyAtMs)) {
+      if (isByBroker) {
+        rules.length.spare(1, messages.payload(position));
+      }
       rules.onReady(messages, position);
     }
     touch();

@@ -80,6 +80,9 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
             null,
             queue.context.nanoTime(),
             state.messages().payload(position));
+    if (current == null) {
+      queue.rules.length.onTaken(state.messages().payload(position));
+    }
     queue.states.handOver(state.messages(), position, message);
     return message;
   }
@@ -94,6 +97,7 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
         queue.states.unacked().positionsOf(consumer -> consumer.frontend() == lost)) {
       queue.watermark.onUncountedDelivery(position);
       queue.states.reclaim(messages, position);
+      queue.rules.length.spare(1, messages.payload(position));
       queue.rules.onReady(messages, position);
       queue.touch();
     }

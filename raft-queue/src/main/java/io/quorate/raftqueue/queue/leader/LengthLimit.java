@@ -26,6 +26,17 @@ final class LengthLimit {
   private int catchUps;
 
   /**
+   * Ready messages beyond the limit that the broker itself has returned, and their bytes. They did
+   * not count while they were away, so they push nothing out until they are delivered again.
+   */
+  private long spared;
+
+  private long sparedBytes;
+
+  /** A lower limit than these spares nothing. */
+  private QueueSettings sparedUnder = QueueSettings.NONE;
+
+  /**
    * @param credit as {@link Dispatch#credit}
    */
   LengthLimit(QueueContext queue, LongSupplier credit) {
@@ -61,6 +72,49 @@ final class LengthLimit {
     return rules.dropsAt(
         messages.readyCount() + messages.delayedCount() + proposed + 1,
         messages.readyBytes() + messages.delayedBytes() + proposedBytes + bytes);
+  }
+
+  /** The earlier leader kept the limit, so the excess was with consumers, which may be gone. */
+  void spareExcess() {
+    spare(queue.messages().readyCount(), queue.messages().readyBytes());
+  }
+
+  /** The broker has made these messages ready again. */
+  void spare(long messages, long bytes) {
+    QueueSettings settings = queue.settings();
+    shrinkSpared(settings);
+    sparedUnder = settings;
+    spared += messages;
+    sparedBytes += bytes;
+    shrinkSpared(settings);
+  }
+
+  /** A ready message goes to a consumer. Returned messages are the first to go. */
+  void onTaken(long bytes) {
+    spared = Math.max(0, spared - 1);
+    sparedBytes = Math.max(0, sparedBytes - bytes);
+  }
+
+  boolean sparesAny() {
+    return spared > 0 || sparedBytes > 0;
+  }
+
+  /** Messages also leave in other ways, such as by a purge. */
+  void shrinkSpared(QueueSettings settings) {
+    if (sparesAny()) {
+      boolean holds =
+          settings.overflow() == Overflow.DROP_HEAD
+              && settings.maxLength() >= sparedUnder.maxLength()
+              && settings.maxBytes() >= sparedUnder.maxBytes();
+      MessageView messages = queue.messages();
+      spared = holds ? Math.min(spared, excess(messages.readyCount(), settings.maxLength())) : 0;
+      sparedBytes =
+          holds ? Math.min(sparedBytes, excess(messages.readyBytes(), settings.maxBytes())) : 0;
+    }
+  }
+
+  private static long excess(long value, long limit) {
+    return value > limit ? value - limit : 0;
   }
 
   /** For a short time, a queue with consumers drops nothing for its length. */
@@ -106,7 +160,8 @@ final class LengthLimit {
   /** Whether the oldest message has to go: the overflow does not refuse new ones instead. */
   boolean isExceeded(QueueSettings settings) {
     return settings.limitsLength()
-        && settings.dropsAt(queue.messages().readyCount(), queue.messages().readyBytes())
+        && settings.dropsAt(
+            queue.messages().readyCount() - spared, queue.messages().readyBytes() - sparedBytes)
         && (catchUps == 0 || queue.consumers().count() == 0);
   }
 }

@@ -66,6 +66,9 @@ final class QueueRules {
   /** The leadership begins with these messages. */
   void begin(QueueMessages messages) {
     expiry.watchAll(messages);
+    if (queue.anyMayBeUnacked() && queue.mayBeUnacked(messages.firstFrom(0))) {
+      length.spareExcess();
+    }
   }
 
   /** The queue has come from another shard. Its consumers could take nothing meanwhile. */
@@ -205,6 +208,7 @@ final class QueueRules {
       expiry.endChances();
     }
     QueueSettings known = queue.settings();
+    length.shrinkSpared(known);
     boolean isAnyDue =
         lastValues.anyReplaced(messages, known)
             || deliveryLimit.anyExceeded()
