@@ -57,10 +57,13 @@ public final class Checks {
   }
 
   /** Judges only the nodes of a run: their logs, and how they took the faults. */
-public static List<Report> checkNodes(Path folder) { History history = History.read(folder);
-return List.of(new NodeBehaviourChecker().report(history), new NodeLogChecker(folder).report(history)); }
+  public static List<Report> checkNodes(Path folder) {
+    History history = History.read(folder);
+    return List.of(
+        new NodeBehaviourChecker().report(history), new NodeLogChecker(folder).report(history));
+  }
 
-/** The worst of the verdicts. */
+  /** The worst of the verdicts. */
   static Verdict verdict(List<Report> reports) {
     return reports.stream().map(Report::verdict).reduce(Verdict.VALID, Verdict::and);
   }

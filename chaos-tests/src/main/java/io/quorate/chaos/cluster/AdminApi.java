@@ -1,19 +1,12 @@
 package io.quorate.chaos.cluster;
 
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import io.quorate.admin.v1.BackupResponse;
-import io.quorate.admin.v1.BackupRequest;
-import io.quorate.admin.v1.TrimStreamRequest;
-import io.quorate.admin.v1.StreamServiceGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.quorate.admin.v1.BackupRequest;
+import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.DeletePolicyRequest;
 import io.quorate.admin.v1.DeletePolicyResponse;
@@ -36,8 +29,15 @@ import io.quorate.admin.v1.SetNodeStateResponse;
 import io.quorate.admin.v1.SetPolicyRequest;
 import io.quorate.admin.v1.SetPolicyResponse;
 import io.quorate.admin.v1.ShardServiceGrpc;
+import io.quorate.admin.v1.StreamServiceGrpc;
 import io.quorate.admin.v1.TransferLeaderRequest;
+import io.quorate.admin.v1.TrimStreamRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -265,17 +265,49 @@ public record AdminApi(String address) {
   }
 
   /** Removes the records of a stream before a place. */
-public void trimStream(String vhost, String stream, String before) throws AdminException {
-call(channel -> StreamServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TRANSFER_LIMIT.toMillis(), TimeUnit.MILLISECONDS).trimStream(TrimStreamRequest.newBuilder().setVhost(vhost).setStream(stream).setBefore(before).build())); }
+  public void trimStream(String vhost, String stream, String before) throws AdminException {
+    call(
+        channel ->
+            StreamServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(TRANSFER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .trimStream(
+                    TrimStreamRequest.newBuilder()
+                        .setVhost(vhost)
+                        .setStream(stream)
+                        .setBefore(before)
+                        .build()));
+  }
 
-/** Writes a backup of a cluster whose data fits into memory. A failed one leaves no files. */
-public void backUp(Path directory) throws AdminException {
-List<BackupResponse> parts = call(channel -> { List<BackupResponse> all = new ArrayList<>();
-ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(1, TimeUnit.MINUTES).backup(BackupRequest.getDefaultInstance()).forEachRemaining(all::add); return all; });
-try { for (BackupResponse part : parts) { if (!part.getFile().isEmpty()) { Path file = directory.resolve(part.getFile()); Files.createDirectories(file.getParent());
-Files.write(file, part.getData().toByteArray(), StandardOpenOption.CREATE, StandardOpenOption.APPEND); } } } catch (IOException e) { throw new UncheckedIOException(e); } }
+  /** Writes a backup of a cluster whose data fits into memory. A failed one leaves no files. */
+  public void backUp(Path directory) throws AdminException {
+    List<BackupResponse> parts =
+        call(
+            channel -> {
+              List<BackupResponse> all = new ArrayList<>();
+              ClusterServiceGrpc.newBlockingStub(channel)
+                  .withDeadlineAfter(1, TimeUnit.MINUTES)
+                  .backup(BackupRequest.getDefaultInstance())
+                  .forEachRemaining(all::add);
+              return all;
+            });
+    try {
+      for (BackupResponse part : parts) {
+        if (!part.getFile().isEmpty()) {
+          Path file = directory.resolve(part.getFile());
+          Files.createDirectories(file.getParent());
+          Files.write(
+              file,
+              part.getData().toByteArray(),
+              StandardOpenOption.CREATE,
+              StandardOpenOption.APPEND);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 
-/** As the first user of a new cluster. */
+  /** As the first user of a new cluster. */
   private static Metadata login() {
     String user =
         Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));

@@ -269,8 +269,10 @@ public final class Cluster implements AutoCloseable {
       settings.put(NodeSettings.DISK_FREE_LIMIT, "0");
     }
     if (options.settings().containsKey(NodeSettings.CLUSTER_RESTORE)) {
-settings.remove(NodeSettings.CLUSTER_NODES); settings.put(NodeSettings.CLUSTER_ADDRESS, address(node)); }
-settings.putAll(options.settings());
+      settings.remove(NodeSettings.CLUSTER_NODES);
+      settings.put(NodeSettings.CLUSTER_ADDRESS, address(node));
+    }
+    settings.putAll(options.settings());
     Map<String, String> environment = variables(settings);
     environment.put("QUORATE_HEAP", HEAP);
     environment.put("QUORATE_JAVA_OPTS", options.javaOptions());

@@ -11,7 +11,8 @@ public final class NodeSettings {
   public static final String RESIDENT_BYTES = "memory.alarm-bytes";
   public static final String REQUEST_TIMEOUT = "request.timeout";
   public static final String UNLIMITED_PREFETCH = "amqp.unlimited-prefetch";
-  public static final String LEADS = "node.leads"; public static final String CLUSTER_RESTORE = "cluster.restore";
+  public static final String LEADS = "node.leads";
+  public static final String CLUSTER_RESTORE = "cluster.restore";
 
   /** A variable of the start scripts, which is passed in the same way. */
   public static final String AOT_CACHE = "aot-cache";

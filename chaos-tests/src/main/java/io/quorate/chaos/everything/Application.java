@@ -18,13 +18,29 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
-/** Performs the actions of one virtual host that use AMQP 0-9-1. Its connections stay open, so that it can still use a node that is cut off. Thread-safe. */
+
+/**
+ * Performs the actions of one virtual host that use AMQP 0-9-1. Its connections stay open, so that
+ * it can still use a node that is cut off. Thread-safe.
+ */
 final class Application implements AutoCloseable {
   /** The user who publishes, and the password. */
   static final String PUBLISHER = "publisher";
 
-  private static final Set<Verb> VERBS = EnumSet.of(Verb.DECLARE, Verb.DECLARE_TEMPORARY, Verb.DELETE, Verb.DECLARE_EXCHANGE, Verb.DELETE_EXCHANGE, Verb.BIND, Verb.UNBIND, Verb.PUBLISH, Verb.TAKE, Verb.PURGE);
-  private static final Set<Integer> REFUSALS = Set.of(AMQP.NOT_FOUND, AMQP.ACCESS_REFUSED, AMQP.RESOURCE_LOCKED, AMQP.PRECONDITION_FAILED);
+  private static final Set<Verb> VERBS =
+      EnumSet.of(
+          Verb.DECLARE,
+          Verb.DECLARE_TEMPORARY,
+          Verb.DELETE,
+          Verb.DECLARE_EXCHANGE,
+          Verb.DELETE_EXCHANGE,
+          Verb.BIND,
+          Verb.UNBIND,
+          Verb.PUBLISH,
+          Verb.TAKE,
+          Verb.PURGE);
+  private static final Set<Integer> REFUSALS =
+      Set.of(AMQP.NOT_FOUND, AMQP.ACCESS_REFUSED, AMQP.RESOURCE_LOCKED, AMQP.PRECONDITION_FAILED);
   private static final ExecutorService CONSUMERS = Executors.newCachedThreadPool(Daemons::thread);
   private static final int CONNECT_MS = 3_000;
 
@@ -37,7 +53,9 @@ final class Application implements AutoCloseable {
     this.vhost = vhost;
   }
 
-  static boolean canPerform(Action action) { return VERBS.contains(action.verb()) && !action.text("by").equals("http"); }
+  static boolean canPerform(Action action) {
+    return VERBS.contains(action.verb()) && !action.text("by").equals("http");
+  }
 
   void perform(Attempt attempt) throws IOException, InterruptedException, TimeoutException {
     Verb verb = attempt.action.verb();
@@ -45,7 +63,11 @@ final class Application implements AutoCloseable {
     try {
       perform(attempt, channel);
     } catch (IOException e) {
-      if (verb != Verb.PUBLISH && attempt.messages.isEmpty() && e.getCause() instanceof ShutdownSignalException signal && signal.getReason() instanceof AMQP.Channel.Close close && REFUSALS.contains(close.getReplyCode())) {
+      if (verb != Verb.PUBLISH
+          && attempt.messages.isEmpty()
+          && e.getCause() instanceof ShutdownSignalException signal
+          && signal.getReason() instanceof AMQP.Channel.Close close
+          && REFUSALS.contains(close.getReplyCode())) {
         throw new Attempt.RefusedException(close.getReplyText());
       }
       throw e;
@@ -54,15 +76,19 @@ final class Application implements AutoCloseable {
     }
   }
 
-  private static void perform(Attempt attempt, Channel channel) throws IOException, InterruptedException, TimeoutException {
+  private static void perform(Attempt attempt, Channel channel)
+      throws IOException, InterruptedException, TimeoutException {
     Action action = attempt.action;
     String target = action.target();
     boolean isExclusive = action.has("exclusive");
     switch (action.verb()) {
       case DECLARE -> channel.queueDeclare(target, true, false, false, action.details());
-      case DECLARE_TEMPORARY -> channel.queueDeclare(target, !isExclusive, isExclusive, !isExclusive, Map.of());
+      case DECLARE_TEMPORARY ->
+          channel.queueDeclare(target, !isExclusive, isExclusive, !isExclusive, Map.of());
       case DELETE -> channel.queueDelete(target);
-      case DECLARE_EXCHANGE -> channel.exchangeDeclare(target, action.text("type"), true, false, action.table("arguments"));
+      case DECLARE_EXCHANGE ->
+          channel.exchangeDeclare(
+              target, action.text("type"), true, false, action.table("arguments"));
       case DELETE_EXCHANGE -> channel.exchangeDelete(target);
       case BIND -> {
         if (target.startsWith(Action.EXCHANGE)) {
@@ -93,7 +119,8 @@ final class Application implements AutoCloseable {
     }
   }
 
-  private synchronized Connection connection(int node, String user) throws IOException, TimeoutException {
+  private synchronized Connection connection(int node, String user)
+      throws IOException, TimeoutException {
     Connection connection = connections.get(user + node);
     if (connection == null || !connection.isOpen()) {
       ConnectionFactory factory = new ConnectionFactory();

@@ -4,6 +4,7 @@ import io.quorate.chaos.everything.journal.Action;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+
 /** What a client learns while it performs one action. It becomes a step of the journal. */
 final class Attempt {
   final Action action;
@@ -21,6 +22,8 @@ final class Attempt {
   static final class RefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    RefusedException(String reason) { super(reason); }
+    RefusedException(String reason) {
+      super(reason);
+    }
   }
 }

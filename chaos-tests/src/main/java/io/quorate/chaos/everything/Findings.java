@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+
 /** What the judge says of all scenarios of a run. */
 public final class Findings {
   /** The file in a run's folder that has the story of each breach. */
@@ -62,14 +63,20 @@ public final class Findings {
     }
     List<Breach> breaches = judge.breaches();
     for (Breach breach : breaches) {
-      String headline = "%s: %s (%d in all; probably against \"%s\")".formatted(name, breach.problem(), breach.messages(), breach.rule().text());
+      String headline =
+          "%s: %s (%d in all; probably against \"%s\")"
+              .formatted(name, breach.problem(), breach.messages(), breach.rule().text());
       headlines.add(headline);
       stories.add(headline + "\n" + breach.story());
     }
     return breaches.isEmpty();
   }
 
-  public Verdict verdict() { return !stories.isEmpty() ? Verdict.INVALID : doubts.isEmpty() ? Verdict.VALID : Verdict.UNKNOWN; }
+  public Verdict verdict() {
+    return !stories.isEmpty()
+        ? Verdict.INVALID
+        : doubts.isEmpty() ? Verdict.VALID : Verdict.UNKNOWN;
+  }
 
   /** The shortest story, a line for each breach and doubt, and the size of the run. */
   @Override
@@ -78,7 +85,9 @@ public final class Findings {
     stories.stream().min(Comparator.comparingInt(String::length)).ifPresent(lines::add);
     lines.addAll(headlines);
     lines.addAll(doubts);
-    lines.add("%d scenarios, %d confirmed messages, of which no rule could have excused about %d; %d judged again after a restore".formatted(scenarios, confirmed, guarded, restored));
+    lines.add(
+        "%d scenarios, %d confirmed messages, of which no rule could have excused about %d; %d judged again after a restore"
+            .formatted(scenarios, confirmed, guarded, restored));
     return String.join("\n", lines);
   }
 }

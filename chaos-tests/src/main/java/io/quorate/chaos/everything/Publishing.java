@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
+
 /** Publishes the messages of one action as mandatory ones, and notes the answer to each. */
 final class Publishing {
   static final String OTHER_KEY_HEADER = "event";
@@ -37,13 +38,19 @@ final class Publishing {
     IntStream.range(first, first + count).forEach(open::add);
   }
 
-  static int numberOf(String body) { return Integer.parseInt(body.trim()); }
+  static int numberOf(String body) {
+    return Integer.parseInt(body.trim());
+  }
 
-  static int numberOf(byte[] body) { return numberOf(new String(body, StandardCharsets.UTF_8)); }
+  static int numberOf(byte[] body) {
+    return numberOf(new String(body, StandardCharsets.UTF_8));
+  }
 
   void run(Channel channel) throws IOException, InterruptedException, TimeoutException {
     channel.addReturnListener(back -> onReturn(numberOf(back.getBody())));
-    channel.addConfirmListener((tag, isMultiple) -> settle(tag, isMultiple, confirmed), (tag, isMultiple) -> settle(tag, isMultiple, nacked));
+    channel.addConfirmListener(
+        (tag, isMultiple) -> settle(tag, isMultiple, confirmed),
+        (tag, isMultiple) -> settle(tag, isMultiple, nacked));
     try {
       if (action.has("transaction")) {
         channel.txSelect();
@@ -64,7 +71,12 @@ final class Publishing {
     for (int i = 0; i < count; i++) {
       String number = Integer.toString(first + i);
       String body = number + " ".repeat(action.number("bytes") - number.length());
-      channel.basicPublish(action.target(), action.text("key"), true, properties(i), body.getBytes(StandardCharsets.UTF_8));
+      channel.basicPublish(
+          action.target(),
+          action.text("key"),
+          true,
+          properties(i),
+          body.getBytes(StandardCharsets.UTF_8));
     }
   }
 
@@ -95,7 +107,9 @@ final class Publishing {
     return properties.headers(headers).build();
   }
 
-  private synchronized void onReturn(int number) { returned.add(number); }
+  private synchronized void onReturn(int number) {
+    returned.add(number);
+  }
 
   private synchronized void settle(long tag, boolean isMultiple, Set<Integer> answer) {
     int last = first + (int) tag - 1;

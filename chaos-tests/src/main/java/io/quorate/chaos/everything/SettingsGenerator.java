@@ -6,9 +6,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+
 /** Draws the arguments of queues and the keys of policies, for the features of one scenario. */
 final class SettingsGenerator {
-  private static final Pattern OF_OPERATORS = Pattern.compile("message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-m..|max-delivery-rate|cache-.*");
+  private static final Pattern OF_OPERATORS =
+      Pattern.compile(
+          "message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-m..|max-delivery-rate|cache-.*");
   private static final int HOUR_MS = 3_600_000;
 
   private final Dice dice;
@@ -57,18 +60,44 @@ final class SettingsGenerator {
       case EXPIRY -> Map.of("expires", dice.number(1_500, 3_000, HOUR_MS));
       case LENGTH -> Map.of("max-length", length());
       case BYTES -> Map.of("max-length-bytes", length() * (bytes + 100));
-      case REFUSAL -> Map.of("overflow", dice.text("reject-publish", "reject-publish", "reject-publish-dlx", "drop-head"));
+      case REFUSAL ->
+          Map.of(
+              "overflow",
+              dice.text("reject-publish", "reject-publish", "reject-publish-dlx", "drop-head"));
       case DEAD_LETTERS -> deadLettersTo(dice.oneOf(targets));
       case DELIVERY_LIMIT -> Map.of("delivery-limit", dice.number(0, 1, 2, 5));
       case CONSUMER_TIMEOUT -> Map.of("consumer-timeout", dice.number(500, 1_000));
-      case DELAYED_RETRY -> Map.of("delayed-retry-type", dice.text("all", "failed", "returned", "disabled"), "delayed-retry-min", dice.number(20, 200), "delayed-retry-max", 500);
+      case DELAYED_RETRY ->
+          Map.of(
+              "delayed-retry-type",
+              dice.text("all", "failed", "returned", "disabled"),
+              "delayed-retry-min",
+              dice.number(20, 200),
+              "delayed-retry-max",
+              500);
       case DELIVERY_RATE -> Map.of("max-delivery-rate", batch * dice.number(5, 20));
-      case DEDUPLICATION -> dice.oneOf(List.of(
-          Action.tableOf("message-deduplication", true),
-          Action.tableOf("message-deduplication", true, "cache-size", length()),
-          Action.tableOf("message-deduplication", true, "cache-ttl", dice.number(200, HOUR_MS))));
+      case DEDUPLICATION ->
+          dice.oneOf(
+              List.of(
+                  Action.tableOf("message-deduplication", true),
+                  Action.tableOf("message-deduplication", true, "cache-size", length()),
+                  Action.tableOf(
+                      "message-deduplication", true, "cache-ttl", dice.number(200, HOUR_MS))));
       case TRANSFORMATION -> Map.of("transform", "set headers.key = routing_key");
-      case KEYS_WITHOUT_EFFECT -> Map.of("max-in-memory-length", 1, "max-in-memory-bytes", 1, "queue-mode", "lazy", "queue-version", 2, "queue-leader-locator", dice.text("balanced", "client-local"), "queue-master-locator", "random");
+      case KEYS_WITHOUT_EFFECT ->
+          Map.of(
+              "max-in-memory-length",
+              1,
+              "max-in-memory-bytes",
+              1,
+              "queue-mode",
+              "lazy",
+              "queue-version",
+              2,
+              "queue-leader-locator",
+              dice.text("balanced", "client-local"),
+              "queue-master-locator",
+              "random");
       default -> Map.of();
     };
   }
@@ -79,8 +108,12 @@ final class SettingsGenerator {
       case GROUPS -> Map.of("message-groups", true);
       case SINGLE_CONSUMER -> Map.of("single-active-consumer", true);
       case LAST_VALUE -> Map.of("last-value", true);
-      case DEDUPLICATION -> dice.isWithin(30) ? Map.of("deduplication-header", Publishing.OTHER_KEY_HEADER) : Map.of();
-      case KEYS_WITHOUT_EFFECT -> Map.of("quorum-initial-group-size", 3, "quorum-target-group-size", 3);
+      case DEDUPLICATION ->
+          dice.isWithin(30)
+              ? Map.of("deduplication-header", Publishing.OTHER_KEY_HEADER)
+              : Map.of();
+      case KEYS_WITHOUT_EFFECT ->
+          Map.of("quorum-initial-group-size", 3, "quorum-target-group-size", 3);
       default -> Map.of();
     };
   }
@@ -90,14 +123,37 @@ final class SettingsGenerator {
       // As an argument, such a limit could keep dead letters waiting for ever.
       case LENGTH -> dice.isWithin(35) ? Map.of("max-length", dice.below(2)) : Map.of();
       case STREAM -> Map.of("history-stream", Generator.STREAM);
-      case FEDERATION -> dice.oneOf(List.of(Action.tableOf("federation-upstream", Generator.UPSTREAM), Action.tableOf("federation-upstream-set", "all"), Action.tableOf("federation-upstream-pattern", ".")));
-      case KEYS_WITHOUT_EFFECT -> Map.of("ha-mode", "exactly", "ha-params", 2, "ha-promote-on-failure", "always", "ha-promote-on-shutdown", "always", "ha-sync-batch-size", 1, "ha-sync-mode", "automatic", "target-group-size", 3);
+      case FEDERATION ->
+          dice.oneOf(
+              List.of(
+                  Action.tableOf("federation-upstream", Generator.UPSTREAM),
+                  Action.tableOf("federation-upstream-set", "all"),
+                  Action.tableOf("federation-upstream-pattern", ".")));
+      case KEYS_WITHOUT_EFFECT ->
+          Map.of(
+              "ha-mode",
+              "exactly",
+              "ha-params",
+              2,
+              "ha-promote-on-failure",
+              "always",
+              "ha-promote-on-shutdown",
+              "always",
+              "ha-sync-batch-size",
+              1,
+              "ha-sync-mode",
+              "automatic",
+              "target-group-size",
+              3);
       default -> Map.of();
     };
   }
 
   Map<String, Object> deadLettersTo(String target) {
-    Map<String, Object> keys = target.startsWith(Action.EXCHANGE) ? Action.tableOf("dead-letter-exchange", target) : Action.tableOf("dead-letter-exchange", "", "dead-letter-routing-key", target);
+    Map<String, Object> keys =
+        target.startsWith(Action.EXCHANGE)
+            ? Action.tableOf("dead-letter-exchange", target)
+            : Action.tableOf("dead-letter-exchange", "", "dead-letter-routing-key", target);
     if (dice.isWithin(70)) {
       keys.put("dead-letter-strategy", dice.isWithin(85) ? "at-least-once" : "at-most-once");
     }
@@ -108,13 +164,24 @@ final class SettingsGenerator {
     return switch (dice.below(3)) {
       case 0 -> Action.tableOf("max-age", dice.text("1s", "1h"));
       case 1 -> Action.tableOf("max-length-bytes", length() * (bytes + 100));
-      default -> Action.tableOf("stream-max-segment-size-bytes", 100_000, "initial-cluster-size", 3, "stream-filter-size-bytes", 16);
+      default ->
+          Action.tableOf(
+              "stream-max-segment-size-bytes",
+              100_000,
+              "initial-cluster-size",
+              3,
+              "stream-filter-size-bytes",
+              16);
     };
   }
 
-  int timeToLive() { return dice.number(0, 100, 500, 2_000, HOUR_MS); }
+  int timeToLive() {
+    return dice.number(0, 100, 500, 2_000, HOUR_MS);
+  }
 
-  private int length() { return dice.number(batch / 2, batch, 2 * batch, 5 * batch); }
+  private int length() {
+    return dice.number(batch / 2, batch, 2 * batch, 5 * batch);
+  }
 
   static Map<String, Object> asArguments(Map<String, Object> keys) {
     Map<String, Object> arguments = new TreeMap<>();

@@ -12,7 +12,12 @@ import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-/** Receives the messages of one action, until it has {@code count} of them, {@code ms} have passed, or none has come for {@code idleMs}. If it ends without an exception, it has seen every delivery and the queue has its answers. */
+
+/**
+ * Receives the messages of one action, until it has {@code count} of them, {@code ms} have passed,
+ * or none has come for {@code idleMs}. If it ends without an exception, it has seen every delivery
+ * and the queue has its answers.
+ */
 final class Taking extends DefaultConsumer {
   private record Delivery(long tag, int message) {}
 
@@ -45,9 +50,13 @@ final class Taking extends DefaultConsumer {
     }
   }
 
-  private long deadline() { return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(action.number("ms")); }
+  private long deadline() {
+    return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(action.number("ms"));
+  }
 
-  private boolean isWanted(long deadline) { return attempt.messages.size() < action.number("count") && System.nanoTime() < deadline; }
+  private boolean isWanted(long deadline) {
+    return attempt.messages.size() < action.number("count") && System.nanoTime() < deadline;
+  }
 
   private void get() throws IOException {
     long deadline = deadline();
@@ -62,11 +71,14 @@ final class Taking extends DefaultConsumer {
 
   private void consume() throws IOException, InterruptedException {
     getChannel().basicQos(action.number("prefetch"));
-    String tag = getChannel().basicConsume(action.target(), action.text("answer").equals("auto"), this);
+    String tag =
+        getChannel().basicConsume(action.target(), action.text("answer").equals("auto"), this);
     long deadline = deadline();
-    long idle = TimeUnit.MILLISECONDS.toNanos(action.number(action.has("idleMs") ? "idleMs" : "ms"));
+    long idle =
+        TimeUnit.MILLISECONDS.toNanos(action.number(action.has("idleMs") ? "idleMs" : "ms"));
     while (isWanted(deadline)) {
-      Delivery delivery = received.poll(Math.min(idle, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
+      Delivery delivery =
+          received.poll(Math.min(idle, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
       if (delivery == null) {
         break;
       }
@@ -79,7 +91,8 @@ final class Taking extends DefaultConsumer {
   }
 
   private Delivery next() throws InterruptedException {
-    return Objects.requireNonNullElse(received.poll(Performer.ANSWER_LIMIT.toSeconds(), TimeUnit.SECONDS), FAILURE);
+    return Objects.requireNonNullElse(
+        received.poll(Performer.ANSWER_LIMIT.toSeconds(), TimeUnit.SECONDS), FAILURE);
   }
 
   private void answer(Delivery delivery) throws IOException {
@@ -96,16 +109,23 @@ final class Taking extends DefaultConsumer {
   }
 
   @Override
-  public void handleDelivery(String tag, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
+  public void handleDelivery(
+      String tag, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
     received.add(new Delivery(envelope.getDeliveryTag(), Publishing.numberOf(body)));
   }
 
   @Override
-  public void handleCancelOk(String tag) { received.add(END); }
+  public void handleCancelOk(String tag) {
+    received.add(END);
+  }
 
   @Override
-  public void handleCancel(String tag) { received.add(FAILURE); }
+  public void handleCancel(String tag) {
+    received.add(FAILURE);
+  }
 
   @Override
-  public void handleShutdownSignal(String tag, ShutdownSignalException signal) { received.add(FAILURE); }
+  public void handleShutdownSignal(String tag, ShutdownSignalException signal) {
+    received.add(FAILURE);
+  }
 }

@@ -1,10 +1,9 @@
 package io.quorate.chaos.run;
 
-import java.util.concurrent.CompletionException;
-import io.quorate.chaos.everything.journal.Journal;
 import io.quorate.chaos.check.Verdict;
 import io.quorate.chaos.cluster.Provider;
 import io.quorate.chaos.cluster.Repository;
+import io.quorate.chaos.everything.journal.Journal;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.history.HistoryWriter;
 import io.quorate.chaos.partial.PartialSuite;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -138,10 +138,14 @@ public final class Main implements Callable<Integer> {
       description = "node 1 runs this archive of an earlier release; give its absolute path")
   private @Nullable Path earlier;
 
-  @Option(names = "--dist", paramLabel = "ARCHIVE", description = "all nodes run this archive instead of the newest build; give its absolute path")
-private @Nullable Path distribution;
+  @Option(
+      names = "--dist",
+      paramLabel = "ARCHIVE",
+      description =
+          "all nodes run this archive instead of the newest build; give its absolute path")
+  private @Nullable Path distribution;
 
-private Main() {}
+  private Main() {}
 
   /** The runs that a command line asks for. */
   static List<RunPlan> plans(String... arguments) {
@@ -149,9 +153,11 @@ private Main() {}
   }
 
   /** As {@link #plans(String...)}, for the workload {@code everything}. */
-static List<EverythingRun> parts(String... arguments) { return CommandLine.populateCommand(new Main(), arguments).parts(); }
+  static List<EverythingRun> parts(String... arguments) {
+    return CommandLine.populateCommand(new Main(), arguments).parts();
+  }
 
-/** Runs it and ends this process. */
+  /** Runs it and ends this process. */
   public static void main(String[] arguments) {
     CommandLine line = new CommandLine(new Main());
     line.setExecutionExceptionHandler(
@@ -172,9 +178,13 @@ static List<EverythingRun> parts(String... arguments) { return CommandLine.popul
       printList();
       return 0;
     }
-    if (distribution != null) { System.setProperty("quorate.dist", distribution.toString()); }
-if (workloads.equals(EverythingRun.NAME) && recheck == null) { return exitCode(runEverything()); }
-if ("partial".equals(suite)) {
+    if (distribution != null) {
+      System.setProperty("quorate.dist", distribution.toString());
+    }
+    if (workloads.equals(EverythingRun.NAME) && recheck == null) {
+      return exitCode(runEverything());
+    }
+    if ("partial".equals(suite)) {
       return exitCode(runPartial());
     }
     return exitCode(recheck == null ? runAll(plans()) : recheck(recheck));
@@ -197,7 +207,8 @@ if ("partial".equals(suite)) {
     for (Workloads workload : Workloads.values()) {
       print(workload.text(), workload.description());
     }
-    print(EverythingRun.NAME, EverythingRun.DESCRIPTION); Fault.Group group = null;
+    print(EverythingRun.NAME, EverythingRun.DESCRIPTION);
+    Fault.Group group = null;
     for (Fault fault : Fault.values()) {
       if (fault.group() != group) {
         group = fault.group();
@@ -223,13 +234,21 @@ if ("partial".equals(suite)) {
     List<RunPlan> plans =
         mutants == null ? workloadPlans(first, chosen) : MutantTable.plans(mutants, first);
     List<RunPlan> remaining = remaining(plans);
-remaining.forEach(RunPlan::requirePossible); // or a later run would find out
-return remaining; }
+    remaining.forEach(RunPlan::requirePossible); // or a later run would find out
+    return remaining;
+  }
 
-private long firstSeed() { return seed == null ? new Random().nextInt(1_000_000) : seed; }
+  private long firstSeed() {
+    return seed == null ? new Random().nextInt(1_000_000) : seed;
+  }
 
-private <T> List<T> remaining(List<T> runs) { if (from < 1 || from > runs.size()) { throw new IllegalArgumentException("invalid --from: expected 1 to %d, got %d".formatted(runs.size(), from)); }
-return runs.subList(from - 1, runs.size()); }
+  private <T> List<T> remaining(List<T> runs) {
+    if (from < 1 || from > runs.size()) {
+      throw new IllegalArgumentException(
+          "invalid --from: expected 1 to %d, got %d".formatted(runs.size(), from));
+    }
+    return runs.subList(from - 1, runs.size());
+  }
 
   private List<RunPlan> workloadPlans(long first, Provider chosen) {
     String faultList = EarlierNames.translate(faults == null ? USUAL_FAULTS : faults);
@@ -271,19 +290,45 @@ return runs.subList(from - 1, runs.size()); }
   }
 
   private List<EverythingRun> parts() {
-if (suite != null || earlier != null || mutants != null || !mutant.isEmpty() || moves != 0 || rate != RunPlan.USUAL_RATE || Provider.named(provider) != Provider.PROCESSES) {
-throw new IllegalArgumentException("the workload everything takes only --faults, --minutes, --seed, --from, --dist and --output"); }
-return remaining(EverythingRun.parts(faults == null ? EverythingRun.USUAL_FAULTS : faults, timeOr(EverythingRun.PART), firstSeed())); }
+    if (suite != null
+        || earlier != null
+        || mutants != null
+        || !mutant.isEmpty()
+        || moves != 0
+        || rate != RunPlan.USUAL_RATE
+        || Provider.named(provider) != Provider.PROCESSES) {
+      throw new IllegalArgumentException(
+          "the workload everything takes only --faults, --minutes, --seed, --from, --dist and --output");
+    }
+    return remaining(
+        EverythingRun.parts(
+            faults == null ? EverythingRun.USUAL_FAULTS : faults,
+            timeOr(EverythingRun.PART),
+            firstSeed()));
+  }
 
-private Verdict runEverything() throws IOException { Verdict worst = Verdict.VALID;
-for (EverythingRun part : parts()) { System.out.println(part.command());
-try { worst = worst.and(print(part.run(directory().resolve(stamp() + "-everything-" + part.seed()), true)));
-} catch (CompletionException | AssertionError e) { System.err.println("this part has no verdict: " + e); worst = worst.and(Verdict.UNKNOWN); } }
-return worst; }
+  private Verdict runEverything() throws IOException {
+    Verdict worst = Verdict.VALID;
+    for (EverythingRun part : parts()) {
+      System.out.println(part.command());
+      try {
+        worst =
+            worst.and(
+                print(part.run(directory().resolve(stamp() + "-everything-" + part.seed()), true)));
+      } catch (CompletionException | AssertionError e) {
+        System.err.println("this part has no verdict: " + e);
+        worst = worst.and(Verdict.UNKNOWN);
+      }
+    }
+    return worst;
+  }
 
-private static Verdict print(EverythingRun.Result result) { System.out.println(result.text()); return result.verdict(); }
+  private static Verdict print(EverythingRun.Result result) {
+    System.out.println(result.text());
+    return result.verdict();
+  }
 
-private Verdict runPartial() {
+  private Verdict runPartial() {
     Path folder = directory().resolve(stamp() + "-partial");
     PartialSuite.Result result =
         PartialSuite.run(
@@ -340,7 +385,11 @@ private Verdict runPartial() {
       }
     }
     Verdict worst = Verdict.VALID;
-    for (Path run : runs) { if (Files.exists(run.resolve(Journal.FILE))) { worst = worst.and(print(EverythingRun.judge(run))); continue; }
+    for (Path run : runs) {
+      if (Files.exists(run.resolve(Journal.FILE))) {
+        worst = worst.and(print(EverythingRun.judge(run)));
+        continue;
+      }
       Runner.Result result = new Runner.Result(run, ReportWriter.write(run), 0);
       result.complaints().forEach(System.out::println);
       System.out.println(result.verdict() + ": " + run.getFileName());

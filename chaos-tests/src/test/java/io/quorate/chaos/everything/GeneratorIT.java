@@ -1,13 +1,14 @@
 package io.quorate.chaos.everything;
 
-import org.junit.jupiter.api.Tag;
-import java.lang.reflect.Field;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Verb;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -22,64 +23,79 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-/** The generator draws all that the product has. The lists come from the product's classes and from the descriptions of its APIs, so a new argument, key or command fails here. */
-@Tag("chaos") class GeneratorIT {
+
+/**
+ * The generator draws all that the product has. The lists come from the product's classes and from
+ * the descriptions of its APIs, so a new argument, key or command fails here.
+ */
+@Tag("chaos")
+class GeneratorIT {
   /** Somewhat more than one run has. */
-  private static final List<Scenario> SCENARIOS = LongStream.range(0, 1_000).mapToObj(Generator::draw).toList();
+  private static final List<Scenario> SCENARIOS =
+      LongStream.range(0, 1_000).mapToObj(Generator::draw).toList();
 
   /** The calls of gRPC and the routes of HTTP that can remove, move or misroute a message. */
-  private static final Map<Verb, String> COMMANDS = Map.ofEntries(
-      Map.entry(Verb.DELETE_VHOST, "DeleteVhost|delete /vhosts/_"),
-      Map.entry(Verb.QUOTA, "PutVhost|\\w+ /vhost-limits/_/_"),
-      Map.entry(Verb.PERMIT, "(Set|Delete)Permissions|\\w+ /permissions/_/_"),
-      Map.entry(Verb.DECLARE, "DeclareQueue|put /(queues|stream/super-streams)/_/_"),
-      Map.entry(Verb.DELETE, "DeleteQueue|delete /(queues|stream/super-streams)/_/_"),
-      Map.entry(Verb.DECLARE_EXCHANGE, "DeclareExchange|put /exchanges/_/_"),
-      Map.entry(Verb.DELETE_EXCHANGE, "DeleteExchange|delete /exchanges/_/_"),
-      Map.entry(Verb.BIND, "AddBinding|post /bindings/_/e/_/_/_"),
-      Map.entry(Verb.UNBIND, "RemoveBinding|delete /bindings/_/e/_/_/_/_"),
-      Map.entry(Verb.SET_POLICY, "SetPolicy|put /(operator-)?policies/_/_"),
-      Map.entry(Verb.DELETE_POLICY, "DeletePolicy|delete /(operator-)?policies/_/_"),
-      Map.entry(Verb.PUBLISH, "PublishMessage|post /exchanges/_/_/publish"),
-      Map.entry(Verb.TAKE, "GetMessages|post /queues/_/_/get"),
-      Map.entry(Verb.PURGE, "PurgeQueue|delete /queues/_/_/contents"),
-      Map.entry(Verb.PAUSE, "PauseQueue|put /queues/_/_/pause"),
-      Map.entry(Verb.RESUME, "put /queues/_/_/resume"),
-      Map.entry(Verb.CANCEL_DELAYED, "CancelDelayedMessages|post /queues/_/_/cancel-delayed"),
-      Map.entry(Verb.REPAIR_DELETE, "RepairMessages|post /queues/_/_/messages/delete"),
-      Map.entry(Verb.REPAIR_MOVE, "post /queues/_/_/messages/move"),
-      Map.entry(Verb.REPAIR_RETRY, "post /queues/_/_/messages/retry"),
-      Map.entry(Verb.MOVE_MESSAGES, "MoveMessages|post /queues/_/_/move"),
-      Map.entry(Verb.MOVE_TO_SHARD, "MoveQueue|\\w+ /queues/_/_/shard-move"),
-      Map.entry(Verb.SHOVEL, "SetParameter|put /parameters/_/_/_"),
-      Map.entry(Verb.RESTART_SHOVEL, "ControlBridge|delete /.*/restart|put /shovels/_/_/(pause|resume)"),
-      Map.entry(Verb.DELETE_SHOVEL, "DeleteParameter|delete /(parameters/_|shovels/vhost)/_/_"),
-      Map.entry(Verb.TRIM, "TrimStream"));
+  private static final Map<Verb, String> COMMANDS =
+      Map.ofEntries(
+          Map.entry(Verb.DELETE_VHOST, "DeleteVhost|delete /vhosts/_"),
+          Map.entry(Verb.QUOTA, "PutVhost|\\w+ /vhost-limits/_/_"),
+          Map.entry(Verb.PERMIT, "(Set|Delete)Permissions|\\w+ /permissions/_/_"),
+          Map.entry(Verb.DECLARE, "DeclareQueue|put /(queues|stream/super-streams)/_/_"),
+          Map.entry(Verb.DELETE, "DeleteQueue|delete /(queues|stream/super-streams)/_/_"),
+          Map.entry(Verb.DECLARE_EXCHANGE, "DeclareExchange|put /exchanges/_/_"),
+          Map.entry(Verb.DELETE_EXCHANGE, "DeleteExchange|delete /exchanges/_/_"),
+          Map.entry(Verb.BIND, "AddBinding|post /bindings/_/e/_/_/_"),
+          Map.entry(Verb.UNBIND, "RemoveBinding|delete /bindings/_/e/_/_/_/_"),
+          Map.entry(Verb.SET_POLICY, "SetPolicy|put /(operator-)?policies/_/_"),
+          Map.entry(Verb.DELETE_POLICY, "DeletePolicy|delete /(operator-)?policies/_/_"),
+          Map.entry(Verb.PUBLISH, "PublishMessage|post /exchanges/_/_/publish"),
+          Map.entry(Verb.TAKE, "GetMessages|post /queues/_/_/get"),
+          Map.entry(Verb.PURGE, "PurgeQueue|delete /queues/_/_/contents"),
+          Map.entry(Verb.PAUSE, "PauseQueue|put /queues/_/_/pause"),
+          Map.entry(Verb.RESUME, "put /queues/_/_/resume"),
+          Map.entry(Verb.CANCEL_DELAYED, "CancelDelayedMessages|post /queues/_/_/cancel-delayed"),
+          Map.entry(Verb.REPAIR_DELETE, "RepairMessages|post /queues/_/_/messages/delete"),
+          Map.entry(Verb.REPAIR_MOVE, "post /queues/_/_/messages/move"),
+          Map.entry(Verb.REPAIR_RETRY, "post /queues/_/_/messages/retry"),
+          Map.entry(Verb.MOVE_MESSAGES, "MoveMessages|post /queues/_/_/move"),
+          Map.entry(Verb.MOVE_TO_SHARD, "MoveQueue|\\w+ /queues/_/_/shard-move"),
+          Map.entry(Verb.SHOVEL, "SetParameter|put /parameters/_/_/_"),
+          Map.entry(
+              Verb.RESTART_SHOVEL,
+              "ControlBridge|delete /.*/restart|put /shovels/_/_/(pause|resume)"),
+          Map.entry(Verb.DELETE_SHOVEL, "DeleteParameter|delete /(parameters/_|shovels/vhost)/_/_"),
+          Map.entry(Verb.TRIM, "TrimStream"));
 
-  private static final List<String> NOT_DRAWN = List.of(
-      // They read or copy.
-      "get .*|List\\w+|Get(Status|Queue|Migration|TransformedMessage)|PeekMessages",
-      "ExportDefinitions|Backup|ReplayStream|SetOffset|post /transform",
-      // They concern users, names and figures.
-      "(Put|Delete)User|\\w+ /(users|user-limits|topic-permissions|session|sign-on)(/.*)?",
-      "\\w+ /(cluster-name|feature-flags|reset|global-parameters)(/.*)?",
-      "put /vhosts/_|\\w+ /vhosts/_/(deletion/protection|start/_)",
-      // They concern nodes and connections, as the faults do.
-      "SetNodeState|Upgrade|TransferLeader|CloseConnections|post /rebalance/queues",
-      "put /nodes/_/state|put /groups/_/leader|delete (/stream)?/connections/.*",
-      // An import is a list of drawn commands.
-      "ImportDefinitions|post /(definitions(/_)?|all-configuration)",
-      // It keeps all messages, and is refused unless a defect has stopped the shard.
-      "QuarantineQueue",
-      // A migration needs a RabbitMQ, and has its own tests.
-      "(Start|End)Migration|\\w+ /migration(/finish|/abort)?");
+  private static final List<String> NOT_DRAWN =
+      List.of(
+          // They read or copy.
+          "get .*|List\\w+|Get(Status|Queue|Migration|TransformedMessage)|PeekMessages",
+          "ExportDefinitions|Backup|ReplayStream|SetOffset|post /transform",
+          // They concern users, names and figures.
+          "(Put|Delete)User|\\w+ /(users|user-limits|topic-permissions|session|sign-on)(/.*)?",
+          "\\w+ /(cluster-name|feature-flags|reset|global-parameters)(/.*)?",
+          "put /vhosts/_|\\w+ /vhosts/_/(deletion/protection|start/_)",
+          // They concern nodes and connections, as the faults do.
+          "SetNodeState|Upgrade|TransferLeader|CloseConnections|post /rebalance/queues",
+          "put /nodes/_/state|put /groups/_/leader|delete (/stream)?/connections/.*",
+          // An import is a list of drawn commands.
+          "ImportDefinitions|post /(definitions(/_)?|all-configuration)",
+          // It keeps all messages, and is refused unless a defect has stopped the shard.
+          "QuarantineQueue",
+          // A migration needs a RabbitMQ, and has its own tests.
+          "(Start|End)Migration|\\w+ /migration(/finish|/abort)?");
 
-  private static Stream<Action> drawn(Verb verb) { return SCENARIOS.stream().flatMap(scenario -> scenario.all(verb)); }
+  private static Stream<Action> drawn(Verb verb) {
+    return SCENARIOS.stream().flatMap(scenario -> scenario.all(verb));
+  }
 
   private static Set<Object> drawnKeys(boolean ofOperator) {
-    return drawn(Verb.SET_POLICY).filter(policy -> policy.target().startsWith(Action.OPERATOR) == ofOperator).flatMap(policy -> policy.table("definition").keySet().stream()).collect(Collectors.toSet());
+    return drawn(Verb.SET_POLICY)
+        .filter(policy -> policy.target().startsWith(Action.OPERATOR) == ofOperator)
+        .flatMap(policy -> policy.table("definition").keySet().stream())
+        .collect(Collectors.toSet());
   }
 
   @Test
@@ -104,7 +120,8 @@ import static org.assertj.core.api.Assertions.assertThat;
           }
         }
       }
-      for (Field field : product.loadClass("io.quorate.raftqueue.api.PolicyDefinition").getFields()) {
+      for (Field field :
+          product.loadClass("io.quorate.raftqueue.api.PolicyDefinition").getFields()) {
         if (field.get(null) instanceof String key) {
           keys.add(key);
         } else if (field.get(null) instanceof Collection<?> some) {
@@ -114,7 +131,11 @@ import static org.assertj.core.api.Assertions.assertThat;
     }
 
     assertThat(keys).contains("max-length", "history-stream");
-    assertThat(drawn(Verb.DECLARE).<Object>flatMap(queue -> queue.details().keySet().stream()).distinct()).containsAll(arguments);
+    assertThat(
+            drawn(Verb.DECLARE)
+                .<Object>flatMap(queue -> queue.details().keySet().stream())
+                .distinct())
+        .containsAll(arguments);
     assertThat(drawnKeys(false)).containsAll(keys);
     assertThat(drawnKeys(true)).containsAll(operatorKeys);
   }
@@ -124,8 +145,11 @@ import static org.assertj.core.api.Assertions.assertThat;
     List<String> commands = commandsOfTheProduct();
     List<String> known = Stream.concat(COMMANDS.values().stream(), NOT_DRAWN.stream()).toList();
 
-    assertThat(commands.stream().filter(command -> known.stream().noneMatch(command::matches))).as("commands that the generator lacks").isEmpty();
-    assertThat(known).allMatch(pattern -> commands.stream().anyMatch(command -> command.matches(pattern)));
+    assertThat(commands.stream().filter(command -> known.stream().noneMatch(command::matches)))
+        .as("commands that the generator lacks")
+        .isEmpty();
+    assertThat(known)
+        .allMatch(pattern -> commands.stream().anyMatch(command -> command.matches(pattern)));
     assertThat(COMMANDS.keySet()).allMatch(verb -> drawn(verb).findAny().isPresent());
   }
 
@@ -133,10 +157,16 @@ import static org.assertj.core.api.Assertions.assertThat;
     List<String> commands = new ArrayList<>();
     try (Stream<Path> files = Files.walk(Repository.root().resolve("admin-api/src/main/proto"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        Pattern.compile("\\brpc (\\w+)").matcher(Files.readString(file)).results().forEach(call -> commands.add(call.group(1)));
+        Pattern.compile("\\brpc (\\w+)")
+            .matcher(Files.readString(file))
+            .results()
+            .forEach(call -> commands.add(call.group(1)));
       }
     }
-    JsonObject paths = JsonParser.parseString(Files.readString(Repository.root().resolve("docs/openapi.json"))).getAsJsonObject().getAsJsonObject("paths");
+    JsonObject paths =
+        JsonParser.parseString(Files.readString(Repository.root().resolve("docs/openapi.json")))
+            .getAsJsonObject()
+            .getAsJsonObject("paths");
     for (String path : paths.keySet()) {
       for (String method : paths.getAsJsonObject(path).keySet()) {
         commands.add(method + " " + path.replace("/quorate/v1", "").replaceAll("\\{\\w+}", "_"));

@@ -59,9 +59,20 @@ class HarnessArchitectureTest {
           "report",
           "run");
 
-  @ArchTest static final ArchRule JUDGE = mayNotKnow("everything.judge", "it asks no broker, and no fault excuses a message", "cluster", "fault", "history", "workload", "check", "report", "run");
+  @ArchTest
+  static final ArchRule JUDGE =
+      mayNotKnow(
+          "everything.judge",
+          "it asks no broker, and no fault excuses a message",
+          "cluster",
+          "fault",
+          "history",
+          "workload",
+          "check",
+          "report",
+          "run");
 
-@ArchTest
+  @ArchTest
   static final ArchRule NODES =
       noClasses()
           .should()

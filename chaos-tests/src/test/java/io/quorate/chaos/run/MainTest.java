@@ -30,16 +30,28 @@ class MainTest {
     assertThat(plans("--suite short --seed 1 --from 3")).isEqualTo(whole.subList(2, whole.size()));
   }
 
-  @Test void aLongRunOfEverythingHasPartsWithTheirOwnSeeds() {
-List<EverythingRun> parts = Main.parts("--minutes", "120", "--seed", "10", "--from", "39");
+  @Test
+  void aLongRunOfEverythingHasPartsWithTheirOwnSeeds() {
+    List<EverythingRun> parts = Main.parts("--minutes", "120", "--seed", "10", "--from", "39");
 
-assertThat(parts).map(EverythingRun::command).containsExactly("chaos-tests/run --workload everything --minutes 3.0 --seed 48", "chaos-tests/run --workload everything --minutes 3.0 --seed 49"); }
+    assertThat(parts)
+        .map(EverythingRun::command)
+        .containsExactly(
+            "chaos-tests/run --workload everything --minutes 3.0 --seed 48",
+            "chaos-tests/run --workload everything --minutes 3.0 --seed 49");
+  }
 
-@Test void everythingRefusesWhatItCannotJudge() {
-assertThatIllegalArgumentException().isThrownBy(() -> Main.parts("--faults", "all")).withMessageContaining("no fault of clocks");
-assertThatIllegalArgumentException().isThrownBy(() -> Main.parts("--provider", "containers")).withMessageContaining("takes only"); }
+  @Test
+  void everythingRefusesWhatItCannotJudge() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Main.parts("--faults", "all"))
+        .withMessageContaining("no fault of clocks");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Main.parts("--provider", "containers"))
+        .withMessageContaining("takes only");
+  }
 
-@Test
+  @Test
   void earlierNamesOfWorkloadsAndFaultsWork() {
     List<RunPlan> plans =
         plans(

@@ -3,6 +3,7 @@ package io.quorate.chaos.everything.journal;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+
 /**
  * One request of a client or an operator.
  *
@@ -30,26 +31,44 @@ public record Action(Verb verb, int node, String target, Map<String, Object> det
     return table;
   }
 
-  public Action at(int other) { return new Action(verb, other, target, details); }
+  public Action at(int other) {
+    return new Action(verb, other, target, details);
+  }
 
-  public Action as(Verb other) { return new Action(other, node, target, details); }
+  public Action as(Verb other) {
+    return new Action(other, node, target, details);
+  }
 
-  public boolean has(String name) { return details.containsKey(name); }
+  public boolean has(String name) {
+    return details.containsKey(name);
+  }
 
   /** Empty if the detail is missing. */
-  public String text(String name) { return details.getOrDefault(name, "").toString(); }
+  public String text(String name) {
+    return details.getOrDefault(name, "").toString();
+  }
 
   /** 0 if the detail is missing. */
-  public int number(String name) { return details.get(name) instanceof Number number ? number.intValue() : 0; }
+  public int number(String name) {
+    return details.get(name) instanceof Number number ? number.intValue() : 0;
+  }
 
   /** Empty if the detail is missing. */
   @SuppressWarnings("unchecked")
-  public Map<String, Object> table(String name) { return (Map<String, Object>) details.getOrDefault(name, Map.of()); }
+  public Map<String, Object> table(String name) {
+    return (Map<String, Object>) details.getOrDefault(name, Map.of());
+  }
 
-  public boolean declaresStream() { return text("x-queue-type").equals("stream"); }
+  public boolean declaresStream() {
+    return text("x-queue-type").equals("stream");
+  }
 
   @Override
   public String toString() {
-    return "%s '%s'%s".formatted(verb.name().toLowerCase(Locale.ROOT).replace('_', ' '), target, details.isEmpty() ? "" : " " + details);
+    return "%s '%s'%s"
+        .formatted(
+            verb.name().toLowerCase(Locale.ROOT).replace('_', ' '),
+            target,
+            details.isEmpty() ? "" : " " + details);
   }
 }

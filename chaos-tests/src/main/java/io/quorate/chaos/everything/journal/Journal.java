@@ -16,12 +16,17 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+
 /** The steps of all scenarios of a run, one line of JSON for each. Thread-safe. */
 public final class Journal implements AutoCloseable {
   /** The file's name in a run's folder. */
   public static final String FILE = "journal.jsonl";
 
-  private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE).create();
+  private static final Gson GSON =
+      new GsonBuilder()
+          .disableHtmlEscaping()
+          .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
+          .create();
 
   private final BufferedWriter out;
   private final LongSupplier clock;
@@ -35,11 +40,15 @@ public final class Journal implements AutoCloseable {
   /** The steps of a run, by scenario. */
   public static Map<Long, List<Step>> read(Path folder) throws IOException {
     try (Stream<String> lines = Files.lines(folder.resolve(FILE))) {
-      return lines.map(line -> GSON.fromJson(line, Step.class)).collect(Collectors.groupingBy(Step::scenario, TreeMap::new, Collectors.toList()));
+      return lines
+          .map(line -> GSON.fromJson(line, Step.class))
+          .collect(Collectors.groupingBy(Step::scenario, TreeMap::new, Collectors.toList()));
     }
   }
 
-  public long now() { return clock.getAsLong(); }
+  public long now() {
+    return clock.getAsLong();
+  }
 
   public synchronized void record(Step step) {
     scenarios.computeIfAbsent(step.scenario(), seed -> new ArrayList<>()).add(step);
@@ -51,8 +60,12 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  public synchronized List<Step> stepsOf(long scenario) { return List.copyOf(scenarios.getOrDefault(scenario, List.of())); }
+  public synchronized List<Step> stepsOf(long scenario) {
+    return List.copyOf(scenarios.getOrDefault(scenario, List.of()));
+  }
 
   @Override
-  public synchronized void close() throws IOException { out.close(); }
+  public synchronized void close() throws IOException {
+    out.close();
+  }
 }

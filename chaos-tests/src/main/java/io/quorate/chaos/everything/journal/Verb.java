@@ -22,13 +22,19 @@ public enum Verb {
   /** The target is a policy, with {@code pattern}, {@code priority} and {@code definition}. */
   SET_POLICY,
   DELETE_POLICY,
-  /** Sends {@code count} messages from the number {@code first} on to the target, an exchange, with a {@code key}. The step has the messages that were confirmed and not returned. */
+  /**
+   * Sends {@code count} messages from the number {@code first} on to the target, an exchange, with
+   * a {@code key}. The step has the messages that were confirmed and not returned.
+   */
   PUBLISH,
   /** The messages of a publish that came back as unroutable. */
   RETURNED,
   /** The messages of a publish that got a nack. */
   NACKED,
-  /** Receives messages, and gives each the {@code answer} ack, reject, requeue, none, or auto for automatic acks. The step has a message once for each delivery. */
+  /**
+   * Receives messages, and gives each the {@code answer} ack, reject, requeue, none, or auto for
+   * automatic acks. The step has a message once for each delivery.
+   */
   TAKE,
   /** Reads all of a stream. */
   READ,

@@ -18,8 +18,12 @@ public record Breach(Rule rule, String problem, int messages, String story) {
 
     private final String text;
 
-    Rule(String text) { this.text = text; }
+    Rule(String text) {
+      this.text = text;
+    }
 
-    public String text() { return text; }
+    public String text() {
+      return text;
+    }
   }
 }

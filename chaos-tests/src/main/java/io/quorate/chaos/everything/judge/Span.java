@@ -3,6 +3,7 @@ package io.quorate.chaos.everything.judge;
 import io.quorate.chaos.everything.journal.Outcome;
 import io.quorate.chaos.everything.journal.Step;
 import java.util.concurrent.TimeUnit;
+
 /** The time in which something can have happened, in nanoseconds, with both ends. */
 record Span(long from, long to) {
   /** Later than any run, and small enough to be added to. */
@@ -14,15 +15,27 @@ record Span(long from, long to) {
   static final long CLOCK_ERROR = nanos(100);
 
   /** When a step can have taken effect. */
-  static Span of(Step step) { return new Span(step.start(), step.outcome() == Outcome.UNKNOWN ? NEVER : step.end()); }
+  static Span of(Step step) {
+    return new Span(step.start(), step.outcome() == Outcome.UNKNOWN ? NEVER : step.end());
+  }
 
-  static Span since(long from) { return new Span(from, NEVER); }
+  static Span since(long from) {
+    return new Span(from, NEVER);
+  }
 
-  static long nanos(long millis) { return Math.min(NEVER, TimeUnit.MILLISECONDS.toNanos(millis)); }
+  static long nanos(long millis) {
+    return Math.min(NEVER, TimeUnit.MILLISECONDS.toNanos(millis));
+  }
 
-  Span and(Span other) { return new Span(Math.max(from, other.from), Math.min(to, other.to)); }
+  Span and(Span other) {
+    return new Span(Math.max(from, other.from), Math.min(to, other.to));
+  }
 
-  boolean isEmpty() { return from > to; }
+  boolean isEmpty() {
+    return from > to;
+  }
 
-  boolean overlaps(Span other) { return !and(other).isEmpty(); }
+  boolean overlaps(Span other) {
+    return !and(other).isEmpty();
+  }
 }

@@ -4,6 +4,7 @@ import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Step;
 import java.util.Locale;
 import java.util.Set;
+
 /** Tells what clients and operators did to one message and to the queues on its way. */
 final class Story {
   private Story() {}
@@ -13,11 +14,18 @@ final class Story {
     for (Step step : steps.all().toList()) {
       boolean isOwn = steps.count(step, message) > 0;
       if (isOwn || isAbout(step.action(), queues)) {
-        story.append(String.format(Locale.ROOT, "  %s %7.3f to %7.3f s  %s%s: %s%s %s%n",
-            isOwn ? ">" : " ", step.start() / 1e9, Math.min(step.end(), steps.whole().to()) / 1e9,
-            step.backup().isEmpty() ? "" : "after the restore, ", step.action(),
-            step.outcome().name().toLowerCase(Locale.ROOT).replace('_', ' '),
-            step.messages().isEmpty() ? "" : ", " + step.messages().size() + " messages", step.note()));
+        story.append(
+            String.format(
+                Locale.ROOT,
+                "  %s %7.3f to %7.3f s  %s%s: %s%s %s%n",
+                isOwn ? ">" : " ",
+                step.start() / 1e9,
+                Math.min(step.end(), steps.whole().to()) / 1e9,
+                step.backup().isEmpty() ? "" : "after the restore, ",
+                step.action(),
+                step.outcome().name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                step.messages().isEmpty() ? "" : ", " + step.messages().size() + " messages",
+                step.note()));
       }
     }
     return story.toString();
@@ -26,10 +34,15 @@ final class Story {
   private static boolean isAbout(Action action, Set<String> queues) {
     return switch (action.verb()) {
       case PUBLISH -> !action.target().isEmpty() || queues.contains(action.text("key"));
-      case SET_POLICY, DELETE_POLICY -> action.target().startsWith(Action.EXCHANGE) || queues.stream().anyMatch(queue -> Rules.priority(action, queue) >= 0);
+      case SET_POLICY, DELETE_POLICY ->
+          action.target().startsWith(Action.EXCHANGE)
+              || queues.stream().anyMatch(queue -> Rules.priority(action, queue) >= 0);
       case BACKUP, DELETE_VHOST, PERMIT, QUOTA -> true;
       case RETURNED, NACKED -> false;
-      default -> queues.contains(action.target()) || queues.contains(action.text("to")) || action.target().startsWith(Action.EXCHANGE);
+      default ->
+          queues.contains(action.target())
+              || queues.contains(action.text("to"))
+              || action.target().startsWith(Action.EXCHANGE);
     };
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Looks for a rule that allows the absence of each missing message. It knows the manual, and nothing of faults or of the broker's counts of dropped messages.
+ * Looks for a rule that allows the absence of each missing message. It knows the manual, and
+ * nothing of faults or of the broker's counts of dropped messages.
  *
  * <p>Uses only {@code everything.journal}.
  */

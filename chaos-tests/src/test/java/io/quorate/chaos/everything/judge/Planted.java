@@ -1,5 +1,7 @@
 package io.quorate.chaos.everything.judge;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Outcome;
 import io.quorate.chaos.everything.journal.Step;
@@ -9,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import static org.assertj.core.api.Assertions.assertThat;
+
 /** A history that a test writes. Its steps follow each other, and each takes a millisecond. */
 final class Planted {
   private static final long MS = 1_000_000;
@@ -20,9 +22,15 @@ final class Planted {
   private String backup = "";
 
   /** Begins with the plain queue {@code sink}, and the queue {@code q} with these arguments. */
-  Planted(Object... arguments) { then(Verb.PERMIT, "", "write", ".*").then(Verb.DECLARE, "sink").then(Verb.DECLARE, "q", arguments); }
+  Planted(Object... arguments) {
+    then(Verb.PERMIT, "", "write", ".*")
+        .then(Verb.DECLARE, "sink")
+        .then(Verb.DECLARE, "q", arguments);
+  }
 
-  Planted then(Verb verb, String target, Object... details) { return add(Action.of(verb, target, details), List.of()); }
+  Planted then(Verb verb, String target, Object... details) {
+    return add(Action.of(verb, target, details), List.of());
+  }
 
   Planted add(Action action, List<Integer> messages) {
     steps.add(new Step(1, backup, action, now, now + MS, Outcome.OK, messages, ""));
@@ -35,7 +43,9 @@ final class Planted {
   }
 
   /** The next step runs at the same time as the last one. */
-  Planted meanwhile() { return after(-2); }
+  Planted meanwhile() {
+    return after(-2);
+  }
 
   /** The last step had this outcome, and no messages. */
   Planted but(Outcome outcome) {
@@ -44,11 +54,25 @@ final class Planted {
     return this;
   }
 
-  Planted policy(Object... keys) { return policyOf("p", "^q$", 1, keys); }
+  Planted policy(Object... keys) {
+    return policyOf("p", "^q$", 1, keys);
+  }
 
-  Planted policyOf(String name, String pattern, int priority, Object... keys) { return then(Verb.SET_POLICY, name, "pattern", pattern, "priority", priority, "definition", Action.tableOf(keys)); }
+  Planted policyOf(String name, String pattern, int priority, Object... keys) {
+    return then(
+        Verb.SET_POLICY,
+        name,
+        "pattern",
+        pattern,
+        "priority",
+        priority,
+        "definition",
+        Action.tableOf(keys));
+  }
 
-  Planted noPolicy() { return then(Verb.DELETE_POLICY, "p", "pattern", "^q$"); }
+  Planted noPolicy() {
+    return then(Verb.DELETE_POLICY, "p", "pattern", "^q$");
+  }
 
   Planted fanout(String exchange, String... targets) {
     then(Verb.DECLARE_EXCHANGE, exchange, "type", "fanout");
@@ -61,7 +85,9 @@ final class Planted {
     Map<String, Object> details = Action.tableOf(properties);
     details.putAll(Map.of("key", target, "first", published, "count", count, "bytes", 16));
     published += count;
-    return add(new Action(Verb.PUBLISH, 0, target.startsWith(Action.EXCHANGE) ? target : "", details), IntStream.range(published - count, published).boxed().toList());
+    return add(
+        new Action(Verb.PUBLISH, 0, target.startsWith(Action.EXCHANGE) ? target : "", details),
+        IntStream.range(published - count, published).boxed().toList());
   }
 
   /** The messages of the last publish were returned or nacked instead. */
@@ -70,11 +96,17 @@ final class Planted {
     return but(Outcome.OK).add(publish.action().as(answer), publish.messages());
   }
 
-  Planted take(String queue, String answer, Integer... messages) { return add(Action.of(Verb.TAKE, queue, "answer", answer), List.of(messages)); }
+  Planted take(String queue, String answer, Integer... messages) {
+    return add(Action.of(Verb.TAKE, queue, "answer", answer), List.of(messages));
+  }
 
-  Planted ack(String queue, Integer... messages) { return take(queue, "ack", messages); }
+  Planted ack(String queue, Integer... messages) {
+    return take(queue, "ack", messages);
+  }
 
-  Planted backUp() { return then(Verb.BACKUP, "backup"); }
+  Planted backUp() {
+    return then(Verb.BACKUP, "backup");
+  }
 
   Planted restore() {
     backup = "backup";
@@ -82,11 +114,19 @@ final class Planted {
   }
 
   /** Judges after a last look at the queues, ten seconds later. */
-  Judge judge() { return new Judge(after(10_000).then(Verb.DRAINED, "").steps, backup); }
+  Judge judge() {
+    return new Judge(after(10_000).then(Verb.DRAINED, "").steps, backup);
+  }
 
-  void isAllowed() { assertThat(judge().breaches()).isEmpty(); }
+  void isAllowed() {
+    assertThat(judge().breaches()).isEmpty();
+  }
 
-  void breaks(Breach.Rule rule) { assertThat(judge().breaches()).map(Breach::rule).containsOnly(rule); }
+  void breaks(Breach.Rule rule) {
+    assertThat(judge().breaches()).map(Breach::rule).containsOnly(rule);
+  }
 
-  void isForbidden() { assertThat(judge().breaches()).isNotEmpty(); }
+  void isForbidden() {
+    assertThat(judge().breaches()).isNotEmpty();
+  }
 }
