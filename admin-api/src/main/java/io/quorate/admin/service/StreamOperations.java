@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +52,10 @@ public record StreamOperations(Services services, UserDefinition user, String vh
   public record Replay(long messages, Range rest) {}
 
   private static final StreamRead.Options ONE_BLOCK =
-      new StreamRead.Options(1, StreamFilter.ALL, false);
+      new StreamRead.Options(1, StreamFilter.ALL, true);
+
+  /** A replica learns of a commit a moment after its leader. */
+  private static final long REPLICA_WAIT_MS = 5_000;
 
   // ---- offsets
 
@@ -253,7 +257,14 @@ public record StreamOperations(Services services, UserDefinition user, String vh
   private CompletableFuture<Long> firstOffsetAt(QueueDefinition stream, StreamStart time) {
     return streams()
         .resolve(stream.ref(), time)
-        .thenCompose(cursor -> streams().read(stream.ref(), cursor, ONE_BLOCK))
+        .thenCompose(
+            cursor ->
+                streams()
+                    .read(stream.ref(), cursor, ONE_BLOCK)
+                    .completeOnTimeout(
+                        new StreamRead(List.of(), cursor, 0, 0),
+                        REPLICA_WAIT_MS,
+                        TimeUnit.MILLISECONDS))
         .thenCompose(
             read ->
                 read.blocks().isEmpty()
