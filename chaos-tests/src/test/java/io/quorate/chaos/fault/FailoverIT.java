@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.chaos.check.Checks;
 import io.quorate.chaos.check.History;
+import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
 import io.quorate.chaos.load.Load;
@@ -43,6 +44,8 @@ class FailoverIT {
 
   @Test
   void theLeaderIsFrozenAndComesBack(Cluster cluster) throws Exception {
+    // The timeout doubles after 30 s of saturation. The load of earlier tests must not count.
+    Await.pause(Duration.ofSeconds(8));
     failOver(
         cluster,
         "failover-freeze",
