@@ -18,6 +18,7 @@ import java.util.function.ObjLongConsumer;
 final class BackupPauses {
   private final BatchPipeline pipeline;
   private final ObjLongConsumer<Runnable> schedule;
+  private final Runnable onEnded;
 
   /** The marks of the present pauses. Several backups can run at a time. */
   private final Set<Long> pauses = new HashSet<>();
@@ -28,7 +29,8 @@ final class BackupPauses {
   /**
    * @param schedule runs a task after some milliseconds
    */
-  BackupPauses(BatchPipeline pipeline, ObjLongConsumer<Runnable> schedule) {
+  BackupPauses(BatchPipeline pipeline, ObjLongConsumer<Runnable> schedule, Runnable onEnded) {
+    this.onEnded = onEnded;
     this.pipeline = pipeline;
     this.schedule = schedule;
   }
@@ -49,6 +51,9 @@ final class BackupPauses {
 
   private boolean end(long mark) {
     boolean wasPaused = pauses.remove(mark);
+    if (wasPaused) {
+      onEnded.run();
+    }
     pipeline.setPaused(!pauses.isEmpty());
     return wasPaused;
   }

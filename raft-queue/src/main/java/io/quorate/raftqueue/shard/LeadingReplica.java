@@ -88,7 +88,8 @@ final class LeadingReplica implements LeaderContext {
             services.definitions()::level,
             services::clusterTimeMs,
             stillLeads);
-    this.pauses = new BackupPauses(pipeline, this::schedule);
+    this.pauses =
+        new BackupPauses(pipeline, this::schedule, () -> run(ShardLeader::onBackupPauseEnded));
     this.leader = new ShardLeader(this, services.connectedFrontends());
     this.reactions = new GuardedListener(leader, e -> onException(state.reachedQueueIds(), e));
     refreshCatalog();

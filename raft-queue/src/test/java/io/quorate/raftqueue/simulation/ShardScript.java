@@ -173,6 +173,8 @@ final class ShardScript {
       case "leave-remnant" -> shard.leaveRemnant();
       case "history" ->
           shard.useSettings(QueueSettings.of(Map.of(), Map.of("history-stream", first), Map.of()));
+      case "begin-backup" -> shard.pauseForBackup();
+      case "end-backup" -> shard.resumeAfterBackup();
       case "lose-nodes" -> shard.loseNodes();
       case "show-ledger" -> events.add(shard.ledger().toString());
       case "message-groups" -> shard.useMessageGroups();

@@ -486,6 +486,14 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   /** The leader does not know whether its catalog is current. */
+  void pauseForBackup() {
+    var unused = replica.pause(1, 60_000);
+  }
+
+  void resumeAfterBackup() {
+    var unused = replica.resume(1);
+  }
+
   void lagCatalog() {
     refreshed = new CompletableFuture<>();
   }

@@ -237,6 +237,15 @@ public final class ShardLeader implements ApplyListener {
     moves.onQueueDeleted(queue.id());
   }
 
+  /** The publishes that the pause has held back now arrive at once. */
+  public void onBackupPauseEnded() {
+    for (QueueLeader queue : queues.all()) {
+      if (queue instanceof FifoLeader fifo) {
+        fifo.rules.length.letConsumersCatchUp();
+      }
+    }
+  }
+
   /** What transactions have for other shards: the number of operations. */
   public long outboxMessages() {
     return queues.outboxMessages();
