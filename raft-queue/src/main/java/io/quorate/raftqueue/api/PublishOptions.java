@@ -84,6 +84,13 @@ public record PublishOptions(
    * @param epoch messages of lower epochs of the producer are refused
    * @param sequence 1 or more; in any order, with gaps
    * @param floor all messages of the producer below this number were answered
+   * @param isKeptIfRefused whether the producer keeps a refused message, which no queue then
+   *     dead-letters. It needs level 3.
    */
-  public record Number(String producer, long epoch, long sequence, long floor) {}
+  public record Number(
+      String producer, long epoch, long sequence, long floor, boolean isKeptIfRefused) {
+    public Number(String producer, long epoch, long sequence, long floor) {
+      this(producer, epoch, sequence, floor, false);
+    }
+  }
 }

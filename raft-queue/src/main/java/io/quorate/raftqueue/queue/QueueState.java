@@ -32,6 +32,7 @@ public final class QueueState {
   private final @Nullable StreamState stream;
   private final Digest digest;
   private long deliveryWatermark;
+  private final long restoredUpTo;
   private boolean hadConsumer;
   private boolean closed;
   private boolean isPaused;
@@ -76,6 +77,7 @@ public final class QueueState {
         record.hasStream() ? new StreamState(id, record.getStream(), segments, digest) : null;
     this.digest = digest;
     this.deliveryWatermark = record.getDeliveryWatermark();
+    this.restoredUpTo = record.getRestoredUpTo();
     this.hadConsumer = record.getHadConsumer();
     this.closed = record.getClosed();
     this.isPaused = record.getPaused();
@@ -107,6 +109,7 @@ public final class QueueState {
             .setQueueId(id)
             .setNextPosition(messages.nextPosition())
             .setDeliveryWatermark(deliveryWatermark)
+            .setRestoredUpTo(restoredUpTo)
             .setHadConsumer(hadConsumer)
             .setClosed(closed)
             .setPaused(isPaused)
@@ -181,6 +184,11 @@ public final class QueueState {
   /** Messages up to this position may have been delivered, none beyond it. */
   public long deliveryWatermark() {
     return deliveryWatermark;
+  }
+
+  /** The last position that came from a backup; 0 for none. */
+  public long restoredUpTo() {
+    return restoredUpTo;
   }
 
   /** Whether an auto-delete queue has had a consumer since it was declared last. */

@@ -178,6 +178,12 @@ public final class ShardSnapshot implements AutoCloseable {
     }
   }
 
+  /** The feature level of a snapshot. */
+  public static int level(InputStream in) throws IOException {
+    SnapshotRecord first = SnapshotRecord.parseDelimitedFrom(in);
+    return first == null ? 0 : first.getHeader().getLevel();
+  }
+
   /** Copies a snapshot and changes its queues. */
   public static void copy(InputStream in, OutputStream out, UnaryOperator<QueueRecord> change)
       throws IOException {

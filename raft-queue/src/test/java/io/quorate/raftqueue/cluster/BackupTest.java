@@ -203,6 +203,29 @@ class BackupTest {
     }
   }
 
+  @Test
+  void aRestoredQueueWithoutConsumersKeepsItsLimit() throws Exception {
+    Path early = directory.resolve("early");
+    Path late = directory.resolve("late");
+    try (TestCluster cluster = new TestCluster(directory, 1).steady().startAll()) {
+      Broker broker = cluster.broker(1);
+      QueueRef source = ClusterMemberTest.declare(broker, "source", 0);
+      QueueRef target = ClusterMemberTest.declare(broker, "target", 0);
+      publish(broker, PublishOptions.NONE, "excess", source);
+      awaitConfirms();
+      write(cluster.member(1).status().backup(), early);
+      passOn(broker, "source", "target");
+      write(cluster.member(1).status().backup(), late);
+      cluster.stop(1);
+      replaceShard(0, late, early); // as if the backup had come just before the drop
+
+      int node = cluster.restore(late);
+      cluster.awaitReady();
+
+      TestCluster.await(() -> cluster.broker(node).stats(target).join().ready() == 1);
+    }
+  }
+
   private static void passOn(Broker broker, String from, String to) {
     Map<String, Object> keys =
         Map.of("max-length", 0L, "dead-letter-exchange", "", "dead-letter-routing-key", to);

@@ -197,6 +197,33 @@ class NoLossTest {
   }
 
   @Test
+  void aFullTargetDoesNotTakeOverADeadLetterThatItsSourceKeeps() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      Broker broker = cluster.broker(1);
+      QueueRef source = declare(broker, "source", 0, FORWARDS_ALL);
+      QueueRef target =
+          declare(
+              broker,
+              "target",
+              1,
+              Map.of(
+                  "x-max-length",
+                  1,
+                  "x-overflow",
+                  "reject-publish-dlx",
+                  "x-dead-letter-exchange",
+                  "missing"));
+      publish(broker, message("target", 1), List.of(source), 2);
+      awaitReady(broker, target, 1);
+      Thread.sleep(1_500); // The queue tries again each second.
+
+      assertThat(await(broker.purge(target))).isEqualTo(1);
+
+      awaitReady(broker, target, 1);
+    }
+  }
+
+  @Test
   void aQueueExpiresAfterItHasForwardedWhatExpiredBefore() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       Broker broker = cluster.broker(1);

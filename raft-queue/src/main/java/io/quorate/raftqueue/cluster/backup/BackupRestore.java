@@ -239,10 +239,14 @@ public final class BackupRestore {
 
   /** Adapts the queues of a shard to what has happened since the backup. */
   private void amendQueues(Path state) throws IOException {
+    int level;
+    try (InputStream in = Files.newInputStream(state)) {
+      level = ShardSnapshot.level(in);
+    }
     Path changed = temporary.resolve("changed");
     try (InputStream in = new BufferedInputStream(Files.newInputStream(state));
         OutputStream out = new BufferedOutputStream(Files.newOutputStream(changed))) {
-      ShardSnapshot.copy(in, out, this::amend);
+      ShardSnapshot.copy(in, out, queue -> amend(queue, level));
     }
     DurableFiles.forceFile(changed);
     Files.move(changed, state, StandardCopyOption.REPLACE_EXISTING);
@@ -253,11 +257,12 @@ public final class BackupRestore {
    * level 3 each shard has its own moment in a backup, so the numbers that a queue gives its dead
    * letters from now on must be new to all others.
    */
-  private QueueRecord amend(QueueRecord queue) {
+  private QueueRecord amend(QueueRecord queue, int level) {
     long last = queue.hasStream() ? 0 : queue.getNextPosition() - 1;
-    return Producers.forgetLetters(queue, lastLetters).toBuilder()
-        .setDeliveryWatermark(Math.max(queue.getDeliveryWatermark(), last))
-        .build();
+    QueueRecord.Builder amended = Producers.forgetLetters(queue, lastLetters).toBuilder();
+    return level >= Release.LEVEL_3
+        ? amended.setRestoredUpTo(last).build()
+        : amended.setDeliveryWatermark(Math.max(queue.getDeliveryWatermark(), last)).build();
   }
 
   private void copy(BackupFile file, Path target) throws IOException {

@@ -252,6 +252,7 @@ public final class ClusterBroker implements Broker {
               .setEpoch(number.epoch())
               .setSequence(number.sequence())
               .setFloor(number.floor()));
+      enqueue.setIsKeptIfRefused(number.isKeptIfRefused());
     }
     return enqueue;
   }

@@ -163,12 +163,13 @@ public final class DeadLetterForwarder {
     MessageKeys keys =
         KeyHeaders.read(
             catalog, source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
+    boolean isKept = route.getIsAtLeastOnce() && hasLevel3();
     PublishOptions options =
         new PublishOptions(
                 QueueSettings.UNLIMITED,
                 delayMs(source.vhost(), exchange, formatted),
                 formatted.priority(),
-                number(letter),
+                number(letter, isKept),
                 PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)),
                 keys)
             .asNoDuplicate(); // not each protocol has its deaths among the headers
@@ -187,7 +188,7 @@ public final class DeadLetterForwarder {
               } else if (outcome == Outcome.ACCEPTED) {
                 done.accept(Fate.TAKEN);
               } else if (route.getIsAtLeastOnce()) {
-                done.accept(hasNone(targets, outcome) ? Fate.UNWANTED : Fate.UNSETTLED);
+                done.accept(hasNone(targets, outcome, isKept) ? Fate.UNWANTED : Fate.UNSETTLED);
               } else {
                 done.accept(
                     lost(
@@ -223,7 +224,7 @@ public final class DeadLetterForwarder {
         .get()
         .publish(
             letter.message().toBuilder().clearFailures().clearAnnotations().build(),
-            new PublishOptions(QueueSettings.UNLIMITED, 0, -1, number(letter), 0),
+            new PublishOptions(QueueSettings.UNLIMITED, 0, -1, number(letter, false), 0),
             targets,
             outcome -> {
               if (outcome == Outcome.ACCEPTED) {
@@ -246,8 +247,8 @@ public final class DeadLetterForwarder {
     return Fate.UNROUTABLE;
   }
 
-  private static PublishOptions.Number number(DeadLetter letter) {
-    return new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor());
+  private static PublishOptions.Number number(DeadLetter letter, boolean isKept) {
+    return new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor(), isKept);
   }
 
   private boolean hasLevel3() {
@@ -323,12 +324,13 @@ public final class DeadLetterForwarder {
 
   /**
    * Whether it is certain that no queue has a dead letter that was not accepted. A refusal does not
-   * tell what other queues did, and a queue can keep what it refuses as a dead letter of its own.
+   * tell what other queues did, and below level 3 a queue can keep what it refuses as a dead letter
+   * of its own.
    */
-  private boolean hasNone(List<QueueRef> targets, Outcome outcome) {
+  private boolean hasNone(List<QueueRef> targets, Outcome outcome, boolean isKept) {
     QueueDefinition only = targets.size() == 1 ? catalog.queue(targets.get(0).id()) : null;
     return outcome == Outcome.UNROUTED
-        || (only != null && !catalog.settings(only).deadLettersRefused());
+        || (only != null && (isKept || !catalog.settings(only).deadLettersRefused()));
   }
 
   /** A dead letter is dropped: at most a line a minute. */

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  */
 final class LengthLimit {
 
-  /** How long consumers have for the burst of publishes that a move has held back. */
+  /** How long consumers have for the burst of publishes that a move or a backup has held back. */
   private static final long CATCH_UP_MS = 2_000;
 
   private final QueueContext queue;
@@ -74,9 +74,14 @@ final class LengthLimit {
         messages.readyBytes() + messages.delayedBytes() + proposedBytes + bytes);
   }
 
-  /** The earlier leader kept the limit, so the excess was with consumers, which may be gone. */
-  void spareExcess() {
-    spare(queue.messages().readyCount(), queue.messages().readyBytes());
+  /**
+   * The log does not say whether the excess was with consumers or about to be dropped. In doubt it
+   * stays.
+   */
+  void spareExcess(long maxUnacked) {
+    if (maxUnacked > 0) {
+      spare(maxUnacked, queue.messages().readyBytes());
+    }
   }
 
   /** The broker has made these messages ready again. */

@@ -66,9 +66,7 @@ final class QueueRules {
   /** The leadership begins with these messages. */
   void begin(QueueMessages messages) {
     expiry.watchAll(messages);
-    if (queue.anyMayBeUnacked() && queue.mayBeUnacked(messages.firstFrom(0))) {
-      length.spareExcess();
-    }
+    length.spareExcess(queue.watermark.maxUnacked());
   }
 
   /** The queue has come from another shard. Its consumers could take nothing meanwhile. */
@@ -113,7 +111,9 @@ final class QueueRules {
         && !isKnown
         && !enqueue.hasForwarder()
         && !length.hasRoom(settings, 1, bytes)) {
-      return queue.deadLetters.refusal(current);
+      return enqueue.getIsKeptIfRefused()
+          ? Placement.newBuilder().setRefused(true).build()
+          : queue.deadLetters.refusal(current);
     }
     length.onProposed(bytes);
     QueueSettings present = current == null ? QueueSettings.NONE : settings;

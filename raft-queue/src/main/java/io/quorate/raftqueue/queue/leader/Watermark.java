@@ -37,7 +37,18 @@ final class Watermark {
     QueueState state = queue.state();
     return state == null
         ? 0
-        : Math.min(state.deliveryWatermark(), state.messages().nextPosition() - 1);
+        : Math.max(
+            state.restoredUpTo(),
+            Math.min(state.deliveryWatermark(), state.messages().nextPosition() - 1));
+  }
+
+  /** How many messages the consumers of an earlier leader can have had at most. */
+  long maxUnacked() {
+    QueueState state = queue.state();
+    long first = state == null ? -1 : state.messages().firstFrom(0);
+    return state == null || first < 0 || !anyMayBeUnacked()
+        ? 0
+        : Math.max(0, state.deliveryWatermark() - first + 1);
   }
 
   boolean isIdle() {
