@@ -44,6 +44,7 @@ public final class Everything implements AutoCloseable {
   private final Map<String, List<Scenario>> backups = new ConcurrentSkipListMap<>();
 
   private volatile boolean isStopped;
+  private volatile boolean isSaving;
 
   /** Backups are written below the folder. */
   public Everything(Cluster cluster, Journal journal, Path folder) {
@@ -81,6 +82,10 @@ public final class Everything implements AutoCloseable {
       performer.play(threads, () -> !isStopped);
       if (!isStopped && new Drain(scenario, performer).tryBriefly()) {
         open.remove(scenario.seed());
+        // A backup that is under way may count on this scenario.
+        if (!isSaving) {
+          threads.execute(performer::cleanUp);
+        }
       }
     }
   }
@@ -103,9 +108,14 @@ public final class Everything implements AutoCloseable {
   }
 
   private boolean backUp(String name, int node) throws AdminApi.AdminException {
+    isSaving = true;
     List<Scenario> saved = List.copyOf(open.values());
     long start = journal.now();
-    cluster.admin(node).backUp(folder.resolve(name));
+    try {
+      cluster.admin(node).backUp(folder.resolve(name));
+    } finally {
+      isSaving = false;
+    }
     long end = journal.now();
     for (Scenario scenario : saved) {
       journal.record(
@@ -128,14 +138,20 @@ public final class Everything implements AutoCloseable {
     isStopped = true;
   }
 
-  /** After {@link #stop}, drains the queues. The cluster has to be healed. */
-  public void finish() {
+  /** After {@link #stop}, drains the healed cluster, and meanwhile the restored backups. */
+  public void finish(ClusterOptions options) {
     tasks.forEach(CompletableFuture::join);
-    drain(cluster, "", open.values());
+    CompletableFuture<?> original =
+        CompletableFuture.runAsync(() -> drain(cluster, "", open.values()), threads);
+    try {
+      restoreBackups(options);
+    } finally {
+      original.join();
+    }
   }
 
   /** Restores each backup to a new node, and drains the scenarios that were open in it. */
-  public void restoreBackups(ClusterOptions options) {
+  private void restoreBackups(ClusterOptions options) {
     List<CompletableFuture<?>> restores = new ArrayList<>();
     backups.forEach(
         (name, saved) -> {

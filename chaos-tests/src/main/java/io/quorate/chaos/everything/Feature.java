@@ -47,7 +47,13 @@ enum Feature {
   SHARD_MOVES(25),
   SHOVELS(20),
   RIGHTS(10),
-  QUOTA(8);
+  QUOTA(8),
+
+  // only in themes
+  FULL_SINK(0),
+  WAITING_LETTERS(0),
+  AUTO_DELETE_SOURCE(0),
+  RENEWED_EXCHANGE(0);
 
   private final int percent;
 
@@ -55,7 +61,24 @@ enum Feature {
     this.percent = percent;
   }
 
+  /** Features that act on each other, and that chance seldom draws without one that excuses all. */
+  private static Set<Feature> theme(Dice dice) {
+    return switch (dice.below(8)) {
+      case 0 -> EnumSet.of(FULL_SINK, WAITING_LETTERS, DELAY_QUEUE);
+      case 1 -> EnumSet.of(FULL_SINK, WAITING_LETTERS, DEAD_LETTERS, TIME_TO_LIVE, POLICIES);
+      case 2 -> EnumSet.of(FULL_SINK, WAITING_LETTERS, DEAD_LETTERS, TIME_TO_LIVE, REMOVALS);
+      case 3 -> EnumSet.of(FULL_SINK, SHOVELS, LENGTH);
+      case 4 -> EnumSet.of(FULL_SINK, SHOVELS, AUTO_DELETE_SOURCE);
+      case 5 -> EnumSet.of(FULL_SINK, MESSAGE_MOVES, EXPIRY);
+      case 6 -> EnumSet.of(TIME_TO_LIVE, POLICIES);
+      default -> EnumSet.of(EXCHANGES, DEDUPLICATION, RENEWED_EXCHANGE);
+    };
+  }
+
   static Set<Feature> draw(Dice dice) {
+    if (dice.isWithin(20)) {
+      return theme(dice);
+    }
     Set<Feature> drawn = EnumSet.allOf(Feature.class);
     drawn.removeIf(feature -> !dice.isWithin(feature.percent));
     if (drawn.contains(RETRY_LOOP) && dice.isWithin(75)) {

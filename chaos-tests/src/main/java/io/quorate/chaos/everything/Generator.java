@@ -45,6 +45,7 @@ final class Generator {
   private final List<Action> actions = new ArrayList<>();
   private List<Action> setup = List.of();
   private int published;
+  private boolean isSinkFull;
 
   /** The queue of the next actions. It changes seldom, so that actions meet each other. */
   private String focus = FIRST;
@@ -57,7 +58,8 @@ final class Generator {
     settings = new SettingsGenerator(dice, features, batch, bytes);
     operatorNode = dice.below(NODES);
     publisherNode = dice.below(NODES);
-    queues = IntStream.range(0, dice.number(1, 2, 2, 3, 4)).mapToObj(i -> "q" + i).toList();
+    int count = has(Feature.FULL_SINK) ? 1 : dice.number(1, 2, 2, 3, 4);
+    queues = IntStream.range(0, count).mapToObj(i -> "q" + i).toList();
   }
 
   static Scenario draw(long seed) {
@@ -91,7 +93,11 @@ final class Generator {
         arguments.putAll(SettingsGenerator.asArguments(settings.deadLettersTo(WAIT)));
         declareTimer(WAIT, FIRST);
       }
-      declare(queue, arguments);
+      if (has(Feature.AUTO_DELETE_SOURCE)) {
+        declare(Action.of(Verb.DECLARE_TEMPORARY, queue, "autoDelete", true));
+      } else {
+        declare(queue, arguments);
+      }
     }
     if (has(Feature.STREAM)) {
       Map<String, Object> arguments = SettingsGenerator.asArguments(settings.retention());
@@ -106,11 +112,8 @@ final class Generator {
       drawExchanges();
     }
     if (has(Feature.DELAY_QUEUE)) {
-      declareTimer(
-          DELAY,
-          has(Feature.EXCHANGES) ? DEAD_LETTER_EXCHANGE : dice.oneOf(queues),
-          "expires",
-          1_500);
+      String target = has(Feature.FULL_SINK) ? SINK : dice.oneOf(queues);
+      declareTimer(DELAY, has(Feature.EXCHANGES) ? DEAD_LETTER_EXCHANGE : target, "expires", 1_500);
     }
     setup = List.copyOf(actions);
     actions.clear();
@@ -139,7 +142,7 @@ final class Generator {
 
   private void drawExchanges() {
     declare(
-        has(Feature.DEDUPLICATION) && dice.isWithin(20)
+        has(Feature.RENEWED_EXCHANGE) || (has(Feature.DEDUPLICATION) && dice.isWithin(20))
             ? Action.of(
                 Verb.DECLARE_EXCHANGE,
                 ENTRY_EXCHANGE,
@@ -190,8 +193,14 @@ final class Generator {
   // ---- actions
 
   private void drawActions() {
-    List<Runnable> choices =
-        new ArrayList<>(List.of(this::publish, this::take, this::take, this::rest));
+    List<Runnable> choices = new ArrayList<>(List.of(this::publish, this::rest));
+    // A client's consumer would excuse the end of an auto-delete queue.
+    if (!has(Feature.AUTO_DELETE_SOURCE)) {
+      choices.addAll(List.of(this::take, this::take));
+    }
+    if (has(Feature.FULL_SINK)) {
+      toggleSink();
+    }
     features.forEach(feature -> choices.addAll(choicesOf(feature)));
     if (has(Feature.POLICIES)) {
       changePolicy();
@@ -218,6 +227,9 @@ final class Generator {
       if (dice.isWithin(20)) {
         focus = dice.oneOf(queues);
       }
+      if (has(Feature.WAITING_LETTERS)) {
+        add(Verb.PEEK_LETTERS, has(Feature.DELAY_QUEUE) ? DELAY : focus);
+      }
       dice.oneOf(choices).run();
       if (dice.isWithin(40)) {
         publish();
@@ -238,10 +250,12 @@ final class Generator {
       case FEDERATION -> List.of(() -> publish("", UPSTREAM));
       case DELAYS -> List.of(() -> add(Verb.CANCEL_DELAYED, focus, "key", dice.text("a", "b")));
       case REMOVALS -> List.of(this::remove);
+      case FULL_SINK -> List.of(dice.isWithin(50) ? this::toggleSink : this::rest);
+      case WAITING_LETTERS -> List.of(() -> publish("", has(Feature.DELAY_QUEUE) ? DELAY : focus));
+      case RENEWED_EXCHANGE -> List.of(this::renewExchange, this::renewExchange);
       case PAUSES -> List.of(() -> add(dice.isWithin(60) ? Verb.PAUSE : Verb.RESUME, focus));
       case REPAIRS -> List.of(this::repair);
-      case MESSAGE_MOVES ->
-          List.of(() -> add(Verb.MOVE_MESSAGES, focus, "to", otherQueue(), "all", true));
+      case MESSAGE_MOVES -> List.of(this::moveMessages);
       case SHARD_MOVES -> List.of(() -> add(Verb.MOVE_TO_SHARD, focus, "shard", dice.below(NODES)));
       case SHOVELS -> List.of(this::changeShovel, this::changeShovel);
       case RIGHTS -> List.of(this::publishWithoutRight);
@@ -255,6 +269,41 @@ final class Generator {
                       (published + batch) * (bytes + 700) / dice.number(1, 1, 3)));
       default -> List.of();
     };
+  }
+
+  /** While the sink refuses all messages, dead letters, shovels and moves have to wait. */
+  private void toggleSink() {
+    isSinkFull = !isSinkFull;
+    if (isSinkFull) {
+      add(
+          Verb.SET_POLICY,
+          SINK,
+          "pattern",
+          SINK,
+          "priority",
+          1,
+          "definition",
+          Action.tableOf("max-length", 0, "overflow", "reject-publish"));
+    } else {
+      add(Verb.DELETE_POLICY, SINK, "pattern", SINK);
+    }
+  }
+
+  private void moveMessages() {
+    Map<String, Object> details = Action.tableOf("to", otherQueue(), "all", true);
+    if (isSinkFull) {
+      details.put("background", true);
+    }
+    add(new Action(Verb.MOVE_MESSAGES, 0, focus, details));
+  }
+
+  private void renewExchange() {
+    add(Verb.DELETE_EXCHANGE, ENTRY_EXCHANGE);
+    declareAgain(ENTRY_EXCHANGE);
+    bindings.stream()
+        .filter(binding -> binding.text("source").equals(ENTRY_EXCHANGE))
+        .forEach(this::add);
+    publish();
   }
 
   private void rest() {

@@ -75,6 +75,13 @@ record Operator(Cluster cluster, String vhost) {
               .getAsJsonArray()
               .forEach(message -> attempt.messages.add(numberOf(message)));
       case READ -> read(attempt, queue);
+      case PEEK_LETTERS -> {
+        for (JsonElement message : peek(node, queue, "count=" + PAGE).getAsJsonArray("messages")) {
+          if (message.getAsJsonObject().get("state").getAsString().equals("dead_letter")) {
+            attempt.messages.add(numberOf(message));
+          }
+        }
+      }
       case PAUSE -> call(node, "PUT queues/" + name + "/pause", Map.of());
       case RESUME -> call(node, "PUT queues/" + name + "/resume", Map.of());
       case CANCEL_DELAYED -> call(node, "POST " + queue + "/cancel-delayed", action.details());

@@ -154,6 +154,18 @@ final class Performer implements AutoCloseable {
     return step;
   }
 
+  /** Deletes the virtual host of a settled scenario, so that a long run does not slow down. */
+  void cleanUp() {
+    try {
+      operator.perform(
+          new Attempt(Action.of(Verb.DELETE_VHOST, ""), node(scenario.setup().get(0).node())));
+    } catch (IOException | AdminApi.AdminException ignored) {
+      // After a fault the empty queues may stay, which changes no verdict.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /** Writes an observation into the journal. */
   void note(Action observation) {
     record(observation, journal.now(), Outcome.OK, List.of(), "");

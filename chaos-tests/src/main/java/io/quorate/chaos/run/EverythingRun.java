@@ -38,7 +38,9 @@ record EverythingRun(String faultList, Duration time, long seed) {
       "partition-one,partition-leader,pause-one,kill-one,kill-all,stop-one,transfer-leaders";
 
   /** A longer run is cut into parts, each with a new cluster and the next seed. */
-  static final Duration PART = Duration.ofMinutes(3);
+  private static final Duration PART = Duration.ofMinutes(8);
+
+  static final Duration USUAL_TIME = Duration.ofMinutes(3);
 
   /** What came of a run, and the reasons in words. */
   record Result(Verdict verdict, String text) {}
@@ -98,14 +100,12 @@ record EverythingRun(String faultList, Duration time, long seed) {
         injector.injectFaults(new Schedule(seed, faults), time.minus(quiet));
         workload.stop();
         injector.healAll();
-        workload.finish();
+        workload.finish(options);
         cluster.kill(cluster.nodes().toArray(Integer[]::new));
       } finally {
         cluster.copyLogs(folder.resolve("logs"));
       }
-      log.say("has drained the queues, and restores the backups");
-      workload.restoreBackups(options);
-      log.say("has drained the restored queues");
+      log.say("has drained the queues, also those of the backups");
     }
     return judge(folder);
   }

@@ -303,7 +303,7 @@ public final class Main implements Callable<Integer> {
     return remaining(
         EverythingRun.parts(
             faults == null ? EverythingRun.USUAL_FAULTS : faults,
-            timeOr(EverythingRun.PART),
+            timeOr(EverythingRun.USUAL_TIME),
             firstSeed()));
   }
 

@@ -16,7 +16,9 @@ class EverythingIT {
   void onlyTheUsersPresentRulesRemoveAMessage() throws IOException {
     EverythingRun run =
         new EverythingRun(
-            EverythingRun.USUAL_FAULTS, EverythingRun.PART, Long.getLong("quorate.chaos.seed", 7));
+            EverythingRun.USUAL_FAULTS,
+            EverythingRun.USUAL_TIME,
+            Long.getLong("quorate.chaos.seed", 7));
 
     EverythingRun.Result result =
         run.run(Repository.module().resolve("target/runs/everything-" + System.nanoTime()), false);

@@ -38,6 +38,8 @@ public enum Verb {
   TAKE,
   /** Reads all of a stream. */
   READ,
+  /** Peeks at the head of a queue. The step has the dead letters that wait there. */
+  PEEK_LETTERS,
   PURGE,
   PAUSE,
   RESUME,

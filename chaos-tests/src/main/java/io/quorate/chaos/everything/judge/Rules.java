@@ -113,6 +113,10 @@ record Rules(
     return hasDeadLetters() && text("overflow").equals("reject-publish-dlx");
   }
 
+  boolean isAtLeastOnce() {
+    return text("dead-letter-strategy").equals("at-least-once");
+  }
+
   boolean hasDeadLetters() {
     return has("dead-letter-exchange");
   }

@@ -122,7 +122,12 @@ final class Search {
       return false;
     }
     boolean ends =
-        isDeleted(stay) || (topology.isStream(queue) ? endsInStream(stay) : endsInQueue(stay));
+        (isDeleted(stay) || (topology.isStream(queue) ? endsInStream(stay) : endsInQueue(stay)))
+            && steps
+                .on(queue, Verb.PEEK_LETTERS)
+                .filter(peek -> peek.isOk() && steps.count(peek, message.number()) > 0)
+                .limit(1)
+                .allMatch(peek -> endsAfterWaiting(queue, peek));
     path.remove(place);
     if (!ends) {
       unexplained.add(stay);
@@ -315,6 +320,36 @@ final class Search {
 
   // ---- dead letters
 
+  /** A dead letter that a client saw waiting outlives a purge, and the end of its queue. */
+  private boolean endsAfterWaiting(String queue, Step peek) {
+    meet(Breach.Rule.OWED_LETTERS);
+    Stay stay = anyStay(queue, message.publish().start());
+    Span death = new Span(stay.since(), peek.end());
+    return canDiscardLetter(stay)
+        || traffic.from(queue).anyMatch(flow -> endsAfterMove(stay, flow))
+        || topology
+            .rules(queue, death)
+            .filter(Rules::hasDeadLetters)
+            .anyMatch(rules -> endsAfterDeath(stay, rules, death.and(rules.span()), Way.DROPPED));
+  }
+
+  /** A queue without a leader leaves no remnant if it has no dead-letter exchange any more. */
+  private boolean canDiscardLetter(Stay stay) {
+    return Stream.of(
+            steps.changes("", Verb.DELETE_VHOST),
+            steps.on(stay.queue(), Verb.REPAIR_DELETE).filter(this::canRemove),
+            steps
+                .changes(stay.queue(), Verb.DELETE)
+                .filter(
+                    step ->
+                        !topology
+                            .rules(stay.queue(), Span.of(step))
+                            .allMatch(Rules::hasDeadLetters)))
+        .flatMap(some -> some)
+        .map(Span::of)
+        .anyMatch(stay.span()::overlaps);
+  }
+
   /** A dead letter follows the rules of its death, or later ones that name an exchange. */
   private boolean endsAfterDeath(Stay stay, Rules rules, Span death, Way way) {
     if (death.isEmpty() || !rules.hasDeadLetters()) {
@@ -326,13 +361,18 @@ final class Search {
         .filter(Rules::hasDeadLetters)
         .anyMatch(
             later ->
-                endsAsDeadLetter(stay, later, Math.max(death.from(), later.span().from()), way));
+                endsAsDeadLetter(
+                    stay,
+                    later,
+                    Math.max(death.from(), later.span().from()),
+                    way,
+                    rules.isAtLeastOnce() || later.isAtLeastOnce()));
   }
 
-  private boolean endsAsDeadLetter(Stay stay, Rules rules, long since, Way way) {
+  private boolean endsAsDeadLetter(Stay stay, Rules rules, long since, Way way, boolean isKept) {
     Topology.Route route = topology.deadLetterRoute(rules, since);
     Span span = Span.since(since);
-    boolean isKept = rules.text("dead-letter-strategy").equals("at-least-once");
+
     if (!isKept
         && (route.certain().isEmpty()
             || (route.possible().size() > 1 && traffic.canExceedQuota(2, span)))) {

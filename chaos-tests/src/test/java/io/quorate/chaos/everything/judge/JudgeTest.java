@@ -212,6 +212,52 @@ class JudgeTest {
     queue().then(Verb.STRANDED, "q").breaks(OWED_LETTERS);
   }
 
+  private static Planted waitingLetter(Object... arguments) {
+    return queue(lettersTo("sink", arguments))
+        .policy("dead-letter-strategy", "at-least-once")
+        .policyOf("full", "sink", 1, "max-length", 0, "overflow", "reject-publish")
+        .after(3_000)
+        .publish("q", 1, "expiration", 0)
+        .add(Action.of(Verb.PEEK_LETTERS, "q"), List.of(0));
+  }
+
+  @Test
+  void aWaitingLetterOutlivesAPurgeAndADeletion() {
+    for (Verb command : List.of(Verb.PURGE, Verb.DELETE)) {
+      waitingLetter().then(command, "q").breaks(OWED_LETTERS);
+      waitingLetter().then(command, "q").ack("sink", 0).isAllowed();
+      waitingLetter().but(Outcome.OK).then(command, "q").isAllowed();
+    }
+    waitingLetter().then(Verb.REPAIR_DELETE, "q", "all", true).isAllowed();
+    waitingLetter().then(Verb.DELETE_VHOST, "").isAllowed();
+  }
+
+  @Test
+  void anExpiringQueueOwesItsLateLettersToo() {
+    waitingLetter("x-expires", 1_000).breaks(OWED_LETTERS);
+    waitingLetter("x-expires", 1_000).but(Outcome.OK).isAllowed();
+  }
+
+  @Test
+  void aWaitingLetterKeepsItsStrategy() {
+    waitingLetter().noPolicy().breaks(OWED_LETTERS);
+    waitingLetter().but(Outcome.OK).noPolicy().isAllowed();
+  }
+
+  @Test
+  void onlyAClientEndsAnAutoDeleteQueue() {
+    Supplier<Planted> shovelled =
+        () ->
+            queue()
+                .then(Verb.DECLARE_TEMPORARY, "source", "autoDelete", true)
+                .publish("source", 1)
+                .then(Verb.SHOVEL, "source", "to", "sink")
+                .then(Verb.RESTART_SHOVEL, "source");
+
+    shovelled.get().breaks(OWN_WORK);
+    shovelled.get().ack("source").isAllowed();
+  }
+
   private static Planted retryLoop() {
     return queue(lettersTo("wait")).then(Verb.DECLARE, "wait", lettersTo("q", "x-message-ttl", 1));
   }
