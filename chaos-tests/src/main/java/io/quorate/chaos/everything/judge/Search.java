@@ -382,29 +382,10 @@ final class Search {
         to ->
             ends(new Stay(to, way, since))
                 || (!isKept && traffic.canRefuse(to, span))
-                || endsAfterRefusal(new Stay(to, way, since))
                 || canBeCycle(stay, to, way);
     return route.certain().isEmpty()
         ? route.possible().stream().anyMatch(endsThere)
         : route.certain().stream().allMatch(endsThere);
-  }
-
-  /** With {@code reject-publish-dlx}, a full target takes it over as a dead letter of its own. */
-  private boolean endsAfterRefusal(Stay stay) {
-    Place place = new Place(stay.queue(), Way.REFUSED);
-    if (!path.add(place)) {
-      return false;
-    }
-    boolean ends =
-        topology
-            .rules(stay.queue(), stay.span())
-            .filter(
-                rules ->
-                    rules.isPassingOnRefused() && traffic.canRefuse(stay.queue(), rules.span()))
-            .anyMatch(
-                rules -> endsAfterDeath(stay, rules, rules.span().and(stay.span()), Way.DROPPED));
-    path.remove(place);
-    return ends;
   }
 
   /** Whether the message can have died in the target before, and not have been rejected since. */

@@ -20,7 +20,6 @@ final class Traffic {
     PUBLISHED,
     REJECTED,
     DROPPED,
-    REFUSED,
     BRIDGED,
     MOVED,
     RETRIED,

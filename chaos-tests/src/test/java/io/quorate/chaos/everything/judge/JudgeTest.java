@@ -182,7 +182,7 @@ class JudgeTest {
   }
 
   @Test
-  void aFullTargetCanPassADeadLetterOn() {
+  void aFullTargetDoesNotTakeOverAnAtLeastOnceLetter() {
     Supplier<Planted> refused =
         () ->
             queue(lettersTo("full", "x-dead-letter-strategy", "at-least-once"))
@@ -193,7 +193,8 @@ class JudgeTest {
                 .publish("q", 1)
                 .take("q", "reject", 0);
 
-    refused.get().ack("sink", 0).isAllowed();
+    refused.get().ack("full", 0).isAllowed();
+    refused.get().ack("sink", 0).breaks(OWED_LETTERS);
     refused.get().breaks(OWED_LETTERS);
   }
 
