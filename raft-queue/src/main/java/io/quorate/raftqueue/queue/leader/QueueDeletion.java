@@ -180,6 +180,7 @@ final class QueueDeletion {
       QueueState state = queue.state();
       long next = state == null ? 1 : state.nextPosition();
       close(
+          current,
           delete.hasUser() ? delete.getUser() : null,
           CloseQueue.newBuilder()
               .setIfNextPosition(delete.getIfEmpty() ? next : 0)
@@ -213,7 +214,9 @@ final class QueueDeletion {
     return requester;
   }
 
-  private void close(@Nullable String user, CloseQueue.Builder close) {
+  /** Only a current catalog tells whether the queue has expired, and what it owes. */
+  @SuppressWarnings("UnusedVariable") // the parameter makes each caller get the proof
+  private void close(CatalogProof current, @Nullable String user, CloseQueue.Builder close) {
     requester = user;
     closing = true;
     createIfMissing();
@@ -227,8 +230,9 @@ final class QueueDeletion {
 
   /** A remnant is empty. */
   void closeRemnant() {
-    if (!closing && !isClosed()) {
-      close(null, CloseQueue.newBuilder());
+    CatalogProof current = closing || isClosed() ? null : queue.currentCatalog();
+    if (current != null) {
+      close(current, null, CloseQueue.newBuilder());
     }
   }
 
@@ -284,7 +288,7 @@ final class QueueDeletion {
         debtOf(occasion);
         reviewLater();
       } else {
-        close(null, CloseQueue.newBuilder());
+        close(current, null, CloseQueue.newBuilder());
       }
     } else if (current != null || closing) {
       reviewLater();

@@ -37,7 +37,7 @@ final class Retention {
   void begin() {
     long segmentBytes = segmentBytes(leader.settings());
     if (segmentBytes != StreamState.SEGMENT_BYTES) {
-      propose(Retain.newBuilder().setSegmentBytes(segmentBytes));
+      propose(StreamCut.NONE, segmentBytes, false);
     }
   }
 
@@ -49,28 +49,26 @@ final class Retention {
     }
     long now = context.clusterTimeMs();
     QueueSettings limits = leader.settings();
+    StreamCut cut = StreamCut.keepingAll(stream);
     if (firstKept(stream, limits, now) > stream.firstOffset()) {
       CatalogProof current = leader.currentCatalog();
       if (current == null) {
         return;
       }
       limits = leader.settings(current);
+      cut = StreamCut.byLimits(leader, stream, current, now);
     }
     List<Segment> segments = stream.segments();
-    long first = firstKept(stream, limits, now);
+
     long untilClose =
         stream.isLastOpen() && limits.maxAgeMs() != QueueSettings.UNLIMITED
             ? Math.max(MIN_INTERVAL_MS, limits.maxAgeMs() / PARTS)
                 - age(segments.get(segments.size() - 1).firstTimeMs(), now)
             : Long.MAX_VALUE;
-    if (first > stream.firstOffset()
+    if (cut.firstOffset() > stream.firstOffset()
         || untilClose <= 0
         || stream.segmentBytes() != segmentBytes(limits)) {
-      propose(
-          Retain.newBuilder()
-              .setFirstOffset(first)
-              .setSegmentBytes(segmentBytes(limits))
-              .setClose(untilClose <= 0));
+      propose(cut, segmentBytes(limits), untilClose <= 0);
     } else if (!segments.isEmpty() && limits.maxAgeMs() != QueueSettings.UNLIMITED) {
       long untilDeletion = limits.maxAgeMs() - age(segments.get(0).lastTimeMs(), now);
       checkAfter(Math.min(untilClose, untilDeletion), now);
@@ -89,7 +87,7 @@ final class Retention {
   }
 
   /** A segment goes when all its records are too old, or when the later ones fill the stream. */
-  private static long firstKept(StreamState stream, QueueSettings limits, long now) {
+  static long firstKept(StreamState stream, QueueSettings limits, long now) {
     long first = stream.firstOffset();
     long laterBytes = stream.bytes();
     for (Segment segment : stream.segments()) {
@@ -112,7 +110,12 @@ final class Retention {
         MIN_SEGMENT_BYTES, Math.min(StreamState.SEGMENT_BYTES, limits.maxBytes() / PARTS));
   }
 
-  private void propose(Retain.Builder retain) {
+  private void propose(StreamCut cut, long segmentBytes, boolean close) {
+    Retain.Builder retain =
+        Retain.newBuilder()
+            .setFirstOffset(cut.firstOffset())
+            .setSegmentBytes(segmentBytes)
+            .setClose(close);
     isProposed = true;
     context.append(Operation.newBuilder().setRetain(retain.setQueueId(leader.id())));
   }
