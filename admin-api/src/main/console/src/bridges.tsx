@@ -81,7 +81,7 @@ export function Move({ queue, onClose }: { queue: Queue; onClose: () => void }) 
       {isStarted ? (
         <p role="status">The messages are on their way to <a href={link('queues', queue.vhost, to)}>{to}</a>. Until the last one is there, <a href={link('bridges')}>Bridges</a> shows the shovel that moves them.</p>
       ) : (
-        <Form action={move} submit={`Move ${plural(queue.messages_ready, 'message')}`} onCancel={onClose}>
+        <Form action={move} submit={`Move ${queue.state === 'down' ? 'all messages' : plural(queue.messages_ready, 'message')}`} onCancel={onClose}>
           <Text label="To the queue" value={to} onValue={setTo} hint="No message is lost or doubled. Unacknowledged messages stay." required />
         </Form>
       )}

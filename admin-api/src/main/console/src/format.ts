@@ -3,6 +3,9 @@ const oneDigit = new Intl.NumberFormat('en', { maximumFractionDigits: 1 })
 
 export const count = (n: number) => whole.format(n)
 
+/** The API has zeros for a queue whose leader did not reply. */
+export const ifKnown = (queue: { state: string }, figure: string) => (queue.state === 'down' ? 'unknown' : figure)
+
 export const rate = (perSecond: number) =>
   perSecond === 0 ? '0/s' : (Math.abs(perSecond) >= 10 ? whole.format(Math.round(perSecond)) : oneDigit.format(perSecond)) + '/s'
 

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { type Me, type Queue as QueueFigures, call, hasTag, path, query, useFigures } from './api'
 import { Move } from './bridges'
-import { bytes, count, duration, rate, settingText } from './format'
+import { bytes, count, duration, rate, settingText, ifKnown } from './format'
 import { Messages, Publish } from './messages'
 import { Chart, Choice, Figure, Form, Problem, Question, Section, Table, Text, rateRows, rows, trend, useRange } from './parts'
 import { Removal } from './queues'
@@ -143,13 +143,13 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
       {isStream && <StreamFigures stream={value} />}
       {value && !isStream && (
         <dl class="figures">
-          <Figure name="Ready" value={count(value.messages_ready)} note={trend(value.messages_ready, value.messages_ready_details.rate)} />
-          <Figure name="Unacknowledged" value={count(value.messages_unacknowledged)} />
+          <Figure name="Ready" value={ifKnown(value, count(value.messages_ready))} note={trend(value.messages_ready, value.messages_ready_details.rate)} />
+          <Figure name="Unacknowledged" value={ifKnown(value, count(value.messages_unacknowledged))} />
           <Figure name="Oldest" value={value.oldest_message_seconds === undefined ? '–' : duration(value.oldest_message_seconds)} />
           <Figure name="In" value={rate(stats!.publish_details.rate)} />
           <Figure name="Out" value={rate(stats!.deliver_get_details.rate)} />
-          <Figure name="Consumers" value={count(value.consumers)} />
-          <Figure name="Size" value={bytes(value.message_bytes)} />
+          <Figure name="Consumers" value={ifKnown(value, count(value.consumers))} />
+          <Figure name="Size" value={ifKnown(value, bytes(value.message_bytes))} />
           <Dropped dropped={value.dropped} />
         </dl>
       )}

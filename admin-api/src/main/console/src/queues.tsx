@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { type Page, type Queue, call, forEach, get, path, query, useFigures } from './api'
-import { count, duration, parseSettings, plural, rate } from './format'
+import { count, duration, parseSettings, plural, rate, ifKnown } from './format'
 import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from './parts'
 import { link, setParameter, useRoute } from './route'
 
@@ -61,6 +61,7 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
     forEach(queues, nameOf, async (queue) => found.push(await get<Queue>(addressOf(queue.vhost) + '/' + path(queue.name)))).then(() => setCurrent(found), setError)
   }, [])
   const lost = (current ?? []).reduce((sum, queue) => sum + (isPurge ? queue.messages_ready : queue.messages), 0)
+  const isUnknown = current?.some((queue) => queue.state === 'down')
   const consumers = (current ?? []).reduce((sum, queue) => sum + queue.consumers, 0)
   const run = async () => {
     await forEach(queues, nameOf, (queue) => call('DELETE', `queues/${path(queue.vhost, queue.name)}${isPurge ? '/contents' : ''}`))
@@ -74,11 +75,11 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
       {current ? (
         <>
           <p>
-            {lost === 0 ? 'No message is lost.' : <><strong>{plural(lost, 'message')}</strong> {lost === 1 ? 'is' : 'are'} lost.</>}
+            {isUnknown ? <><strong>An unknown number of messages</strong> is lost: a leader did not reply.</> : lost === 0 ? 'No message is lost.' : <><strong>{plural(lost, 'message')}</strong> {lost === 1 ? 'is' : 'are'} lost.</>}
             {!isPurge && consumers > 0 && ` ${plural(consumers, 'consumer')} ${consumers === 1 ? 'is' : 'are'} cancelled.`}
             {isPurge && ' Unacknowledged messages stay.'}
           </p>
-          <Form action={run} danger submit={isPurge ? `Purge ${plural(lost, 'message')}` : `Delete ${plural(queues.length, 'queue')}`} onCancel={() => onClose(false)} />
+          <Form action={run} danger submit={isPurge ? `Purge ${isUnknown ? 'all messages' : plural(lost, 'message')}` : `Delete ${plural(queues.length, 'queue')}`} onCancel={() => onClose(false)} />
         </>
       ) : (
         !error && <p>Counting messages …</p>
@@ -125,12 +126,12 @@ export function Queues() {
   const columns: Column<Queue>[] = [
     { name: 'Name', sort: 'name', cell: (queue) => <a href={link('queues', queue.vhost, queue.name)} title={queue.name}>{queue.name}{vhosts.length > 1 && <small class="narrow">{queue.vhost}</small>}</a> },
     ...(vhosts.length > 1 ? [{ name: 'Virtual host', width: '14%', wide: true, cell: (queue: Queue) => queue.vhost }] : []),
-    { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => count(queue.messages_ready) },
-    { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => count(queue.messages_unacknowledged) },
+    { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => ifKnown(queue, count(queue.messages_ready)) },
+    { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => ifKnown(queue, count(queue.messages_unacknowledged)) },
     { name: 'Oldest', sort: 'oldest_message_seconds', number: true, wide: true, cell: (queue) => (queue.oldest_message_seconds === undefined ? '–' : duration(queue.oldest_message_seconds)) },
     { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.publish_details.rate) },
     { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.deliver_get_details.rate) },
-    { name: 'Consumers', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready > 0 && queue.type !== 'stream' ? <strong class="warning">0</strong> : count(queue.consumers)) },
+    { name: 'Consumers', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready > 0 && queue.type !== 'stream' ? <strong class="warning">0</strong> : ifKnown(queue, count(queue.consumers))) },
     { name: 'Trend', width: '190px', sort: 'messages_details.rate', wide: true, cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.state === 'paused' ? <strong class="warning">paused</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details.rate)}</> },
   ]
   const close = (isDone: boolean) => {

@@ -1,5 +1,5 @@
 import { type Queue, path, useFigures } from './api'
-import { bytes, count, moment, rate } from './format'
+import { bytes, count, moment, rate, ifKnown } from './format'
 import { Figure, Problem, Section, Table } from './parts'
 
 interface NamedConsumer {
@@ -18,11 +18,11 @@ export function StreamFigures({ stream }: { stream: Queue }) {
   const isKnown = stream.messages > 0 && stream.next_offset !== undefined
   return (
     <dl class="figures">
-      <Figure name="Messages" value={count(stream.messages)} note={isKnown && `since ${moment(stream.first_appended_at! / 1000)}`} />
+      <Figure name="Messages" value={ifKnown(stream, count(stream.messages))} note={isKnown && `since ${moment(stream.first_appended_at! / 1000)}`} />
       <Figure name="Last offset" value={isKnown ? count(stream.next_offset! - 1) : '–'} note={isKnown && `first ${count(stream.first_offset!)}`} />
       <Figure name="In" value={rate(stream.message_stats.publish_details.rate)} />
-      <Figure name="Consumers" value={count(stream.consumers)} />
-      <Figure name="Size" value={bytes(stream.message_bytes)} />
+      <Figure name="Consumers" value={ifKnown(stream, count(stream.consumers))} />
+      <Figure name="Size" value={ifKnown(stream, bytes(stream.message_bytes))} />
     </dl>
   )
 }
