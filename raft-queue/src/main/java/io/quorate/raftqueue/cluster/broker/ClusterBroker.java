@@ -395,7 +395,10 @@ public final class ClusterBroker implements Broker {
               if (!condition.equals(DeleteCondition.NONE) && (!isGone || isLost(queue))) {
                 return CompletableFuture.<Long>failedFuture(failure);
               }
-              return undefine(queue, !isGone && !isLost(queue) && makesLetters(queue), user)
+              // Stored letters outlive the settings that made them. An empty remnant deletes
+              // itself.
+              boolean mayOwe = queue.replicated() || makesLetters(queue);
+              return undefine(queue, !isGone && !isLost(queue) && mayOwe, user)
                   .thenApply(done -> 0L);
             })
         .thenCompose(ready -> ready);
