@@ -35,6 +35,7 @@ final class FifoLeader extends ScheduledQueue
   final Watermark watermark;
   final Deliverer deliverer;
   final QueueRules rules;
+  private final PromisedRoom promised;
   final DeadLetters deadLetters;
   final Withdrawals withdrawals = new Withdrawals(this);
   private final QueueConsumers consumers = new QueueConsumers();
@@ -63,6 +64,7 @@ final class FifoLeader extends ScheduledQueue
     this.statistics = new QueueStatistics(this, context);
     this.rate = new DeliveryRate(this, ROUND_ROBIN);
     this.rules = new QueueRules(this);
+    this.promised = new PromisedRoom(rules.length);
     this.deadLetters = new DeadLetters(this, this::isWithdrawnLetter);
     this.states = new MessageStates(this, rules.delays.passedUpToMs());
     QueueState state = state();
@@ -257,7 +259,9 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   public @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
-    return rules.place(enqueue, current);
+    Placement placement = rules.place(enqueue, current);
+    promised.onPlaced(enqueue);
+    return placement;
   }
 
   @Override
@@ -266,6 +270,7 @@ final class FifoLeader extends ScheduledQueue
       rules.delays.endCancellation(placement.getCancellation());
     } else {
       rules.length.onApplied(MessageStore.payload(message));
+      promised.onUnplaced();
     }
   }
 
@@ -360,6 +365,7 @@ final class FifoLeader extends ScheduledQueue
     statistics.onPublished();
     charge(CostMeter.MESSAGE + state.messages().payload(position));
     states.onEnqueued(state.messages(), position);
+    promised.onEnqueued(state.messages(), position);
     rules.onEnqueued(state.messages(), position);
     touch();
   }
