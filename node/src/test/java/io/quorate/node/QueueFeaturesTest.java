@@ -274,6 +274,25 @@ class QueueFeaturesTest {
     return guest.http("POST", path, Map.of("key", key)).contains("true");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"first", "second"})
+  void keysEndWithTheirExchange(String successor) throws Exception {
+    declare("plain", Map.of());
+    declare("own", Map.of(DEDUPLICATION, true, "x-cache-size", 10));
+    for (String exchange : List.of("first", successor)) {
+      for (String body : List.of("original", "duplicate")) {
+        channel.exchangeDeclare(exchange, DEDUPLICATION, true, false, Map.of("x-cache-size", 10));
+        channel.queueBind("plain", exchange, "");
+        channel.queueBind("own", exchange, "");
+        channel.basicPublish(exchange, "", headers(Map.of(KEY, "k")), body.getBytes(UTF_8));
+        channel.waitForConfirmsOrDie();
+      }
+      assertThat(drain("plain")).containsExactly("original");
+      channel.exchangeDelete(exchange);
+    }
+    assertThat(drain("own")).containsExactly("original");
+  }
+
   // ---- quota
 
   @Test

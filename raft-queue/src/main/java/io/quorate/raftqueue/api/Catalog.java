@@ -74,6 +74,14 @@ public interface Catalog extends QueuePlaces {
     return Set.of();
   }
 
+  /**
+   * Tells a deduplicating exchange from earlier ones with its name: the log index of its
+   * declaration, or 0 if that was below level 3. Returns -1 if there is no such exchange. Cheap.
+   */
+  default long deduplicationId(String vhost, String exchange) {
+    return -1;
+  }
+
   /** The policies of all virtual hosts, in the order in which they are tried. */
   List<PolicyDefinition> policies();
 

@@ -111,7 +111,7 @@ public final class KeyHeaders {
       return;
     }
     if (isDeduplicating(first)) {
-      found.addWindows(window(first));
+      found.addWindows(window(catalog, first));
       return;
     }
     for (ExchangeDefinition later : RouteProbe.after(catalog, first, keys, message)) {
@@ -120,18 +120,25 @@ public final class KeyHeaders {
           isDeduplicating(later) ? catalog.route(vhost, later.name(), keys, message) : null;
       if (reached != null && !reached.isEmpty()) {
         found.addWindows(
-            window(later).addAllQueueIds(reached.stream().map(QueueRef::id).sorted().toList()));
+            window(catalog, later)
+                .addAllQueueIds(reached.stream().map(QueueRef::id).sorted().toList()));
       }
     }
   }
 
-  private static boolean isDeduplicating(ExchangeDefinition exchange) {
+  public static boolean isDeduplicating(ExchangeDefinition exchange) {
     return exchange.routesAs(EXCHANGE_TYPE);
   }
 
-  private static MessageKeys.Window.Builder window(ExchangeDefinition exchange) {
+  private static MessageKeys.Window.Builder window(Catalog catalog, ExchangeDefinition exchange) {
     Map<String, Object> arguments = exchange.arguments();
-    return MessageKeys.Window.newBuilder()
+    MessageKeys.Window.Builder window = MessageKeys.Window.newBuilder();
+    if (catalog.membership().level() >= Release.LEVEL_3) {
+      // If it was deleted just now, the id must still differ from that of a missing exchange.
+      long id = Math.max(0, catalog.deduplicationId(exchange.vhost(), exchange.name()));
+      window.setExchange(exchange.name()).setExchangeId(id);
+    }
+    return window
         .setHeader(arguments.get(DEDUPLICATION) instanceof String name ? name : DEDUPLICATION)
         .setSize(number(arguments.get(CACHE_SIZE), MAX_KEYS))
         .setTtlMs(number(arguments.get(CACHE_TTL), MAX_TTL_MS));

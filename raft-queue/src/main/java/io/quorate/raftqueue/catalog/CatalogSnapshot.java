@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,6 +27,7 @@ import java.util.TreeMap;
  * @param exchanges without the predeclared exchanges; in no order
  * @param queues in order of id
  * @param incarnations by node
+ * @param deduplicationIds those above 0, by the virtual host and the name of the exchange
  */
 public record CatalogSnapshot(
     long appliedIndex,
@@ -40,10 +42,16 @@ public record CatalogSnapshot(
     List<PolicyDefinition> policies,
     List<ParameterDefinition> parameters,
     List<StoredMove> moves,
-    Membership membership) {
+    Membership membership,
+    Map<List<String>, Long> deduplicationIds) {
+
+  long deduplicationId(ExchangeDefinition exchange) {
+    return deduplicationIds.getOrDefault(List.of(exchange.vhost(), exchange.name()), 0L);
+  }
 
   static CatalogSnapshot of(CatalogState state) {
     List<ExchangeDefinition> exchanges = new ArrayList<>();
+    Map<List<String>, Long> ids = new HashMap<>();
     List<QueueDefinition> queues = new ArrayList<>(state.queues().all().size());
     List<BindingDefinition> bindings = new ArrayList<>();
     state.queues().all().forEach(queue -> queues.add(queue.definition()));
@@ -51,6 +59,9 @@ public record CatalogSnapshot(
       for (ExchangeNode exchange : vhost.routes().exchanges()) {
         if (!Vhost.isPredeclared(exchange.name())) {
           exchanges.add(exchange.definition());
+        }
+        if (exchange.deduplicationId() > 0) {
+          ids.put(List.of(vhost.name(), exchange.name()), exchange.deduplicationId());
         }
       }
       bindings.addAll(vhost.bindingDefinitions());
@@ -68,7 +79,8 @@ public record CatalogSnapshot(
         state.policies().definitions(),
         state.parameters().list(),
         state.moves().capture(),
-        state.membership());
+        state.membership(),
+        ids);
   }
 
   /** Writes the snapshot. The caller buffers, forces and closes the stream. */

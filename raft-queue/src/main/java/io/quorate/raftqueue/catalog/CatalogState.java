@@ -91,7 +91,9 @@ final class CatalogState {
     membership = snapshot.membership();
     snapshot.vhosts().forEach(v -> vhosts.put(v.name(), new Vhost(v, membership.level(), changes)));
     for (ExchangeDefinition exchange : snapshot.exchanges()) {
-      requireVhost(exchange.vhost()).routes().add(new ExchangeNode(exchange));
+      requireVhost(exchange.vhost())
+          .routes()
+          .add(new ExchangeNode(exchange, snapshot.deduplicationId(exchange)));
     }
     for (QueueDefinition queue : snapshot.queues()) {
       if (queue.ref().id() > lastQueueId) {
@@ -185,7 +187,8 @@ final class CatalogState {
   }
 
   private CommandResult declareExchange(Vhost vhost, ExchangeDefinition exchange, Verdict verdict) {
-    CommandResult result = ExchangeCommands.declare(vhost, exchange, verdict, changes);
+    long id = membership.level() >= Release.LEVEL_3 ? appliedIndex : 0;
+    CommandResult result = ExchangeCommands.declare(vhost, exchange, id, verdict, changes);
     ExchangeNode declared = vhost.routes().exchange(exchange.name());
     if (declared != null) {
       declared.setPolicyAlternate(policies.alternateExchange(declared.definition()));

@@ -17,7 +17,7 @@ final class ExchangeCommands {
   private ExchangeCommands() {}
 
   static CommandResult declare(
-      Vhost vhost, ExchangeDefinition declared, Verdict verdict, Changes changes) {
+      Vhost vhost, ExchangeDefinition declared, long id, Verdict verdict, Changes changes) {
     String name = declared.name();
     if (name.equals(RoutingTable.DEFAULT_EXCHANGE)) {
       return Refusals.defaultExchange();
@@ -35,7 +35,7 @@ final class ExchangeCommands {
     if (refused != null) {
       return refused;
     }
-    vhost.routes().add(new ExchangeNode(declared));
+    vhost.routes().add(new ExchangeNode(declared, id));
     changes.note(null, declared);
     changes.add();
     return CommandResult.DONE;

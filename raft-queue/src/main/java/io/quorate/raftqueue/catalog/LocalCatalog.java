@@ -315,6 +315,13 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
+  public long deduplicationId(String vhost, String name) {
+    Vhost host = state.vhosts().get(vhost);
+    ExchangeNode exchange = host == null ? null : host.routes().exchange(name);
+    return exchange == null ? -1 : exchange.deduplicationId();
+  }
+
+  @Override
   public List<PolicyDefinition> policies() {
     return state.policies().definitions();
   }

@@ -29,7 +29,7 @@ public final class Redeclarations {
       Vhost vhost = state.vhosts().get(c.exchange().vhost());
       return vhost == null || vhost.routes().exchange(c.exchange().name()) == null
           ? null
-          : ExchangeCommands.declare(vhost, c.exchange(), verdict, new Changes());
+          : ExchangeCommands.declare(vhost, c.exchange(), 0, verdict, new Changes());
     } else if (change instanceof CatalogChange.Bind c) {
       Vhost vhost = state.vhosts().get(c.binding().vhost());
       return vhost == null || !vhost.has(c.binding())

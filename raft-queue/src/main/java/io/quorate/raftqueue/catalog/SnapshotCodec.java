@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,7 +45,11 @@ final class SnapshotCodec {
             snapshot.exchanges(),
             Comparator.comparing(ExchangeDefinition::vhost)
                 .thenComparing(ExchangeDefinition::name))) {
-      writer.write(CatalogRecord.newBuilder().setExchange(DefinitionCodec.encode(exchange)));
+      writer.write(
+          CatalogRecord.newBuilder()
+              .setExchange(
+                  DefinitionCodec.encode(exchange).toBuilder()
+                      .setDeduplicationId(snapshot.deduplicationId(exchange))));
     }
     for (QueueDefinition queue : snapshot.queues()) {
       writer.write(CatalogRecord.newBuilder().setQueue(DefinitionCodec.encode(queue)));
@@ -122,7 +127,8 @@ final class SnapshotCodec {
             new ArrayList<>(),
             new ArrayList<>(),
             new ArrayList<>(),
-            DefinitionCodec.decode(header.getMembership()));
+            DefinitionCodec.decode(header.getMembership()),
+            new HashMap<>());
     long records = 1;
     CatalogRecord record = next(in);
     for (; !record.hasEnd(); record = next(in)) {
@@ -154,7 +160,14 @@ final class SnapshotCodec {
   private static void add(CatalogRecord record, CatalogSnapshot snapshot) {
     switch (record.getKindCase()) {
       case VHOST -> snapshot.vhosts().add(DefinitionCodec.decode(record.getVhost()));
-      case EXCHANGE -> snapshot.exchanges().add(DefinitionCodec.decode(record.getExchange()));
+      case EXCHANGE -> {
+        ExchangeDefinition exchange = DefinitionCodec.decode(record.getExchange());
+        snapshot.exchanges().add(exchange);
+        long id = record.getExchange().getDeduplicationId();
+        if (id > 0) {
+          snapshot.deduplicationIds().put(List.of(exchange.vhost(), exchange.name()), id);
+        }
+      }
       case QUEUE -> snapshot.queues().add(DefinitionCodec.decode(record.getQueue()));
       case BINDING -> snapshot.bindings().add(DefinitionCodec.decode(record.getBinding()));
       case USER -> snapshot.users().add(DefinitionCodec.decode(record.getUser()));

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.ForgetKeys;
+import io.quorate.log.v1.KeyExchange;
 import io.quorate.log.v1.KeyOrigin;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.KeyRulesRecord;
@@ -8,10 +9,12 @@ import io.quorate.log.v1.KeySettings;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.queue.storage.Digest;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +65,10 @@ public final class DeduplicationKeys {
     static final Comparator<Key> BY_END =
         Comparator.comparingLong(Key::untilMs).thenComparingLong(Key::position);
 
+    @Nullable KeyExchange source() {
+      return origin != null && origin.hasSource() ? origin.getSource() : null;
+    }
+
     @Override
     public boolean equals(Object other) {
       return other instanceof Key key && high == key.high && low == key.low;
@@ -88,6 +95,9 @@ public final class DeduplicationKeys {
 
   /** Most keys have equal origins, which share their memory. */
   private final Map<KeyOrigin, KeyOrigin> sharedOrigins = new HashMap<>();
+
+  /** How many keys have come through each exchange. */
+  private final Map<KeyExchange, Integer> sources = new HashMap<>();
 
   private final LongPredicate isQueued;
   private int windowSize;
@@ -172,6 +182,17 @@ public final class DeduplicationKeys {
     }
   }
 
+  /** The exchanges through which its keys have come, in no order. */
+  public Set<KeyExchange> sources() {
+    return sources.isEmpty() ? Set.of() : Collections.unmodifiableSet(sources.keySet());
+  }
+
+  /** Null if the key is unknown, or has come through no exchange. */
+  public @Nullable KeyExchange sourceOf(long high, long low) {
+    Key known = sources.isEmpty() ? null : keys.get(new Key(high, low, 0, 0, 0, null));
+    return known == null ? null : known.source();
+  }
+
   public int windowSize() {
     return windowSize;
   }
@@ -198,18 +219,24 @@ public final class DeduplicationKeys {
   void follow(KeySettings present, long nowMs) {
     boolean isBehind = isBehind(present);
     settings = present;
-    if (!isBehind) {
-      return;
+    if (isBehind) {
+      computeEnds(present, nowMs, Set.of());
     }
+  }
+
+  private void computeEnds(KeySettings present, long nowMs, Set<KeyExchange> deleted) {
     long capacity = 0;
-    for (Key key : List.copyOf(byEnd)) {
+    for (Key former : List.copyOf(byEnd)) {
+      KeyExchange source = former.source();
+      boolean isOrphan = source != null && deleted.contains(source);
+      Key key = isOrphan ? withoutExchange(former) : former;
       long untilMs = endUnder(present, key);
       if (Math.min(untilMs, key.untilMs) <= nowMs && key.origin != null) {
-        remove(key);
+        remove(former);
         continue;
       }
-      if (untilMs != key.untilMs) {
-        remove(key);
+      if (untilMs != key.untilMs || isOrphan) {
+        remove(former);
         put(new Key(key.high, key.low, untilMs, key.position, key.storedMs, key.origin));
       }
       if (untilMs != WHILE_QUEUED) {
@@ -234,6 +261,22 @@ public final class DeduplicationKeys {
     return isWanted && (untilMs != WHILE_QUEUED || isQueued.test(key.position)) ? untilMs : 0;
   }
 
+  private Key withoutExchange(Key key) {
+    KeyOrigin own =
+        KeyOrigin.newBuilder().setTtlMs(key.origin == null ? 0 : key.origin.getTtlMs()).build();
+    return new Key(key.high, key.low, key.untilMs, key.position, key.storedMs, share(own));
+  }
+
+  /**
+   * The leader cannot name the exchange of a key that is still in the log, but a successor does.
+   */
+  private static boolean isDeleted(@Nullable KeyExchange source, KeyRule rule) {
+    KeyExchange present = rule.getOrigin().getSource();
+    return source != null
+        && (source.equals(rule.getDeletedExchange())
+            || (source.getName().equals(present.getName()) && source.getId() < present.getId()));
+  }
+
   boolean isDuplicate(KeyRule rule) {
     Key known = keys.get(new Key(rule.getHigh(), rule.getLow(), 0, 0, 0, null));
     if (known == null || known.untilMs <= rule.getNowMs() || rule.getIsDeadLetter()) {
@@ -243,7 +286,8 @@ public final class DeduplicationKeys {
       return true;
     }
     if (known.origin != null) { // the leader asks before the keys have followed its settings
-      return endUnder(rule.getSettings(), known) > rule.getNowMs();
+      Key key = isDeleted(known.source(), rule) ? withoutExchange(known) : known;
+      return endUnder(rule.getSettings(), key) > rule.getNowMs();
     }
     // Its rule is unknown, so it counts if the present rule could have made it.
     return rule.getUntilMs() == WHILE_QUEUED
@@ -301,6 +345,10 @@ public final class DeduplicationKeys {
   void forget(ForgetKeys forget) {
     if (forget.hasSettings()) {
       follow(forget.getSettings(), forget.getUpToMs());
+      if (forget.getDeletedExchangesCount() > 0) {
+        computeEnds(
+            forget.getSettings(), forget.getUpToMs(), Set.copyOf(forget.getDeletedExchangesList()));
+      }
     }
     for (int left = MAX_FORGOTTEN; left > 0 && windowSize > 0; left--) {
       if (byEnd.first().untilMs > forget.getUpToMs() && windowSize <= forget.getWindowSize()) {
@@ -328,6 +376,10 @@ public final class DeduplicationKeys {
   }
 
   private void count(Key key, int sign) {
+    KeyExchange source = key.source();
+    if (source != null && sources.merge(source, sign, Integer::sum) == 0) {
+      sources.remove(source);
+    }
     windowSize += key.untilMs == WHILE_QUEUED ? 0 : sign;
     total.bytes += (long) sign * KEY_BYTES;
     digest.add(

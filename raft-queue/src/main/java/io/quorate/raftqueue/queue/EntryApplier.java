@@ -141,6 +141,7 @@ final class EntryApplier {
       }
       case RETAIN -> streams.applyRetain(operation.getRetain());
       case SHORTEN_DELAYS -> messages.applyShortenDelays(operation.getShortenDelays());
+      case END_TTL -> messages.applyEndTtl(operation.getEndTtl());
       case FORGET_KEYS -> messages.applyForgetKeys(operation.getForgetKeys());
       case CONTINUE_CANCELLATIONS -> messages.applyContinue(operation.getContinueCancellations());
       case MOVE_PART -> {

@@ -4,6 +4,7 @@ import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.ParkLetters;
@@ -214,6 +215,13 @@ final class MessageApplier {
     }
     if (placement.getReadyAtMs() != 0 && enqueue.getKeys().getDelayKey() != 0) {
       queue.setDelayKey(position, enqueue.getKeys().getDelayKey());
+    }
+  }
+
+  void applyEndTtl(EndTtl end) {
+    QueueState queue = reachMessages(end.getQueueId());
+    if (queue != null) {
+      queue.endTtl(end.getBelowPosition());
     }
   }
 

@@ -26,6 +26,7 @@ public final class QueueState {
 
   static final int ROUTE_COLUMN = 201;
   static final int HISTORY_ROUTE_COLUMN = 210;
+  static final int TTL_ENDED_COLUMN = 220;
 
   private final long id;
   private final QueueMessages messages;
@@ -36,6 +37,7 @@ public final class QueueState {
   private boolean hadConsumer;
   private boolean closed;
   private boolean isPaused;
+  private long ttlEndedBelow;
   private final Arrivals arrivals;
 
   private final Producers producers;
@@ -81,6 +83,7 @@ public final class QueueState {
     this.hadConsumer = record.getHadConsumer();
     this.closed = record.getClosed();
     this.isPaused = record.getPaused();
+    this.ttlEndedBelow = record.getTtlEndedBelow();
     this.arrivals = new Arrivals(record.getArrivals());
     for (int i = 0; i < Math.min(dropped.length, record.getDroppedCount()); i++) {
       dropped[i] = record.getDropped(i);
@@ -113,6 +116,7 @@ public final class QueueState {
             .setHadConsumer(hadConsumer)
             .setClosed(closed)
             .setPaused(isPaused)
+            .setTtlEndedBelow(ttlEndedBelow)
             .setLastLetter(lastLetter)
             .setSkippedLetters(skippedLetters)
             .addAllAnnotated(annotations.toRecords())
@@ -144,6 +148,7 @@ public final class QueueState {
   private long hash() {
     return Digest.queue(id, deliveryWatermark, hadConsumer, closed)
         + (isPaused ? Digest.value(id, 0, PAUSED_COLUMN, 1) : 0)
+        + (ttlEndedBelow == 0 ? 0 : Digest.value(id, 0, TTL_ENDED_COLUMN, ttlEndedBelow))
         + routeHash
         + (historyRoute == null
             ? 0
@@ -414,6 +419,17 @@ public final class QueueState {
   void setHadConsumer(boolean hadConsumer) {
     digest.add(-hash());
     this.hadConsumer = hadConsumer;
+    digest.add(hash());
+  }
+
+  /** The queue's time to live does not apply to the messages below this position. */
+  public long ttlEndedBelow() {
+    return ttlEndedBelow;
+  }
+
+  void endTtl(long belowPosition) {
+    digest.add(-hash());
+    ttlEndedBelow = Math.max(ttlEndedBelow, belowPosition);
     digest.add(hash());
   }
 

@@ -205,7 +205,8 @@ class CatalogModelTest {
             s.policies(),
             s.parameters(),
             s.moves(),
-            s.membership()));
+            s.membership(),
+            s.deduplicationIds()));
   }
 
   static byte[] written(CatalogSnapshot snapshot) {

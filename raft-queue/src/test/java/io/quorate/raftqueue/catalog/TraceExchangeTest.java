@@ -41,7 +41,7 @@ class TraceExchangeTest {
     assertThat(catalog.exchange("new", Vhost.TRACE)).isNotNull();
   }
 
-  private static LocalCatalog restored(LocalCatalog catalog) throws Exception {
+  static LocalCatalog restored(LocalCatalog catalog) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     catalog.capture().writeTo(out);
     LocalCatalog copy = new LocalCatalog(queue -> {});

@@ -15,6 +15,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.KeyExchange;
 import io.quorate.log.v1.KeyOrigin;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.KeySettings;
@@ -58,6 +59,7 @@ final class BatchMaker {
     ACK,
     REQUEUE,
     SHORTEN_DELAYS,
+    END_TTL,
     PURGE,
     WATERMARK,
     CONSUMED,
@@ -145,7 +147,8 @@ final class BatchMaker {
     boolean leaders =
         switch (step.kind()) {
           case OPEN, WATERMARK, CONSUMED, END, PURGE, CREATE, DELETE, FORGET -> true;
-          case DROP, PARK, RECOVER, SHORTEN_DELAYS, FORGET_KEYS, CONTINUE_CANCELLATIONS -> true;
+          case DROP, PARK, RECOVER, SHORTEN_DELAYS, END_TTL, FORGET_KEYS, CONTINUE_CANCELLATIONS ->
+              true;
           case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> step.session() == 0;
           case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE, PAUSE -> step.session() == 0;
           case TRANSACTION, HOLD, END_HOLD, CANCEL, APPEND, STORE_OFFSET, RETAIN ->
@@ -259,11 +262,15 @@ final class BatchMaker {
       case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> operation.setEnqueue(keyed(step, position));
       case CONTINUE_CANCELLATIONS ->
           operation.getContinueCancellationsBuilder().setQueueId(queue).setLimit(positions.size());
+      case END_TTL -> operation.getEndTtlBuilder().setQueueId(queue).setBelowPosition(position);
       case FORGET_KEYS ->
           operation.setForgetKeys(
               (position % 2 == 0
                       ? ForgetKeys.newBuilder()
-                      : ForgetKeys.newBuilder().setSettings(keySettings(position)))
+                      : ForgetKeys.newBuilder()
+                          .setSettings(keySettings(position))
+                          .addAllDeletedExchanges(
+                              positions.stream().skip(1).map(BatchMaker::exchange).toList()))
                   .setQueueId(queue)
                   .setUpToMs(position)
                   .setWindowSize(positions.size()));
@@ -532,10 +539,18 @@ final class BatchMaker {
     KeyOrigin.Builder origin = KeyOrigin.newBuilder().setTtlMs(bodies % 7 == 0 ? 20 : 0);
     if (!settings.getIsOn() || bodies % 3 == 0) {
       origin.setHasExchange(true).setExchangeSize(bodies % 2 * 2).setExchangeTtlMs(bodies % 9);
+      origin.setSource(exchange(bodies));
+    }
+    if (bodies % 5 < 2) {
+      rule.setDeletedExchange(exchange(choice));
     }
     rule.setSettings(settings)
         .setOrigin(origin)
         .setUntilMs(DeduplicationKeys.endOf(settings, rule.getOrigin(), rule.getNowMs()))
         .setWindowSize(DeduplicationKeys.capacity(settings, rule.getOrigin()));
+  }
+
+  private static KeyExchange exchange(long number) {
+    return KeyExchange.newBuilder().setName("e" + number % 2).setId(number / 2 % 2).build();
   }
 }

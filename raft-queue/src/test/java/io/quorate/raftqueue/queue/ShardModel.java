@@ -6,9 +6,11 @@ import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.Hold;
+import io.quorate.log.v1.KeyExchange;
 import io.quorate.log.v1.KeyOrigin;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.KeySettings;
@@ -46,6 +48,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -105,14 +108,33 @@ final class ShardModel {
 
     Key under(KeySettings settings) {
       KeyOrigin origin = rule.getOrigin();
-      long end =
-          settings.getIsOn() || origin.getHasExchange()
-              ? DeduplicationKeys.endOf(settings, origin, rule.getNowMs())
-              : 0;
+      long end = settings.getIsOn() || origin.getHasExchange() ? endUnder(settings) : 0;
       return new Key(
           rule.toBuilder()
               .setUntilMs(end)
-              .setWindowSize(DeduplicationKeys.capacity(settings, origin))
+              .setWindowSize(firstPositive(settings.getSize(), origin.getExchangeSize(), 1_000_000))
+              .build(),
+          position);
+    }
+
+    private long endUnder(KeySettings queue) {
+      KeyOrigin origin = rule.getOrigin();
+      if (queue.getSize() + queue.getTtlMs() + origin.getExchangeSize() + origin.getExchangeTtlMs()
+          == 0) {
+        return DeduplicationKeys.WHILE_QUEUED;
+      }
+      long lifetime = firstPositive(origin.getTtlMs(), queue.getTtlMs(), origin.getExchangeTtlMs());
+      return lifetime > 0 ? rule.getNowMs() + lifetime : DeduplicationKeys.WITHOUT_END;
+    }
+
+    private static long firstPositive(long... values) {
+      return LongStream.of(values).filter(value -> value > 0).findFirst().orElse(0);
+    }
+
+    Key withoutExchange() {
+      return new Key(
+          rule.toBuilder()
+              .setOrigin(KeyOrigin.newBuilder().setTtlMs(rule.getOrigin().getTtlMs()))
               .build(),
           position);
     }
@@ -146,6 +168,7 @@ final class ShardModel {
 
     private final List<Key> keys = new ArrayList<>();
     private @Nullable KeySettings keySettings;
+    private long ttlEndedBelow;
 
     boolean isQueued(long position) {
       return messages.stream().anyMatch(m -> m.position == position && m.letter == 0);
@@ -176,6 +199,15 @@ final class ShardModel {
 
     /** A key from level 2 counts at level 3 only if the present rule could have made it. */
     boolean fits(Key key, KeyRule rule) {
+      KeyExchange old = key.rule.getOrigin().getSource();
+      KeyExchange now = rule.getOrigin().getSource();
+      boolean isReplaced = old.getName().equals(now.getName()) && old.getId() < now.getId();
+      if (isReplaced || (rule.hasDeletedExchange() && old.equals(rule.getDeletedExchange()))) {
+        Key left = key.withoutExchange().under(rule.getSettings());
+        return left.isInWindow()
+            ? left.rule.getUntilMs() > rule.getNowMs()
+            : isQueued(key.position);
+      }
       return key.rule.hasSettings()
           || !rule.hasSettings()
           || (rule.getUntilMs() == DeduplicationKeys.WHILE_QUEUED
@@ -569,11 +601,24 @@ final class ShardModel {
           hasRoom = cancelledInEntry < limit;
         }
       }
+      case END_TTL -> endTtl(operation.getEndTtl());
       case FORGET_KEYS -> {
         ForgetKeys forget = operation.getForgetKeys();
         Queue queue = queues.getOrDefault(forget.getQueueId(), new Queue());
         if (forget.hasSettings()) {
           queue.follow(forget.getSettings(), forget.getUpToMs());
+          if (forget.getDeletedExchangesCount() > 0) {
+            List<KeyExchange> deleted = forget.getDeletedExchangesList();
+            queue
+                .keys()
+                .replaceAll(
+                    key ->
+                        deleted.contains(key.rule.getOrigin().getSource())
+                            ? key.withoutExchange()
+                            : key);
+            queue.keySettings = null;
+            queue.follow(forget.getSettings(), forget.getUpToMs());
+          }
         }
         queue.keys().removeIf(key -> key.rule.getUntilMs() <= forget.getUpToMs());
         while (queue.windowSize() > forget.getWindowSize()) {
@@ -584,6 +629,11 @@ final class ShardModel {
           throw new AssertionError("no such operation is generated");
     }
     return Outcome.ACCEPTED;
+  }
+
+  private void endTtl(EndTtl end) {
+    Queue queue = queues.getOrDefault(end.getQueueId(), new Queue());
+    queue.ttlEndedBelow = Math.max(queue.ttlEndedBelow, end.getBelowPosition());
   }
 
   private void shorten(DeliveredMessages delays) {
@@ -867,6 +917,9 @@ final class ShardModel {
       List<ShardDump.MessageDump> messages = new ArrayList<>();
       long bytes = 0;
       digest += Digest.queue(entry.getKey(), queue.watermark, queue.hadConsumer, queue.closed);
+      if (queue.ttlEndedBelow != 0) {
+        digest += Digest.value(entry.getKey(), 0, QueueState.TTL_ENDED_COLUMN, queue.ttlEndedBelow);
+      }
       digest += queue.paused ? Digest.value(entry.getKey(), 0, QueueState.PAUSED_COLUMN, 1) : 0;
       if (queue.history != null) {
         digest +=

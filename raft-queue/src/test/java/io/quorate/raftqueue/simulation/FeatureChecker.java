@@ -103,13 +103,13 @@ final class FeatureChecker {
     Published own = published.get(message.payload);
     if (own != null) {
       for (TrackedMessage other : mayCount(message.queue, own.key())) {
-        long ttl = sim.queueSettings(message.queue).cacheTtl();
-        long endMs = published.get(other.payload).atMs() + ttl - 2 * Simulation.CLOCK_ERROR_MS;
+        List<QueueSettings> former =
+            sim.policies().replacedSince(message.queue, published.get(other.payload).atMs());
         sim.check(
             // a new leader has no settings of a queue that is being deleted
-            sim.policies().hasChangedSince(message.queue, published.get(other.payload).atMs())
-                || sim.isDeleted(message.queue)
-                || (ttl != 0 && sim.timeMs() >= endMs),
+            sim.isDeleted(message.queue)
+                || mayEndKey(sim.queueSettings(message.queue), other)
+                || former.stream().anyMatch(rules -> mayEndKey(rules, other)),
             message.tag(),
             "stored although %s has its key",
             other.payload);
@@ -117,6 +117,19 @@ final class FeatureChecker {
       stored.computeIfAbsent(message.queue, queue -> new ArrayList<>()).add(message);
       checkQuota(message.tag());
     }
+  }
+
+  private boolean mayEndKey(QueueSettings rules, TrackedMessage twin) {
+    if (rules.deduplicationHeader() == null) {
+      return true;
+    }
+    if (rules.cacheSize() == 0 && rules.cacheTtl() == 0) {
+      return twin.removed;
+    }
+    List<TrackedMessage> all = stored.getOrDefault(twin.queue, List.of());
+    long ageMs = sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS - published.get(twin.payload).atMs();
+    return (rules.cacheTtl() != 0 && ageMs >= rules.cacheTtl())
+        || (rules.cacheSize() != 0 && all.size() - all.indexOf(twin) > rules.cacheSize());
   }
 
   void onDuplicate(long queue, String payload) {

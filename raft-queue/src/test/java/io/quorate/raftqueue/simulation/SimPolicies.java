@@ -115,8 +115,12 @@ final class SimPolicies {
     return QueueSettings.NONE;
   }
 
-  boolean hasChangedSince(long queue, long sinceMs) {
-    return changes.stream().anyMatch(one -> one.queue() == queue && one.atMs() >= sinceMs);
+  /** The settings of a queue that a change has replaced since a time. */
+  List<QueueSettings> replacedSince(long queue, long sinceMs) {
+    return IntStream.range(0, changes.size())
+        .filter(i -> changes.get(i).queue() == queue && changes.get(i).atMs() >= sinceMs)
+        .mapToObj(i -> settings(queue, i))
+        .toList();
   }
 
   // ---- the checks

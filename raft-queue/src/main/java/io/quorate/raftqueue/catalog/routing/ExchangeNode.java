@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog.routing;
 
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.KeyHeaders;
 import org.jspecify.annotations.Nullable;
 
 /** An exchange with the bindings of which it is the source. */
@@ -11,6 +12,7 @@ public final class ExchangeNode implements Destination {
 
   private final ExchangeDefinition definition;
   private final ExchangeType type;
+  private final long deduplicationId;
   private final BindingIndex index;
   private final Routes routes = new Forward(this, null).routes();
   private final @Nullable String alternate;
@@ -22,6 +24,11 @@ public final class ExchangeNode implements Destination {
    * @param definition with a known type; its alternate exchange, if any, is a string
    */
   public ExchangeNode(ExchangeDefinition definition) {
+    this(definition, 0);
+  }
+
+  /** An exchange that has this id if it deduplicates. */
+  public ExchangeNode(ExchangeDefinition definition, long id) {
     ExchangeType named = ExchangeType.named(definition.type());
     ExchangeType type = named == null ? null : named.routingType(definition.arguments());
     if (type == null) {
@@ -29,12 +36,18 @@ public final class ExchangeNode implements Destination {
     }
     this.definition = definition;
     this.type = type;
+    this.deduplicationId = KeyHeaders.isDeduplicating(definition) ? id : -1;
     this.index = type.newIndex(definition);
     this.alternate = (String) definition.arguments().get(ALTERNATE);
   }
 
   public ExchangeDefinition definition() {
     return definition;
+  }
+
+  /** See {@link io.quorate.raftqueue.api.Catalog#deduplicationId}. */
+  public long deduplicationId() {
+    return deduplicationId;
   }
 
   @Override

@@ -67,6 +67,11 @@ public final class CatalogQueues implements QueueDefinitions {
   }
 
   @Override
+  public long deduplicationId(String vhost, String exchange) {
+    return catalog.deduplicationId(vhost, exchange);
+  }
+
+  @Override
   public boolean isCurrent() {
     return replica.lease().isHeld();
   }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.ForgetKeys;
+import io.quorate.log.v1.KeyExchange;
 import io.quorate.log.v1.KeyOrigin;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.KeySettings;
@@ -11,6 +12,7 @@ import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,10 @@ final class Deduplication {
   /** Whether an operation that forgets keys is in the log and not applied. */
   private boolean isForgetting;
 
+  // Each message and each turn needs the settings in this form, and they rarely change.
+  private QueueSettings converted = QueueSettings.NONE;
+  private KeySettings conversion = keySettings(QueueSettings.NONE);
+
   Deduplication(QueueContext queue) {
     this.queue = queue;
   }
@@ -42,7 +48,7 @@ final class Deduplication {
     if (key == null) {
       return null;
     }
-    KeySettings present = keySettings(settings);
+    KeySettings present = cached(settings);
     KeyOrigin origin = origin(keys, exchange);
     long now = queue.clusterTimeMs();
     KeyRule.Builder rule =
@@ -55,8 +61,33 @@ final class Deduplication {
             .setIsDeadLetter(keys.getIsDeadLetter());
     if (queue.level() >= Release.LEVEL_3) {
       rule.setSettings(present).setOrigin(origin);
+      DeduplicationKeys known = storedKeys();
+      KeyExchange source = known == null ? null : known.sourceOf(key.getHigh(), key.getLow());
+      if (source != null && queue.isDeleted(source)) {
+        rule.setDeletedExchange(source);
+      }
     }
     return rule.build();
+  }
+
+  private @Nullable DeduplicationKeys storedKeys() {
+    QueueState state = queue.state();
+    return state == null ? null : state.keys();
+  }
+
+  private List<KeyExchange> deletedSources(DeduplicationKeys keys) {
+    return keys.sources().isEmpty()
+        ? List.of()
+        : keys.sources().stream().filter(queue::isDeleted).toList();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // settings that change are another object
+  private KeySettings cached(QueueSettings settings) {
+    if (settings != converted) {
+      converted = settings;
+      conversion = keySettings(settings);
+    }
+    return conversion;
   }
 
   private static KeySettings keySettings(QueueSettings settings) {
@@ -74,6 +105,12 @@ final class Deduplication {
           .setHasExchange(true)
           .setExchangeSize(exchange.getSize())
           .setExchangeTtlMs(exchange.getTtlMs());
+      if (!exchange.getExchange().isEmpty()) {
+        origin.setSource(
+            KeyExchange.newBuilder()
+                .setName(exchange.getExchange())
+                .setId(exchange.getExchangeId()));
+      }
     }
     return origin.build();
   }
@@ -100,29 +137,32 @@ final class Deduplication {
   }
 
   /**
-   * Forgets the keys that have ended, and lets the others follow a policy that has changed.
+   * Forgets the keys that have ended, and lets the others follow a changed policy or a deleted
+   * exchange.
    *
    * @return when to call it again, in milliseconds since 1970; {@code Long.MAX_VALUE} for never
    */
   long forget() {
-    QueueState state = queue.state();
-    DeduplicationKeys keys = state == null ? null : state.keys();
+    DeduplicationKeys keys = storedKeys();
     if (keys == null || isForgetting) {
       return Long.MAX_VALUE;
     }
     long end = keys.nextEndMs();
     long dueMs = end == Long.MAX_VALUE ? end : end + FORGET_AFTER_MS;
     long now = queue.clusterTimeMs();
-    CatalogProof current = isBehind(keys, queue.settings()) ? queue.currentCatalog() : null;
+    boolean isOutdated =
+        isBehind(keys, cached(queue.settings())) || !deletedSources(keys).isEmpty();
+    CatalogProof current = isOutdated ? queue.currentCatalog() : null;
     if (dueMs > now && current == null) {
       return dueMs;
     }
     ForgetKeys.Builder forget =
         ForgetKeys.newBuilder().setUpToMs(now).setWindowSize(KeyHeaders.MAX_KEYS);
     if (current != null) {
-      KeySettings present = keySettings(queue.settings(current));
+      KeySettings present = cached(queue.settings(current));
       forget.setWindowSize(capacity(present));
-      if (keys.isBehind(present)) { // never below level 3
+      forget.addAllDeletedExchanges(deletedSources(keys));
+      if (keys.isBehind(present) || forget.getDeletedExchangesCount() > 0) { // never below level 3
         forget.setSettings(present);
       }
     }
@@ -131,8 +171,7 @@ final class Deduplication {
     return Long.MAX_VALUE;
   }
 
-  private static boolean isBehind(DeduplicationKeys keys, QueueSettings settings) {
-    KeySettings present = keySettings(settings);
+  private static boolean isBehind(DeduplicationKeys keys, KeySettings present) {
     return keys.isBehind(present) || keys.windowSize() > capacity(present);
   }
 
@@ -146,7 +185,8 @@ final class Deduplication {
 
   /** Whether {@link #forget} has something to do, now or later. */
   static boolean mayForget(@Nullable DeduplicationKeys keys, QueueSettings settings) {
-    return keys != null && (keys.nextEndMs() != Long.MAX_VALUE || isBehind(keys, settings));
+    return keys != null
+        && (keys.nextEndMs() != Long.MAX_VALUE || isBehind(keys, keySettings(settings)));
   }
 
   void onForgotten() {

@@ -1,11 +1,13 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.RetainedExchange;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.HashSet;
@@ -32,6 +34,12 @@ final class Expiry {
 
   /** The same of messages whose delay has just passed. */
   private final Set<Long> released = new HashSet<>();
+
+  /** The last message that has got a time to live from the queue; -1 if none has. */
+  private long lastAging = -1;
+
+  /** The position of this leader's last {@link EndTtl}, which holds before it is applied. */
+  private long proposedBelow;
 
   Expiry(QueueContext queue) {
     this.queue = queue;
@@ -68,10 +76,10 @@ final class Expiry {
   }
 
   /** Returns {@code Long.MAX_VALUE} if the message does not expire. */
-  private static long endOf(QueueMessages messages, long position, QueueSettings settings) {
+  private long endOf(QueueMessages messages, long position, QueueSettings settings) {
     long fixedMs = messages.value(Column.EXPIRES_AT, position);
     long fromMs =
-        settings.messageTtl() == QueueSettings.UNLIMITED
+        settings.messageTtl() == QueueSettings.UNLIMITED || position < endedBelow()
             ? 0
             : messages.value(Column.TTL_FROM, position);
     return Math.min(
@@ -82,12 +90,41 @@ final class Expiry {
   void watchAll(QueueMessages messages) {
     expiring.addAll(messages);
     aging.addAll(messages);
+    List<Long> chunks = messages.chunksWith(Column.TTL_FROM);
+    for (int i = chunks.size() - 1; i >= 0 && lastAging < 0; i--) {
+      messages.forEachValue(
+          chunks.get(i), Column.TTL_FROM, (position, fromMs) -> lastAging = position);
+    }
+  }
+
+  private long endedBelow() {
+    QueueState state = queue.state();
+    return Math.max(proposedBelow, state == null ? 0 : state.ttlEndedBelow());
+  }
+
+  /** Ends the timers of a time to live that is gone, so that a later one does not revive them. */
+  void followSettings() {
+    if (lastAging < 0
+        || queue.settings().messageTtl() != QueueSettings.UNLIMITED
+        || lastAging < endedBelow()
+        || queue.definition() == null) {
+      return;
+    }
+    CatalogProof current = queue.currentCatalog();
+    if (current != null && queue.settings(current).messageTtl() == QueueSettings.UNLIMITED) {
+      proposedBelow = lastAging + 1;
+      queue.propose(EndTtl.newBuilder().setBelowPosition(proposedBelow));
+    }
   }
 
   /** False if the message never expires. */
   private boolean watch(QueueMessages messages, long position) {
     boolean hasFixedEnd = expiring.addMessage(messages, position);
-    return aging.addMessage(messages, position) || hasFixedEnd;
+    boolean isAging = aging.addMessage(messages, position);
+    if (isAging) {
+      lastAging = Math.max(lastAging, position);
+    }
+    return isAging || hasFixedEnd;
   }
 
   void onEnqueued(QueueMessages messages, long position) {
@@ -153,8 +190,13 @@ final class Expiry {
     LongPredicate canExpire =
         position -> queue.messages().isReady(position) && !isOwed(messages.deliveryCount(position));
     List<Long> ended = expiring.take(messages, now, canExpire, MessageSize.MAX_POSITIONS);
+    long firstAging = endedBelow();
     List<Long> aged =
-        aging.take(messages, now - settings.messageTtl(), canExpire, MessageSize.MAX_POSITIONS);
+        aging.take(
+            messages,
+            now - settings.messageTtl(),
+            position -> position >= firstAging && canExpire.test(position),
+            MessageSize.MAX_POSITIONS);
     if (ended.isEmpty() || aged.isEmpty()) {
       return ended.isEmpty() ? aged : ended;
     }

@@ -4,11 +4,14 @@ import io.quorate.link.v1.Request;
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
+import io.quorate.log.v1.KeyExchange;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
@@ -170,6 +173,19 @@ final class FifoLeader extends ScheduledQueue
   @Override
   public void propose(ForgetKeys.Builder forget) {
     context.append(Operation.newBuilder().setForgetKeys(forget.setQueueId(id())));
+  }
+
+  @Override
+  public void propose(EndTtl.Builder end) {
+    context.append(Operation.newBuilder().setEndTtl(end.setQueueId(id())));
+  }
+
+  @Override
+  public boolean isDeleted(KeyExchange exchange) {
+    QueueDefinition own = definition();
+    return own != null
+        && context.definitions().deduplicationId(own.vhost(), exchange.getName())
+            != exchange.getId();
   }
 
   @Override

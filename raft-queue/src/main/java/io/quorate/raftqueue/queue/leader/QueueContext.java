@@ -2,7 +2,9 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.ForgetKeys;
+import io.quorate.log.v1.KeyExchange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
@@ -55,7 +57,12 @@ interface QueueContext {
   /** Runs a task later, unless the queue is deleted or rests by then. */
   void schedule(Runnable task, long delayMs);
 
+  /** Whether an exchange is gone, by a catalog that may be out of date. */
+  boolean isDeleted(KeyExchange exchange);
+
   void propose(ForgetKeys.Builder forget);
+
+  void propose(EndTtl.Builder end);
 
   void propose(ContinueCancellations.Builder next);
 

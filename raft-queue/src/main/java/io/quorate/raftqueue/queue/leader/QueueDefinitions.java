@@ -25,6 +25,11 @@ public interface QueueDefinitions {
   /** Another object whenever the settings of an existing queue may have changed. Fast. */
   Object settingsVersion();
 
+  /** See {@link io.quorate.raftqueue.api.Catalog#deduplicationId}. */
+  default long deduplicationId(String vhost, String exchange) {
+    return -1;
+  }
+
   /**
    * Whether this copy has every change that was answered to any client. That holds for what is read
    * after the call. Fast. It can turn false at any time, and is false on an idle node.

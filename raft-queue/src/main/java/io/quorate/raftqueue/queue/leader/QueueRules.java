@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The features that the settings of a queue switch on, and the order in which they see each event.
  * Replicas apply the outcome and know no settings, so the next decision follows a change of a
- * policy. Only keys and retry delays need an operation for that.
+ * policy. Only keys, retry delays and the end of a time to live need an operation for that.
  *
  * <p>The features are called by name and not from a list: their order matters, and the compiler can
  * inline these calls, which are made for each message.
@@ -207,6 +207,7 @@ final class QueueRules {
     if (!waiting) {
       expiry.endChances();
     }
+    expiry.followSettings();
     QueueSettings known = queue.settings();
     length.shrinkSpared(known);
     boolean isAnyDue =
