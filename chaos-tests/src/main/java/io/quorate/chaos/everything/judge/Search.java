@@ -245,10 +245,27 @@ final class Search {
   /** A message follows the present time to live of its queue, if that had one when it arrived. */
   private long earliestExpiry(Stay stay, Rules rules) {
     boolean isTimed =
-        topology.rules(stay.queue(), stay.arrival()).anyMatch(one -> one.has("message-ttl"));
+        topology.rules(stay.queue(), stay.arrival()).anyMatch(one -> one.has("message-ttl"))
+            && !hasLostTimer(stay, rules.span().from());
     return stay.arrival().from()
         + timeToLive(stay, isTimed ? rules.limit("message-ttl") : Rules.UNLIMITED)
         - Span.CLOCK_ERROR;
+  }
+
+  /** A timer ends with its policy if the queue has a leader then, which a confirm shows. */
+  private boolean hasLostTimer(Stay stay, long until) {
+    return steps
+        .of(Verb.PUBLISH)
+        .filter(
+            publish ->
+                publish.start() > stay.arrival().to() && Message.arrival(publish).to() < until)
+        .filter(publish -> publish.isOk() && !publish.messages().isEmpty())
+        .filter(publish -> topology.route(publish).certain().contains(stay.queue()))
+        .anyMatch(
+            publish ->
+                topology
+                    .rules(stay.queue(), Span.of(publish))
+                    .noneMatch(one -> one.has("message-ttl")));
   }
 
   /** Whether the message had certainly expired by then, so that its queue owed a dead letter. */
@@ -424,7 +441,7 @@ final class Search {
                     .filter(step -> steps.count(step, twin.number()) > 0)
                     .toList());
         // A twin without an end of its own was dropped too, and has left no key.
-        if ((isByExchange
+        if (((isByExchange && !hasKeyEndedWithExchange(twin, queue))
                 || topology
                     .rules(queue, arrival)
                     .anyMatch(rules -> other.canHoldKey(queue, rules, arrival.from())))
@@ -434,6 +451,19 @@ final class Search {
       }
     }
     return false;
+  }
+
+  /** A queue that deduplicates by itself may keep the keys of a deleted exchange. */
+  private boolean hasKeyEndedWithExchange(Message twin, String queue) {
+    return traffic.hasOnlyPublishers(queue)
+        && !topology.hasEver(queue, "message-deduplication")
+        && steps
+            .on(message.publish().target(), Verb.DELETE_EXCHANGE)
+            .anyMatch(
+                step ->
+                    step.isOk()
+                        && step.start() > twin.arrival().to()
+                        && step.end() < message.publish().start());
   }
 
   /** Whether the key of this message can count at a time, by the rules of that time. */

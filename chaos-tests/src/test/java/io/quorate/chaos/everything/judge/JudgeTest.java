@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -341,6 +342,35 @@ class JudgeTest {
     processedKey()
         .policy(DEDUPLICATION, true)
         .publish("q", 1, "keyed", true)
+        .breaks(STATE_FOLLOWS_RULE);
+  }
+
+  @Test
+  void aKeyEndsWithItsExchange() {
+    UnaryOperator<Planted> use =
+        history ->
+            history
+                .then(Verb.DECLARE_EXCHANGE, "x", "type", "x-" + DEDUPLICATION)
+                .then(Verb.BIND, "q", "source", "x")
+                .publish("x", 1, "keyed", true);
+
+    use.apply(use.apply(queue()).ack("q", 0)).isAllowed();
+    use.apply(use.apply(queue()).ack("q", 0).then(Verb.DELETE_EXCHANGE, "x"))
+        .breaks(STATE_FOLLOWS_RULE);
+  }
+
+  @Test
+  void aLaterPolicyDoesNotReviveATimer() {
+    Supplier<Planted> timed = () -> queue().policy("message-ttl", 60_000).publish("q", 1);
+
+    timed.get().publish("q", 1).policy("message-ttl", 500).ack("q", 1).isAllowed();
+    timed.get().noPolicy().policy("message-ttl", 500).isAllowed();
+    timed
+        .get()
+        .noPolicy()
+        .publish("q", 1)
+        .policy("message-ttl", 500)
+        .ack("q", 1)
         .breaks(STATE_FOLLOWS_RULE);
   }
 
