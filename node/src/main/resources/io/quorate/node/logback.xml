@@ -12,6 +12,8 @@
 
   <!-- Libraries say little of use below a warning. -->
   <logger name="io.netty" level="WARN"/>
+  <!-- Vert.x ends its threads before it closes its port. A client that connects just then is closed, with a stack trace. -->
+  <logger name="io.netty.bootstrap.ServerBootstrap" level="ERROR"/>
   <logger name="io.grpc" level="WARN"/>
   <!-- A collector that is down, with stack traces: SpanExport says so. -->
   <logger name="io.opentelemetry" level="OFF"/>
