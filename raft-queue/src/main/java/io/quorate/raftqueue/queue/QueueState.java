@@ -27,6 +27,7 @@ public final class QueueState {
   static final int ROUTE_COLUMN = 201;
   static final int HISTORY_ROUTE_COLUMN = 210;
   static final int TTL_ENDED_COLUMN = 220;
+  private static final int RESTORED_COLUMN = 230;
 
   private final long id;
   private final QueueMessages messages;
@@ -149,6 +150,7 @@ public final class QueueState {
     return Digest.queue(id, deliveryWatermark, hadConsumer, closed)
         + (isPaused ? Digest.value(id, 0, PAUSED_COLUMN, 1) : 0)
         + (ttlEndedBelow == 0 ? 0 : Digest.value(id, 0, TTL_ENDED_COLUMN, ttlEndedBelow))
+        + (restoredUpTo == 0 ? 0 : Digest.value(id, 0, RESTORED_COLUMN, restoredUpTo))
         + routeHash
         + (historyRoute == null
             ? 0

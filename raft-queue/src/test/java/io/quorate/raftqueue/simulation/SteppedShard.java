@@ -485,7 +485,6 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     lagCatalog();
   }
 
-  /** The leader does not know whether its catalog is current. */
   void pauseForBackup() {
     var unused = replica.pause(1, 60_000);
   }
@@ -494,6 +493,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     var unused = replica.resume(1);
   }
 
+  /** The leader does not know whether its catalog is current. */
   void lagCatalog() {
     refreshed = new CompletableFuture<>();
   }

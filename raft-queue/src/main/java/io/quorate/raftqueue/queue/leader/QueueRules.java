@@ -81,6 +81,7 @@ final class QueueRules {
     if (!enqueue.hasForwarder() && (queue.isSetAside() || queue.isRemnant())) {
       return Placement.newBuilder().setRefused(true).build();
     }
+    expiry.followSettings(); // a queue also takes messages while it has no turn to deliver
     long cancelledKey = enqueue.getKeys().getCancelledKey();
     if (cancelledKey != 0) {
       return Placement.newBuilder().setCancellation(delays.beginCancellation(cancelledKey)).build();
