@@ -38,7 +38,7 @@ record EverythingRun(String faultList, Duration time, long seed) {
       "partition-one,partition-leader,pause-one,kill-one,kill-all,stop-one,transfer-leaders";
 
   /** A longer run is cut into parts, each with a new cluster and the next seed. */
-  private static final Duration PART = Duration.ofMinutes(8);
+  private static final Duration PART = Duration.ofMinutes(12);
 
   static final Duration USUAL_TIME = Duration.ofMinutes(3);
 

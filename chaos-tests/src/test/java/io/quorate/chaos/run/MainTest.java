@@ -32,13 +32,13 @@ class MainTest {
 
   @Test
   void aLongRunOfEverythingHasPartsWithTheirOwnSeeds() {
-    List<EverythingRun> parts = Main.parts("--minutes", "120", "--seed", "10", "--from", "14");
+    List<EverythingRun> parts = Main.parts("--minutes", "120", "--seed", "10", "--from", "9");
 
     assertThat(parts)
         .map(EverythingRun::command)
         .containsExactly(
-            "chaos-tests/run --workload everything --minutes 8.0 --seed 23",
-            "chaos-tests/run --workload everything --minutes 8.0 --seed 24");
+            "chaos-tests/run --workload everything --minutes 12.0 --seed 18",
+            "chaos-tests/run --workload everything --minutes 12.0 --seed 19");
   }
 
   @Test

@@ -350,19 +350,10 @@ final class Search {
             .anyMatch(rules -> endsAfterDeath(stay, rules, death.and(rules.span()), Way.DROPPED));
   }
 
-  /** A queue without a leader leaves no remnant if it has no dead-letter exchange any more. */
   private boolean canDiscardLetter(Stay stay) {
-    return Stream.of(
+    return Stream.concat(
             steps.changes("", Verb.DELETE_VHOST),
-            steps.on(stay.queue(), Verb.REPAIR_DELETE).filter(this::canRemove),
-            steps
-                .changes(stay.queue(), Verb.DELETE)
-                .filter(
-                    step ->
-                        !topology
-                            .rules(stay.queue(), Span.of(step))
-                            .allMatch(Rules::hasDeadLetters)))
-        .flatMap(some -> some)
+            steps.on(stay.queue(), Verb.REPAIR_DELETE).filter(this::canRemove))
         .map(Span::of)
         .anyMatch(stay.span()::overlaps);
   }
