@@ -317,6 +317,7 @@ public final class Main implements Callable<Integer> {
                 print(part.run(directory().resolve(stamp() + "-everything-" + part.seed()), true)));
       } catch (CompletionException | AssertionError e) {
         System.err.println("this part has no verdict: " + e);
+        e.printStackTrace(System.err);
         worst = worst.and(Verdict.UNKNOWN);
       }
     }

@@ -38,6 +38,8 @@ final class Search {
 
   private record Place(String queue, Way way) {}
 
+  private record Twin(int number, String queue) {}
+
   private final Steps steps;
   private final Topology topology;
   private final Traffic traffic;
@@ -46,6 +48,9 @@ final class Search {
 
   /** The places on the way that is being tried: a circle is no end. */
   private final Set<Place> path = new HashSet<>();
+
+  /** The twins whose ends the outer searches are looking for: a circle of them is no end either. */
+  private final Set<Twin> awaitedTwins = new HashSet<>();
 
   private final Set<Stay> explained = new HashSet<>();
   private final Set<Stay> unexplained = new HashSet<>();
@@ -431,11 +436,13 @@ final class Search {
                     .of(Verb.TAKE, Verb.READ)
                     .filter(step -> steps.count(step, twin.number()) > 0)
                     .toList());
+        other.awaitedTwins.addAll(awaitedTwins);
         // A twin without an end of its own was dropped too, and has left no key.
         if (((isByExchange && !hasKeyEndedWithExchange(twin, queue))
                 || topology
                     .rules(queue, arrival)
                     .anyMatch(rules -> other.canHoldKey(queue, rules, arrival.from())))
+            && other.awaitedTwins.add(new Twin(twin.number(), queue))
             && other.endsIn(queue)) {
           return true;
         }

@@ -329,6 +329,19 @@ class JudgeTest {
   }
 
   @Test
+  void aMessageInALoopIsNoDuplicateOfItself() {
+    Supplier<Planted> looping =
+        () ->
+            queue(lettersTo("sink", "x-message-ttl", 1))
+                .policy(DEDUPLICATION, true, "cache-size", 9)
+                .then(Verb.SHOVEL, "sink", "to", "q")
+                .publish("sink", 1, "keyed", true);
+
+    looping.get().isForbidden();
+    looping.get().ack("q", 0).isAllowed();
+  }
+
+  @Test
   void aKeyCountsByThePresentPolicy() {
     processedKey().publish("q", 1, "keyed", true).isAllowed();
     processedKey()
