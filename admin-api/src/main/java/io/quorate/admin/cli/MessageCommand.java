@@ -231,7 +231,7 @@ final class MessageCommand extends CommandGroup {
 
   @Command(
       name = "delete",
-      description = "Delete ready or delayed messages. They do not become dead letters.",
+      description = "Delete waiting messages. They do not become dead letters.",
       footer = "  quorate message delete orders --position 17,20")
   void delete(
       @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String queue,
@@ -241,8 +241,7 @@ final class MessageCommand extends CommandGroup {
 
   @Command(
       name = "move",
-      description =
-          "Move ready or delayed messages to the end of a queue. None is lost or doubled.",
+      description = "Move waiting messages to the end of a queue. None is lost or doubled.",
       footer = "  quorate message move orders orders.parked --position 17")
   void move(
       @Parameters(paramLabel = "FROM", description = "The queue that has them.") String queue,

@@ -24,7 +24,9 @@ final class MessageRepair {
       description = "A message, by the number that 'queue peek' shows. Can be repeated.")
   private List<Long> positions = List.of();
 
-  @Option(names = "--all", description = "All messages that are ready or delayed now.")
+  @Option(
+      names = "--all",
+      description = "All ready and delayed messages, and waiting dead letters.")
   private boolean isForAll;
 
   @Option(names = "--from", paramLabel = "N", description = "With --all: from this position on.")
