@@ -69,6 +69,7 @@ tests:
       - {series: 'quorate_shard_state_digest_index{job="broken", instance="b", shard="1"}', values: 64x120}
       - {series: 'quorate_shard_state_digest{job="broken", instance="b", shard="1"}', values: 2x120}
       - {series: 'quorate_problems{job="broken", instance="a", kind="replica_failed"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="replica_differs"}', values: 1x120}
       - {series: 'quorate_problems{job="broken", instance="a", kind="disk_hangs"}', values: 1x120}
       - {series: 'quorate_problems{job="broken", instance="a", kind="node_relayed"}', values: 1x120}
       - {series: 'quorate_problems{job="broken", instance="a", kind="slow_cluster"}', values: 1x120}
@@ -93,6 +94,7 @@ tests:
           - {labels: '{job="broken", alertname="QuorateReplicasDiffer"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateShardWithoutLeader"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateDefect"}', value: 1}
+          - {labels: '{job="broken", alertname="QuorateChecksumsDiffer"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateNodeUnfit"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateNodeRelayed"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateOverloaded"}', value: 1}

@@ -51,6 +51,15 @@ groups:
             At least one replica is damaged. Compare quorate_shard_state_digest of all nodes: the replica that differs from the majority is wrong. Replace
             its node as in docs/operations.md, and report the error with the logs of all nodes.
 
+      - alert: QuorateChecksumsDiffer
+        expr: max by (job, kind) (quorate_problems{kind=~"replica_differs|replicas_disagree|replica_rebuilt"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: a replica has applied other entries than the rest of its group ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node and the shard. See "A replica differs" in docs/troubleshooting.md. After a rebuild, the alert ends
+            when you remove the kept files.
+
       - alert: QuorateDefect
         expr: max by (job, kind) (quorate_problems{kind=~"replica_failed|operation_failed|queue_quarantined"}) > 0
         labels: {severity: critical}

@@ -29,6 +29,7 @@ import io.quorate.node.metrics.NodeMetrics;
 import io.quorate.node.metrics.QueueMetrics;
 import io.quorate.node.metrics.RabbitMqMetrics;
 import io.quorate.node.metrics.ShardMetrics;
+import io.quorate.raftqueue.api.CatalogDiffersException;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
@@ -388,6 +389,9 @@ final class NodeAssembly implements AutoCloseable {
     } else if (failure instanceof ReleaseException) {
       LOG.error("{}", failure.getMessage());
       stop.complete(ExitCode.RELEASE);
+    } else if (failure instanceof CatalogDiffersException) {
+      LOG.error("{}", failure.getMessage());
+      stop.complete(ExitCode.DISK);
     } else if (failure != null && !stop.isDone()) {
       LOG.error(
           "the data in {} can no longer be used: {}; this node stops. Repair the disk, then start"

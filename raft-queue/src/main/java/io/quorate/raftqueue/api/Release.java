@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Properties;
 
 /**
@@ -62,6 +63,15 @@ public record Release(String version, int minLevel, int maxLevel) {
     if (level > maxLevel) {
       throw new ReleaseException(this, level, "a later release");
     }
+  }
+
+  /** Whether an entry of a shard or of the catalog was written at a level or at a later one. */
+  public static boolean hasLevel(ByteBuffer entry, int level) {
+    // Both begin with the level, as the protobuf field 1.
+    int start = entry.position();
+    return entry.remaining() >= 2
+        && entry.get(start) == 1 << 3
+        && Byte.toUnsignedInt(entry.get(start + 1)) >= level;
   }
 
   /** Such as {@code release 0.1.0 (levels 1 to 2)}. */

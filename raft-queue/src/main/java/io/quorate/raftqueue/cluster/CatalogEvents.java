@@ -56,7 +56,9 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
 
   @Override
   public void sendToLeader(CatalogRequest request) {
-    member.catalogMessenger.sendRequest(request);
+    if (!member.localGroups.isCatalogStopped()) { // else its lease must end
+      member.catalogMessenger.sendRequest(request);
+    }
   }
 
   @Override

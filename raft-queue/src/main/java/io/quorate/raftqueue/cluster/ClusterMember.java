@@ -48,6 +48,7 @@ import io.quorate.raftqueue.cluster.replica.CatalogQueues;
 import io.quorate.raftqueue.cluster.replica.DeadLetterForwarder;
 import io.quorate.raftqueue.cluster.replica.LocalGroups;
 import io.quorate.raftqueue.cluster.replica.QueueQuarantine;
+import io.quorate.raftqueue.cluster.replica.ReplicaComparison;
 import io.quorate.raftqueue.cluster.replica.ReplicaRequests;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.cluster.replica.ShardRouter;
@@ -122,6 +123,7 @@ public final class ClusterMember implements AutoCloseable {
   final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
 
   final LocalGroups localGroups;
+  final ReplicaComparison comparison;
 
   // The catalog
   final CatalogEvents catalogEvents = new CatalogEvents(this);
@@ -301,6 +303,9 @@ public final class ClusterMember implements AutoCloseable {
             List.of(linkServer.service()),
             Map.of(LinkServer.MAGIC, linkServer::accept, Relay.MAGIC, router.relay()::accept));
     this.localGroups = new LocalGroups(config, raft, groups, replicas, meters, this::fail);
+    this.comparison =
+        new ReplicaComparison(config.nodeId(), groups, localGroups, meters, this::fail);
+    problems.add(comparison);
     this.snapshots =
         new BackupSnapshots(
             config, groups, replicas::get, readBarrier, raft, streams, replicas.snapshotWriter());

@@ -197,6 +197,7 @@ final class LinkDispatcher implements LinkListener {
     }
     member.standbyLag.report(ping);
     member.usage.report(ping);
+    member.comparison.report(ping);
     member.maintenance.queueBalancer.report(ping);
     Ping sent = ping.build();
     member.diskSpace.read(member.config.nodeId(), sent);
@@ -214,6 +215,9 @@ final class LinkDispatcher implements LinkListener {
     member.raft.onPing(node, PeerLink.PING_MS);
     member.fitness.onPing(node, ping);
     member.problems.read(node, ping);
+    if (!member.lost.contains(node)) { // its replicas are from before the recovery
+      member.comparison.read(node, ping);
+    }
   }
 
   @Override

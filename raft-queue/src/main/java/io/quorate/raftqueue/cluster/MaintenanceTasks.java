@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster;
 
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.balance.QueueBalancer;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -69,7 +70,7 @@ final class MaintenanceTasks {
         IDLE_CHECK_MS,
         "check for due snapshots",
         () -> member.replicas.forEach(ShardReplica::wake));
-    PeriodicTask.schedule(background, TICK_MS, "membership", member.membership::run);
+    PeriodicTask.schedule(background, TICK_MS, "membership", this::tendReplicas);
     queueBalancer.start();
     PeriodicTask.schedule(background, TICK_MS, "queue balancing", queueBalancer::tick);
     PeriodicTask.schedule(
@@ -99,6 +100,14 @@ final class MaintenanceTasks {
         Math.max(1, member.config.settings().millis(ClusterSettings.REQUEST_TIMEOUT) / TICK_MS);
     member.clients.values().forEach(client -> client.tick(limit));
     member.moved.tick(limit);
+  }
+
+  /** Both steps may wait for the disk, and together they take only one of the threads. */
+  private void tendReplicas() {
+    member.membership.run();
+    if (member.level.current() >= Release.LEVEL_3) {
+      member.comparison.tick();
+    }
   }
 
   private void checkMemory() {

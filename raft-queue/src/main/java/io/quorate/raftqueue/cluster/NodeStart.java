@@ -20,6 +20,7 @@ final class NodeStart {
   }
 
   void run(MeterRegistry meters) throws IOException {
+    member.localGroups.resumeRepairs(member.lost.nodes());
     RaftGroup catalogGroup = member.localGroups.addCatalog(member.catalogReplica);
     if (member.lost.areNamed()) {
       listen(meters);

@@ -137,6 +137,16 @@ public interface RaftGroup {
   /** As {@link #setSittingOut}, for a replica whose state has failed: it never takes part again. */
   default void sitOutForGood() {}
 
+  /** Returns null unless this replica runs. */
+  default @Nullable Checksums checksums() {
+    return null;
+  }
+
+  /** Returns the end of the log, which covers all that this replica has acknowledged. May block. */
+  default Checksums.Position lastLogged() {
+    throw new UnsupportedOperationException("no log");
+  }
+
   /** Returns the standing of this replica. Load alone does not change it. Never blocks. */
   default Standing standing() {
     return Standing.CAUGHT_UP;

@@ -25,6 +25,14 @@ public interface ReplicatedState {
    */
   CompletableFuture<Void> apply(long term, long index, ByteBuffer entry, @Nullable Object context);
 
+  /**
+   * Returns whether an entry counts for the {@link Checksums}. The answer depends on its bytes
+   * alone. It is false if a release without checksums may have applied the entry.
+   */
+  default boolean isChecksummed(ByteBuffer entry) {
+    return true;
+  }
+
   /** This replica is the leader and has applied all entries of earlier terms. */
   void onLeaderReady(long term);
 
@@ -49,7 +57,8 @@ public interface ReplicatedState {
   /**
    * Replaces the state by a snapshot. Blocks until the state is restored.
    *
-   * @param file the snapshot; null for the empty state
+   * @param file the snapshot; null for the empty state. The state must ignore the line with a
+   *     checksum that the group may have appended
    * @param attachments directory with the further files of the snapshot; it does not exist if there
    *     are none. The state must not change the files. They are deleted with the snapshot, so the
    *     state creates hard links to those that it needs for longer

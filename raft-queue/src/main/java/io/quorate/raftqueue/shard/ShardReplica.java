@@ -6,6 +6,7 @@ import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.QuarantineMissedException;
@@ -94,6 +95,9 @@ public final class ShardReplica implements ReplicatedState {
 
   /** Whether the state is no longer reliable. Then the replica does nothing. */
   private boolean failed;
+
+  /** Whether it has {@link #failed}, and its node goes on. */
+  private boolean isWithdrawn;
 
   public ShardReplica(int shard, EventLoop loop, ReplicaServices services, SettingValues settings) {
     this.shard = shard;
@@ -399,7 +403,7 @@ public final class ShardReplica implements ReplicatedState {
       @Nullable BatchPipeline proposer,
       ShardLeadership.@Nullable Start start,
       CompletableFuture<Void> done) {
-    if (stoppedAt != null) {
+    if (isWithdrawn) {
       done.complete(null); // see stop
       return;
     }
@@ -462,6 +466,17 @@ public final class ShardReplica implements ReplicatedState {
     long queueId = at.entry().getQueueId();
     services.onReplicaStopped(
         shard, at.entry().getIndex(), queueId == 0 ? List.of() : List.of(queueId), cause);
+    stopServing();
+  }
+
+  /** Ends this replica, whose group sits out for good. Nobody gets its messages any more. */
+  public void withdraw() {
+    loop.execute(this::stopServing);
+  }
+
+  private void stopServing() {
+    failed = true;
+    isWithdrawn = true;
     abandonSnapshot();
     repairer.stop();
     leadership.onLeadershipLost(); // first: no leader may decide or deliver from now on
@@ -485,6 +500,11 @@ public final class ShardReplica implements ReplicatedState {
   @Override
   public void onLeadershipLost() {
     leadership.onLeadershipLost();
+  }
+
+  @Override
+  public boolean isChecksummed(ByteBuffer entry) {
+    return Release.hasLevel(entry, Release.LEVEL_3);
   }
 
   @Override

@@ -33,6 +33,9 @@ public record Problem(
     NO_LEADER,
     SHARD_OVER_BUDGET,
     REPLICA_FAILED,
+    REPLICA_DIFFERS,
+    REPLICAS_DISAGREE,
+    REPLICA_REBUILT,
     REPLICA_CATCHING_UP,
     OPERATION_FAILED,
     QUEUE_QUARANTINED;
@@ -56,7 +59,11 @@ public record Problem(
   /** Whether the replica of a group on a node has stopped or catches up: it is no spare one. */
   public static boolean isReplicaOut(List<Problem> problems, int node, int group) {
     return problems.stream()
-        .filter(one -> one.kind == Kind.REPLICA_FAILED || one.kind == Kind.REPLICA_CATCHING_UP)
+        .filter(
+            one ->
+                one.kind == Kind.REPLICA_FAILED
+                    || one.kind == Kind.REPLICA_DIFFERS
+                    || one.kind == Kind.REPLICA_CATCHING_UP)
         .anyMatch(one -> Objects.equals(one.node, node) && Objects.equals(one.group, group));
   }
 

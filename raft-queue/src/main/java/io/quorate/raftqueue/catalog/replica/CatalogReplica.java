@@ -458,6 +458,11 @@ public final class CatalogReplica implements ReplicatedState {
   }
 
   @Override
+  public boolean isChecksummed(ByteBuffer entry) {
+    return Release.hasLevel(entry, Release.LEVEL_3);
+  }
+
+  @Override
   public void onLogFailed(Throwable cause) {
     callbacks.onLogFailed(cause);
   }

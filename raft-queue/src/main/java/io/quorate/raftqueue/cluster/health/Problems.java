@@ -74,10 +74,14 @@ public final class Problems {
     return all;
   }
 
-  /** Whether the replica of a group on a node has stopped after an exception. */
+  /** Whether the replica of a group on a node has stopped: after an exception, or as it differs. */
   public boolean hasFailed(int node, int group) {
     Subject failed = new Subject(Problem.Kind.REPLICA_FAILED, node, group);
-    return group >= 0 && all().stream().map(Subject::of).anyMatch(failed::equals);
+    Subject differs = new Subject(Problem.Kind.REPLICA_DIFFERS, node, group);
+    return group >= 0
+        && all().stream()
+            .map(Subject::of)
+            .anyMatch(one -> one.equals(failed) || one.equals(differs));
   }
 
   /** What this node tells the others; if not all fit, then the failures. */

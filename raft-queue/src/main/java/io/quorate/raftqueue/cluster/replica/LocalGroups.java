@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.raftqueue.api.CatalogDiffersException;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.tls.ClusterKey;
@@ -8,6 +9,7 @@ import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.Members;
+import io.quorate.raftqueue.cluster.replica.DifferingReplicas.Step;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
@@ -19,12 +21,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts and deletes the Raft groups with a replica on this node. Thread-safe. */
+/** Starts, rebuilds and deletes the Raft groups with a replica on this node. Thread-safe. */
 public final class LocalGroups {
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalGroups.class);
@@ -36,6 +39,7 @@ public final class LocalGroups {
   private final MeterRegistry meters;
   private final Consumer<Throwable> onFailure;
   private final LedgerMetrics ledgers = new LedgerMetrics();
+  private final DifferingReplicas differing;
 
   /**
    * @param groups gets the groups by number. Only this class changes the map
@@ -53,6 +57,7 @@ public final class LocalGroups {
     this.replicas = replicas;
     this.meters = meters;
     this.onFailure = onFailure;
+    this.differing = new DifferingReplicas(config, raft);
   }
 
   public static RatisConfig ratisConfig(
@@ -85,20 +90,30 @@ public final class LocalGroups {
     return peers;
   }
 
+  /**
+   * Continues the repairs of replicas that differ; before any group is added.
+   *
+   * @param lostNodes those that earlier recoveries have stored
+   */
+  public void resumeRepairs(Set<Integer> lostNodes) throws IOException {
+    differing.load(!lostNodes.containsAll(config.settings().get(ClusterSettings.LOST)));
+  }
+
   /** Returns the group of the catalog, which is not started yet. */
   public RaftGroup addCatalog(CatalogReplica replica) {
     RaftGroup group = raft.addGroup(RaftGroup.CATALOG, replica);
     groups.put(RaftGroup.CATALOG, group);
     replica.join(group);
+    withdrawIfStopped(group);
     return group;
   }
 
   /** Starts the catalog, and the shards that are on disk or that this node founds. */
   public void startGroups(RaftGroup catalogGroup) throws IOException {
     Membership founders = config.founders();
-    boolean founds = !config.joins() && !raft.isStored(RaftGroup.CATALOG);
-    raft.startGroup(
-        catalogGroup, config.joins() ? List.of() : List.copyOf(founders.nodes().keySet()));
+    boolean joins = config.joins() || differing.step(RaftGroup.CATALOG) == Step.REBUILDING;
+    boolean founds = !joins && !raft.isStored(RaftGroup.CATALOG);
+    raft.startGroup(catalogGroup, joins ? List.of() : List.copyOf(founders.nodes().keySet()));
     Map<RaftGroup, List<Integer>> shards = new LinkedHashMap<>();
     for (int shard = 0; shard < ClusterSettings.MAX_SHARDS; shard++) {
       if (founds ? founders.shardsOf(config.nodeId()).contains(shard) : raft.isStored(shard)) {
@@ -111,7 +126,10 @@ public final class LocalGroups {
   }
 
   /** See {@link RatisNode#startGroup} for the founders. */
-  public void startShard(int shard, List<Integer> founders) {
+  public synchronized void startShard(int shard, List<Integer> founders) {
+    if (groups.containsKey(shard)) {
+      return; // the caller has looked in the middle of a rebuild
+    }
     LOG.info("shard {}: this node gets a replica", shard);
     try {
       raft.startGroup(addShard(shard), founders);
@@ -127,22 +145,86 @@ public final class LocalGroups {
     RaftGroup group = raft.addGroup(shard, replica);
     groups.put(shard, group);
     replica.join(group, new MeteredProposals(group, meters)::propose);
+    withdrawIfStopped(group);
     return group;
   }
 
-  /** Closes a replica and deletes its files. */
-  public void removeShard(int shard) {
+  /** Closes a replica and deletes its files, unless it differs from the majority. */
+  public synchronized void removeShard(int shard) {
     RaftGroup removed = groups.remove(shard);
     if (removed != null) {
       LOG.info("shard {}: the replica of this node is deleted", shard);
       try {
-        raft.removeGroup(removed);
+        if (differing.isStopped(shard)) {
+          setAside(removed);
+        } else {
+          raft.removeGroup(removed);
+          replicas.remove(shard);
+        }
+        differing.setStep(shard, Step.NONE);
       } catch (IOException e) {
         onFailure.accept(e);
       }
-      replicas.remove(shard);
       ledgers.remove(shard, meters);
     }
+  }
+
+  DifferingReplicas differing() {
+    return differing;
+  }
+
+  /** Whether this node's catalog differs from the majority, so that nothing may rely on it. */
+  public boolean isCatalogStopped() {
+    return differing.isStopped(RaftGroup.CATALOG);
+  }
+
+  /** Stops a replica that differs from the majority. It stays stopped after a restart. */
+  synchronized void stop(RaftGroup group) throws IOException {
+    if (groups.containsValue(group)) {
+      group.sitOutForGood();
+      differing.setStep(group.id(), Step.STOPPED);
+      groups.values().forEach(this::withdrawIfStopped);
+    }
+  }
+
+  /** The leader of a shard decides by its node's catalog, so a wrong catalog stops all replicas. */
+  private void withdrawIfStopped(RaftGroup group) {
+    if (differing.isStopped(group.id()) || isCatalogStopped()) {
+      group.sitOutForGood();
+      ShardReplica replica = replicas.get(group.id());
+      if (replica != null) {
+        replica.withdraw();
+      }
+    }
+  }
+
+  /**
+   * Replaces a stopped replica by an empty one, which its leader fills. All parts of a node hold
+   * what they have read in the catalog, so that replica is replaced by the next start.
+   */
+  synchronized void rebuild(RaftGroup group) throws IOException {
+    int id = group.id();
+    if (id == RaftGroup.CATALOG) {
+      differing.setStep(id, Step.RELEASED);
+      onFailure.accept(new CatalogDiffersException());
+    } else if (groups.remove(id, group)) {
+      setAside(group);
+      ledgers.remove(id, meters);
+      startShard(id, List.of());
+    }
+  }
+
+  private void setAside(RaftGroup shard) throws IOException {
+    differing.setStep(shard.id(), Step.RELEASED);
+    raft.closeGroup(shard);
+    replicas.halt(shard.id());
+    differing.moveFiles(shard.id());
+    replicas.remove(shard.id());
+  }
+
+  synchronized void onRebuilt(int group) throws IOException {
+    differing.setStep(group, Step.NONE);
+    LOG.info("{}: the replica of this node is rebuilt", Members.groupName(group));
   }
 
   public void startLocalShard(long incarnation) {

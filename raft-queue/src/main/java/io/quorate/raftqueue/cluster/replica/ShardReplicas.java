@@ -12,6 +12,7 @@ import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.cluster.stream.ShardStreams;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
@@ -140,6 +141,16 @@ public final class ShardReplicas implements ReplicaServices {
     orders.read(shard).forEach(replica::order);
     replicas.put(shard, replica);
     return replica;
+  }
+
+  /** Ends the event loop of a replica, and waits for the writes to its segments. */
+  void halt(int shard) throws IOException {
+    ShardReplica replica = replicas.get(shard);
+    ShardStreams own = streams.shard(shard);
+    if (replica != null && own != null) {
+      ((EventLoopThread) replica.loop()).close();
+      own.files().flush();
+    }
   }
 
   /** Stops a replica and deletes its pages and segments. */

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.Set;
@@ -33,6 +34,7 @@ final class GroupStateMachine extends BaseStateMachine {
   private final Leadership leadership;
   private final SnapshotStore snapshots;
   private final CatchUp catchUp = new CatchUp();
+  private final RunningChecksum checksum = new RunningChecksum();
 
   /** Results of entries that the state has not applied yet. Closing must not wait for them. */
   private final Set<CompletableFuture<Message>> pendingResults = ConcurrentHashMap.newKeySet();
@@ -95,6 +97,7 @@ final class GroupStateMachine extends BaseStateMachine {
   private void restore(@Nullable GroupSnapshot latest) throws IOException {
     TermIndex last = latest == null ? TermIndex.INITIAL_VALUE : latest.getTermIndex();
     group.restore(latest, last);
+    checksum.restore(latest == null ? null : latest.file(), last.getTerm(), last.getIndex());
     setLastAppliedTermIndex(last);
   }
 
@@ -158,6 +161,7 @@ final class GroupStateMachine extends BaseStateMachine {
     ProposedEntry proposed =
         transaction.getStateMachineContext() instanceof ProposedEntry own ? own : null;
     CompletableFuture<Void> applied = group.applier().apply(entry, proposed);
+    addToChecksum(entry);
     updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     if (applied.isDone() && !applied.isCompletedExceptionally()) {
       return CompletableFuture.completedFuture(Message.EMPTY);
@@ -178,6 +182,27 @@ final class GroupStateMachine extends BaseStateMachine {
           }
         });
     return result;
+  }
+
+  /** The updater also brings the entries of the short path, so no confirm waits for this. */
+  private void addToChecksum(LogEntryProto entry) {
+    ByteBuffer bytes = EntryBytes.of(entry.getStateMachineLogEntry().getLogData()).duplicate();
+    if (group.state().isChecksummed(bytes)) {
+      checksum.add(entry.getTerm(), entry.getIndex(), bytes);
+    } else {
+      checksum.advance(entry.getTerm(), entry.getIndex());
+    }
+  }
+
+  /** The updater has passed an entry that is not for the state. */
+  @Override
+  public void notifyTermIndexUpdated(long term, long index) {
+    checksum.advance(term, index);
+    super.notifyTermIndexUpdated(term, index);
+  }
+
+  RunningChecksum checksum() {
+    return checksum;
   }
 
   /** Sets the snapshot that the next {@link #takeSnapshot} publishes. */

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.raft.Checksums;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftGroup.Standing;
 import io.quorate.raftqueue.raft.ReplicatedState;
@@ -78,7 +79,7 @@ final class RatisGroup implements RaftGroup {
   /** Guards the changes of {@link #sitsOut}. Nobody waits for the disk while holding it. */
   private final Object sitOutLock = new Object();
 
-  private boolean sitsOutForGood;
+  private volatile boolean sitsOutForGood;
   private volatile long reservedBytes;
   private volatile boolean started;
   private volatile boolean closed;
@@ -282,6 +283,19 @@ final class RatisGroup implements RaftGroup {
     return !isStarted() || machine.isCaughtUp() ? Standing.CAUGHT_UP : Standing.BEHIND;
   }
 
+  @Override
+  public @Nullable Checksums checksums() {
+    return isStarted() ? machine.checksum().describe() : null;
+  }
+
+  @Override
+  public Checksums.Position lastLogged() {
+    TermIndex logged = machine.division().getRaftLog().getLastEntryTermIndex();
+    TermIndex snapshot = installer.lastEntry();
+    TermIndex last = logged == null || logged.compareTo(snapshot) < 0 ? snapshot : logged;
+    return new Checksums.Position(last.getTerm(), last.getIndex());
+  }
+
   AppendTurns appendTurns() {
     return appendTurns;
   }
@@ -447,6 +461,9 @@ final class RatisGroup implements RaftGroup {
     RaftServer.Division current = division;
     if (current == null) {
       return RatisCalls.notProposed("group " + id + " is not started");
+    }
+    if (sitsOutForGood) {
+      return RatisCalls.notProposed(SITS_OUT);
     }
     if (leadsWithoutLease()) {
       return RatisCalls.notProposed("the leader of group " + id + " has no lease");

@@ -223,6 +223,15 @@ public final class RatisNode implements RaftNode {
 
   @Override
   public synchronized void removeGroup(RaftGroup leaving) throws IOException {
+    closeGroup(leaving);
+    Path directory = directory(leaving);
+    Path removed = directory.resolveSibling(REMOVED_PREFIX + directory.getFileName());
+    moveFiles(leaving.id(), removed);
+    DurableFiles.delete(removed);
+  }
+
+  /** As {@link #removeGroup}, but leaves the files. */
+  public synchronized void closeGroup(RaftGroup leaving) throws IOException {
     RatisGroup group = (RatisGroup) leaving;
     group.prepareClose();
     groups.remove(group);
@@ -236,10 +245,11 @@ public final class RatisNode implements RaftNode {
             false,
             false));
     registry.remove(group);
-    Path directory = directory(group);
-    Path removed = directory.resolveSibling(REMOVED_PREFIX + directory.getFileName());
-    files(group.id()).moveTo(removed);
-    DurableFiles.delete(removed);
+  }
+
+  /** Moves the files of a replica that does not run. Its term and its vote stay. */
+  public void moveFiles(int id, Path target) throws IOException {
+    files(id).moveTo(target);
   }
 
   @Override

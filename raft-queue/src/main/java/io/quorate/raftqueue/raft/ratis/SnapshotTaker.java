@@ -154,6 +154,7 @@ final class SnapshotTaker {
       if (last == null) {
         throw new IOException("the log does not contain the snapshot's last entry " + index);
       }
+      machine.checksum().appendTo(file, index);
       machine.setCompleted(snapshots.add(file, attachments, last));
       notifyRatis(appliedBytes, System.nanoTime());
     } catch (IOException | RuntimeException e) {

@@ -3,13 +3,17 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.raft.Checksums;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +35,7 @@ final class CheckedGroup implements AutoCloseable {
   final TestCluster cluster;
   private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
   private final List<ListState> lives = new ArrayList<>();
+  private final Map<Long, Long> checksums = new HashMap<>();
   private int proposals;
 
   CheckedGroup(Path directory) throws IOException {
@@ -167,6 +172,27 @@ final class CheckedGroup implements AutoCloseable {
     until(
         () ->
             running().stream().map(node -> replica(node).members().all()).distinct().count() == 1);
+    until(this::compareChecksums);
+  }
+
+  /** Checks each sum against all that were ever seen. Returns whether the replicas are level. */
+  private boolean compareChecksums() {
+    Set<Checksums.Position> ends = new HashSet<>();
+    for (int node : running()) {
+      Checksums own = replica(node).checksums();
+      if (own == null) {
+        return false;
+      }
+      own.sums()
+          .forEach(
+              (index, sum) ->
+                  assertThat(sum)
+                      .as("checksum of node %d at %d", node, index)
+                      .isEqualTo(checksums.computeIfAbsent(index, first -> sum)));
+      assertThat(own.sums()).containsKey(own.applied().index());
+      ends.add(own.applied());
+    }
+    return ends.size() == 1;
   }
 
   /** Waits for a condition. No replica may fail meanwhile, unless its disk was made to. */

@@ -99,6 +99,7 @@ final class ListState implements ReplicatedState {
     lastIndex = -1;
     if (file != null) {
       List<String> lines = Files.readAllLines(file);
+      lines.removeIf(line -> line.startsWith(RunningChecksum.LINE_START));
       lastIndex = Long.parseLong(lines.get(0));
       if (lastIndex != index) {
         throw new IOException("snapshot of " + lastIndex + " restored as " + index);
