@@ -3,6 +3,7 @@ package io.quorate.streams;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.ReaderHalt;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.StreamBlock;
 import io.quorate.raftqueue.api.StreamCursor;
@@ -40,6 +41,7 @@ final class ChunkSender {
   private final int id;
   private final QueueDefinition stream;
   private final StreamFilter filter;
+  private final ReaderHalt halt;
   private final QueueTransformation transformation;
   private final Deque<StreamBlock> blocks = new ArrayDeque<>();
 
@@ -74,7 +76,9 @@ final class ChunkSender {
       Subscriptions all,
       int id,
       QueueDefinition stream,
-      StreamFilter filter) {
+      StreamFilter filter,
+      @Nullable String name) {
+    this.halt = new ReaderHalt(connection.streams(), stream, name);
     this.connection = connection;
     this.all = all;
     this.id = id;
@@ -116,6 +120,7 @@ final class ChunkSender {
     retry = null;
     cursor = null;
     dropBlocks();
+    halt.set(ReaderHalt.NONE);
   }
 
   private void dropBlocks() {
@@ -134,6 +139,8 @@ final class ChunkSender {
   }
 
   void tick() {
+    boolean awaitsClient = credit == 0 || !connection.socket().isWritable();
+    halt.set(cursor != null && !isPaused && awaitsClient ? offset : ReaderHalt.NONE);
     Runnable again = retry;
     if (again != null) {
       retry = null;

@@ -57,7 +57,8 @@ final class Subscriber {
     this.stream = stream;
     this.start = start;
     this.properties = properties;
-    this.sender = new ChunkSender(connection, all, id, stream, filter(properties));
+    this.sender =
+        new ChunkSender(connection, all, id, stream, filter(properties), properties.get("name"));
   }
 
   private static StreamFilter filter(Map<String, String> properties) {

@@ -18,6 +18,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.ReaderHalt;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.StreamCursor;
 import io.quorate.raftqueue.api.StreamRead;
@@ -62,6 +63,7 @@ final class StubbedStreamBroker {
   Login login = new Login(USER, Login.NEVER - 1);
 
   int stepsDown;
+  long haltedAt = ReaderHalt.NONE;
   long appends;
   long appendsBeforeOffset;
 
@@ -108,6 +110,10 @@ final class StubbedStreamBroker {
                 case "append" -> append((AppendedEntries) arguments[1], (Completion) arguments[2]);
                 case "read" -> read((StreamCursor) arguments[1], (StreamRead.Options) arguments[2]);
                 case "resolve" -> completedFuture(resolve((StreamStart) arguments[1]));
+                case "reportHalt" -> {
+                  haltedAt = (long) arguments[1];
+                  yield null;
+                }
                 case "lastId" -> completedFuture(0L);
                 case "storedOffset" -> completedFuture(OptionalLong.empty());
                 case "stats" -> completedFuture(new StreamStats(0, endOffset, 0, 0, 1, 0, 0));

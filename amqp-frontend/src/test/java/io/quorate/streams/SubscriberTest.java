@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.GroupMember;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.ReaderHalt;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.nio.ByteBuffer;
@@ -140,5 +141,17 @@ class SubscriberTest {
     nanos = TimeUnit.SECONDS.toNanos(61);
     assertThat(keys(client.tick())).containsExactly(CLOSE);
     assertThat(broker.consumers).isZero();
+  }
+
+  @Test
+  void only_an_active_member_without_credit_is_reported_as_halted() {
+    client.tick();
+    assertThat(broker.haltedAt).isEqualTo(ReaderHalt.NONE);
+    int sent = offsets(answer(1)).size();
+    client.tick();
+    assertThat(broker.haltedAt).isEqualTo(sent);
+    leader.onDeactivated();
+    client.tick();
+    assertThat(broker.haltedAt).isEqualTo(ReaderHalt.NONE);
   }
 }

@@ -17,6 +17,8 @@ import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Migrations;
+import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.thread.Progress;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +95,18 @@ public final class BridgeService implements Bridges, AutoCloseable {
       plan = new Plan();
     }
     return plan;
+  }
+
+  /** The bridges of this node that have failed. Does not block. */
+  public List<Problem> problems() {
+    Runner started = runner;
+    return started == null ? List.of() : started.problems();
+  }
+
+  /** The thread of the bridges, if it runs. */
+  public List<Progress> threads() {
+    Runner started = runner;
+    return started == null ? List.of() : List.of(started.progress());
   }
 
   /** Before each scrape. */

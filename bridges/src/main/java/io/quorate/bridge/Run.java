@@ -23,6 +23,7 @@ final class Run {
 
   final BridgeSpec spec;
   final Hooks hooks;
+  final Outage outage = new Outage();
   private final Context context;
   private final Runnable restart;
   private final AtomicBoolean isWoken = new AtomicBoolean();
@@ -129,6 +130,7 @@ final class Run {
       context.loop().schedule(this::onTimer, pauseMs, TimeUnit.MILLISECONDS);
     }
     note(work.state(), work.reason());
+    outage.observe(state, work.forwarded(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
   }
 
   private void onTimer() {

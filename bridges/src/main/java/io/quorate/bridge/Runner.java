@@ -8,11 +8,16 @@ import io.netty.channel.nio.NioIoHandler;
 import io.quorate.bridge.BridgeSpec.Key;
 import io.quorate.bridge.net.Network;
 import io.quorate.bridge.remote.Connections;
+import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.system.PlainText;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.LoopProgress;
+import io.quorate.raftqueue.thread.Progress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -36,6 +41,7 @@ final class Runner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
 
   private static final long TICK_MS = 200;
+  private static final int MAX_NAMED_FAILURES = 5;
 
   /** By then the shard of a failed node has another leader. */
   private static final long SUCCESSOR_MS = 10_000;
@@ -51,12 +57,14 @@ final class Runner implements AutoCloseable {
   private final Context context;
   private final BridgeMetrics metrics;
   private final long memory;
+  private final LoopProgress progress;
   private final AtomicBoolean isStale = new AtomicBoolean(true);
   private final Map<Key, Run> runs = new HashMap<>();
 
   private Map<Key, BridgeSpec> specs = Map.of();
   private volatile Set<Integer> ledGroups = Set.of();
   private volatile int running;
+  private volatile List<Problem> problems = List.of();
   private boolean isClosed;
 
   Runner(
@@ -70,6 +78,7 @@ final class Runner implements AutoCloseable {
     this.memory = frontend.settings().get(BridgeSettings.MEMORY);
     this.metrics = new BridgeMetrics(registry);
     EventLoop loop = thread.next();
+    this.progress = new LoopProgress(loop);
     Network network = new Network(frontend.settings());
     Connections connections = new Connections(loop, network, frontend);
     this.context =
@@ -114,6 +123,23 @@ final class Runner implements AutoCloseable {
       plan.planners.forEach(planner -> guard(() -> planner.tick(context)));
     }
     List.copyOf(runs.values()).forEach(run -> guard(run::step));
+    problems =
+        runs.values().stream()
+            .filter(run -> run.outage.hasFailed())
+            .map(run -> run.spec.key())
+            .filter(key -> !key.kind().equals(Transits.KIND))
+            .limit(MAX_NAMED_FAILURES)
+            .map(this::failure)
+            .toList();
+    progress.step();
+  }
+
+  /** Without the reason, which can name hosts and messages: problems are shown without a login. */
+  private Problem failure(Key key) {
+    String text =
+        "%s on node %d has failed: 'quorate bridge list' says why".formatted(key, cluster.nodeId());
+    return Problem.notice(
+        Problem.Kind.BRIDGE_FAILED, cluster.nodeId(), null, PlainText.printable(text));
   }
 
   /** An exception would end the ticks of all bridges. */
@@ -207,6 +233,14 @@ final class Runner implements AutoCloseable {
   }
 
   // ---- for any thread
+
+  List<Problem> problems() {
+    return problems;
+  }
+
+  Progress progress() {
+    return progress;
+  }
 
   private <T> CompletableFuture<T> ask(Supplier<T> question) {
     return CompletableFuture.supplyAsync(

@@ -18,6 +18,7 @@ import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeAddress;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.http.HttpServer;
+import io.quorate.node.http.PageWorker;
 import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.Health;
@@ -40,6 +41,7 @@ import io.quorate.raftqueue.cluster.ClusterMember;
 import io.quorate.raftqueue.cluster.backup.BackupRestore;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.membership.ClusterJoin;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.limits.LimitSettings;
@@ -76,6 +78,7 @@ final class NodeAssembly implements AutoCloseable {
   static final String OPERATOR_KEY = "operator.key";
 
   private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration PAGE_PATIENCE = Duration.ofSeconds(2);
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
 
   /** A started part. */
@@ -200,6 +203,8 @@ final class NodeAssembly implements AutoCloseable {
     RunningNode running = runningNode(metrics, host);
     BridgeService bridges = new BridgeService(member.broker(), member.status(), metrics.registry());
     metrics.beforeScrape(bridges::refreshMetrics);
+    member.addProblems(bridges::problems);
+    member.watchdog().watchThreads(Watchdog.Role.BRIDGES, "bridges", bridges::threads);
     administration =
         new Administration(
             settings, data.path().resolve(OPERATOR_KEY), tls, member, running, bridges);
@@ -219,6 +224,7 @@ final class NodeAssembly implements AutoCloseable {
               metrics.registry(),
               new Monitoring(events, tracer));
       started("AMQP", amqp);
+      member.watchdog().watchThreads(Watchdog.Role.NETWORK, "client connections", amqp::threads);
       if (events != null) {
         events.warnIfMissing();
       }
@@ -335,6 +341,8 @@ final class NodeAssembly implements AutoCloseable {
       throws IOException {
     RabbitMqMetrics rabbitMq = new RabbitMqMetrics(name(node), displayName());
     boolean hasFormerLabels = settings.get(NodeSettings.METRICS_FORMER_LABELS).equals("true");
+    PageWorker scrapes = new PageWorker(PAGE_PATIENCE, health::stalledPage);
+    PageWorker checks = new PageWorker(PAGE_PATIENCE, health::stalledPage);
     HttpServer http =
         HttpServer.start(
             host,
@@ -347,13 +355,15 @@ final class NodeAssembly implements AutoCloseable {
                     .build(),
             settings.get(NodeSettings.HTTP_MAX_CONNECTIONS),
             Map.of(
-                "/metrics", query -> metrics.page(rabbitMq, hasFormerLabels),
-                "/metrics/per-object", query -> metrics.perObjectPage(rabbitMq),
-                "/metrics/detailed", query -> metrics.detailedPage(rabbitMq, query),
-                "/health/cluster", query -> health.clusterPage(),
+                "/metrics", scrapes.guard(query -> metrics.page(rabbitMq, hasFormerLabels)),
+                "/metrics/per-object", scrapes.guard(query -> metrics.perObjectPage(rabbitMq)),
+                "/metrics/detailed", scrapes.guard(query -> metrics.detailedPage(rabbitMq, query)),
+                "/health/cluster", checks.guard(query -> health.clusterPage()),
                 "/health/live", query -> health.livePage(),
-                "/health/ready", health::readyPage));
+                "/health/ready", checks.guard(health::readyPage)));
     started("HTTP", http);
+    started("scrapes", scrapes);
+    started("health checks", checks);
     httpPort = http.port();
   }
 

@@ -12,6 +12,7 @@ import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
+import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.api.tls.ServerTls;
@@ -69,8 +70,13 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
     }
     check(routes, "alarms", MANAGEMENT, "no node has an alarm", this::alarms);
     check(routes, "local-alarms", MANAGEMENT, "this node has no alarm", this::localAlarms);
-    // a virtual host is in the catalog, so none can be down by itself
-    check(routes, "virtual-hosts", MANAGEMENT, "all virtual hosts run", call -> healthy(OK));
+    // a virtual host is in the catalog, so none can be down by itself; liveness probes use it
+    check(
+        routes,
+        "virtual-hosts",
+        MANAGEMENT,
+        "all virtual hosts run",
+        call -> unlessStalled(HealthCheck.LIVENESS));
     check(
         routes,
         "node-is-quorum-critical",
@@ -117,6 +123,10 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
 
   /** Whether queues can be declared and used: the catalog and all shards have a leader. */
   private CompletableFuture<StatusView> aliveness(Call call) {
+    String stalls = stalls(HealthCheck.SERVICE);
+    if (!stalls.isEmpty()) {
+      throw HttpError.unavailable(stalls);
+    }
     return services
         .broker()
         .refreshCatalog()
@@ -129,6 +139,17 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
               }
               return OK;
             });
+  }
+
+  private String stalls(HealthCheck check) {
+    return services.status().stalls(check).stream()
+        .map(Problem::text)
+        .collect(Collectors.joining("; "));
+  }
+
+  private CompletableFuture<Reply> unlessStalled(HealthCheck check) {
+    String stalls = stalls(check);
+    return stalls.isEmpty() ? healthy(OK) : failed(stalls);
   }
 
   private CompletableFuture<Reply> leaders(Call call) {
@@ -246,7 +267,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   /** Whether this node accepts clients. */
   private CompletableFuture<Reply> ready(Call call) {
     return local.listeners().stream().anyMatch(one -> one.protocol().equals("amqp"))
-        ? healthy(OK)
+        ? unlessStalled(HealthCheck.ROUTING)
         : failed("the node does not accept clients yet");
   }
 

@@ -28,9 +28,12 @@ record MaintenanceResource(Services services) implements Routes.Resource {
       String health,
       List<String> problems,
       List<String> notices,
+      List<NamedProblemView> namedProblems,
       int nodesToLose,
       List<NodeHealth> nodes,
       List<GroupHealth> groups) {}
+
+  record NamedProblemView(String kind, String text, boolean failure) {}
 
   record NodeHealth(int id, String name, boolean reachable, String state, String version) {}
 
@@ -102,6 +105,9 @@ record MaintenanceResource(Services services) implements Routes.Resource {
         lower(status.getHealth().name(), "HEALTH_"),
         status.getProblemsList(),
         ClusterSummary.notices(status),
+        status.getNamedProblemsList().stream()
+            .map(one -> new NamedProblemView(one.getKind(), one.getText(), one.getFailure()))
+            .toList(),
         status.getNodesToLose(),
         status.getNodesList().stream().map(this::nodeHealth).toList(),
         groups.stream().map(MaintenanceResource::groupHealth).toList());

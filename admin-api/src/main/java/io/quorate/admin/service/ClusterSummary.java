@@ -139,7 +139,7 @@ public final class ClusterSummary {
         .build();
   }
 
-  /** A failure leaves the cluster available, unless another one does not. */
+  /** Most failures leave the cluster available. */
   private static void add(GetStatusResponse.Builder response, Problem problem) {
     NamedProblem.Builder named =
         response
@@ -155,7 +155,9 @@ public final class ClusterSummary {
     }
     if (problem.isFailure()) {
       response.addProblems(problem.text());
-      if (response.getHealth() == Health.HEALTH_OK) {
+      if (problem.kind() == Kind.OPERATIONS_UNANSWERED) {
+        response.setHealth(Health.HEALTH_UNAVAILABLE);
+      } else if (response.getHealth() == Health.HEALTH_OK) {
         response.setHealth(Health.HEALTH_DEGRADED);
       }
     }

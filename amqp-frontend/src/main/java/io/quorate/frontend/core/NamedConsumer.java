@@ -147,6 +147,7 @@ final class NamedConsumer {
 
   /** Stores the offset up to which all is acked, if it has risen. */
   void store(boolean isUrgent, Completion completion) {
+    consumer.reportHalt();
     long acked = progress.ackedWith(Set.of());
     if (isCommitting || acked <= stored.orElse(-1)) {
       completion.done(Outcome.ACCEPTED);
@@ -211,6 +212,7 @@ final class NamedConsumer {
     if (stored.equals(committed.expected())) { // else it has followed a later offset
       stored = OptionalLong.of(committed.offset());
       acks.forEach(progress::ack);
+      consumer.reportHalt();
     }
   }
 

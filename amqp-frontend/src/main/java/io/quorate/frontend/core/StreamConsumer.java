@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.ReaderHalt;
 import io.quorate.raftqueue.api.StreamCursor;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,12 +46,14 @@ final class StreamConsumer implements ConsumerHandle {
   private final StreamProgress progress = new StreamProgress();
   private final @Nullable NamedConsumer named;
   private final Runnable onDeleted;
+  private final ReaderHalt halt;
   private Supplier<CompletableFuture<Void>> leave = () -> CompletableFuture.completedFuture(null);
   private @Nullable StreamCursor start;
   private @Nullable CompletableFuture<Void> drained;
   private long id;
   private long credit;
   private long unwrittenBytes;
+  private long clientRoom;
   private int readBytes = MIN_READ_BYTES;
   private boolean isTurnRequested;
   private boolean isAccepted;
@@ -74,6 +77,7 @@ final class StreamConsumer implements ConsumerHandle {
     this.reader =
         new StreamReader(broker.streams(), events, stream, wanted.filter(), this::deliver);
     String name = wanted.name();
+    this.halt = new ReaderHalt(broker.streams(), stream, name);
     this.named = name == null ? null : new NamedConsumer(broker, events, this, progress, name);
   }
 
@@ -216,6 +220,24 @@ final class StreamConsumer implements ConsumerHandle {
     if (mayRead && !isEnded && hasRoom()) {
       reader.read(progress.wanted(), readBytes, drained == null);
     }
+    reportHalt();
+  }
+
+  /** Credit comes in large steps, so only the room shows that a slow client still acks. */
+  void onClientRoom(long room) {
+    if (named == null && room > clientRoom) {
+      halt.set(ReaderHalt.NONE);
+    }
+    clientRoom = room;
+    reportHalt();
+  }
+
+  void reportHalt() {
+    boolean isActive = isAccepted && !isEnded && (named == null || named.mayRead());
+    halt.set(
+        isActive
+            ? progress.firstUnackedOr(hasRoom() ? ReaderHalt.NONE : position())
+            : ReaderHalt.NONE);
   }
 
   private List<Delivery> take() {
@@ -268,6 +290,7 @@ final class StreamConsumer implements ConsumerHandle {
 
   private void end() {
     isEnded = true;
+    reportHalt();
     reader.seek(StreamCursor.atOffset(progress.next()));
     requestTurn(); // answers a drain
   }

@@ -61,6 +61,11 @@ final class StreamProgress {
     return unacked.remove(offset) && requeued.add(offset);
   }
 
+  /** The oldest record that is delivered and not acked, or {@code none}. */
+  long firstUnackedOr(long none) {
+    return unacked.isEmpty() ? none : unacked.first();
+  }
+
   boolean areUnacked(Collection<Long> offsets) {
     return unacked.containsAll(offsets);
   }

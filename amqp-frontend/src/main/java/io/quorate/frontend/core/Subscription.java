@@ -196,6 +196,9 @@ public class Subscription {
    * @param room messages that the client can take, those in flight included
    */
   public final void grant(long room) {
+    if (handle instanceof StreamConsumer reader) {
+      reader.onClientRoom(room);
+    }
     int credit = window.grant(room);
     if (credit > 0 || window.shouldReportWritten()) {
       handle().grant(credit, window.takeWritten());

@@ -33,6 +33,7 @@ import io.quorate.raftqueue.api.admin.ClientConnections;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import io.quorate.stomp.StompSettings;
 import io.quorate.streams.StreamClientSettings;
 import java.io.IOException;
@@ -70,6 +71,7 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
   private final FrontendContext context;
   private final MqttNode mqtt;
   private final PendingLogins pendingLogins;
+  private final LoopWatch watch = new LoopWatch();
   private volatile boolean stopping;
 
   /** See {@link #turnAway}. */
@@ -162,6 +164,11 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
     return context;
   }
 
+  /** The threads that accept and serve clients. */
+  public List<Progress> threads() {
+    return stopping ? List.of() : watch.loops();
+  }
+
   private static SslContext context(ServerTls tls) throws IOException {
     ClientAuth asked = tls.isClientCertificateRequired() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
     return SslContextBuilder.forServer(tls.keyManager())
@@ -201,6 +208,7 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
                   @Override
                   protected void initChannel(Channel channel) {
                     if (accept(channel)) {
+                      watch.add(channel);
                       proxies.start(channel, () -> serve(channel, setting, tls, keys));
                     }
                   }
@@ -212,6 +220,7 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
           "cannot listen on %s:%d for AMQP clients: %s".formatted(host, port, failure.getMessage()),
           failure);
     }
+    watch.add(bound.channel());
     return bound.channel();
   }
 

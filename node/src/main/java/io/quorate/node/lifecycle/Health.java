@@ -3,6 +3,7 @@ package io.quorate.node.lifecycle;
 import io.quorate.node.http.Page;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
@@ -59,12 +60,26 @@ public final class Health {
    * have a leader.
    */
   public boolean isReady() {
-    return problems(clusterProblems()).isEmpty();
+    return problems(clusterProblems(), HealthCheck.SERVICE).isEmpty();
   }
 
-  /** Status 200 while the process runs. */
+  /** Status 200, or 503 if the node needs a restart. Takes no lock. */
   public Page livePage() {
-    return Page.text(200, "live");
+    List<Problem> stalls = stalls(HealthCheck.LIVENESS);
+    return stalls.isEmpty() ? Page.text(200, "live") : page(stalls);
+  }
+
+  /** What replaces a page that waits for a stuck thread; null if none is stuck. Takes no lock. */
+  public @Nullable Page stalledPage() {
+    List<Problem> stalls = stalls(HealthCheck.SERVICE);
+    return stalls.stream().anyMatch(one -> one.kind() == Problem.Kind.THREAD_STUCK)
+        ? page(stalls)
+        : null;
+  }
+
+  private List<Problem> stalls(HealthCheck check) {
+    Member current = member;
+    return current == null ? List.of() : current.status.stalls(check);
   }
 
   /**
@@ -78,7 +93,10 @@ public final class Health {
     if (scope != null && !scope.equals(List.of("node"))) {
       return Page.text(400, "invalid scope: expected node, got " + String.join(", ", scope));
     }
-    List<String> problems = problems(scope == null ? clusterProblems() : servingProblems());
+    List<String> problems =
+        scope == null
+            ? problems(clusterProblems(), HealthCheck.SERVICE)
+            : problems(servingProblems(), HealthCheck.ROUTING);
     return problems.isEmpty()
         ? Page.text(200, "ready")
         : Page.text(503, "not ready\n" + String.join("\n", problems));
@@ -128,11 +146,12 @@ public final class Health {
     return hasLeader ? List.of() : clusterProblems();
   }
 
-  private List<String> problems(List<String> ofCluster) {
+  private List<String> problems(List<String> ofCluster, HealthCheck check) {
     if (phase == Phase.STOPPING) {
       return List.of("the node is stopping");
     }
     List<String> problems = new ArrayList<>(ofCluster);
+    stalls(check).forEach(stall -> problems.add(stall.text()));
     Member current = member;
     if (current != null) {
       problems.addAll(unfitness(current.status.nodeId(), current.status.problems()));

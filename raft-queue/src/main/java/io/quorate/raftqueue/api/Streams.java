@@ -66,6 +66,9 @@ public interface Streams {
   CompletableFuture<GroupMember> join(
       QueueRef stream, String name, int partition, GroupMember.Listener listener);
 
+  /** Only for {@link ReaderHalt#set}. */
+  default void reportHalt(ReaderHalt reader, long offset) {}
+
   // ---- administration
 
   /** {@link QueueDetails#stream} has the same. */

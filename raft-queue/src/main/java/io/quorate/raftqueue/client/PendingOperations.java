@@ -147,7 +147,7 @@ final class PendingOperations {
 
   // ---- confirms
 
-  private long firstUnconfirmed() {
+  long firstUnconfirmed() {
     Pending first = unconfirmed.peek();
     return first == null ? lastSequence + 1 : first.operation().getSequence();
   }

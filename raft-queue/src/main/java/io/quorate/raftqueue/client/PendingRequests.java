@@ -40,6 +40,7 @@ final class PendingRequests {
   private final Map<Long, Pending> expired = new HashMap<>();
   private long ticks;
   private int purges;
+  private long replies;
 
   void add(Request request, CompletableFuture<Reply> future, @Nullable ClientConsumer consumer) {
     requests.put(request.getId(), new Pending(request, future, consumer, ticks));
@@ -111,8 +112,18 @@ final class PendingRequests {
 
   // ---- replies
 
+  boolean isEmpty() {
+    return requests.isEmpty();
+  }
+
+  /** How many replies have arrived, late ones included. */
+  long replies() {
+    return replies;
+  }
+
   /** Removes the request that a reply is for; null if its client does not wait any more. */
   @Nullable Pending remove(long id) {
+    replies++;
     Pending pending = requests.remove(id);
     if (pending != null) {
       countPurge(pending);

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.RemovedException;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
@@ -25,10 +26,12 @@ import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.health.BudgetProblems;
 import io.quorate.raftqueue.cluster.health.FitnessMonitor;
+import io.quorate.raftqueue.cluster.health.HaltedReaders;
 import io.quorate.raftqueue.cluster.health.Problems;
 import io.quorate.raftqueue.cluster.health.ReplicaReadiness;
 import io.quorate.raftqueue.cluster.health.SlowCluster;
 import io.quorate.raftqueue.cluster.health.StandbyLag;
+import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.login.Authenticator;
 import io.quorate.raftqueue.cluster.login.Directory;
 import io.quorate.raftqueue.cluster.login.Tokens;
@@ -110,7 +113,7 @@ public final class ClusterMember implements AutoCloseable {
   final NodeLinks links;
   private final LinkIdentity identity;
   private final LinkListener linkEvents = new LinkDispatcher(this);
-  private final LinkServer linkServer;
+  final LinkServer linkServer;
   final Router router;
   final NodeRpc rpc;
   final PeerUsage usage;
@@ -149,6 +152,9 @@ public final class ClusterMember implements AutoCloseable {
   final NodeAdmission admission;
   final MaintenanceTasks maintenance;
   final FitnessMonitor fitness;
+  final Watchdog watchdog;
+  final WatchedParts watched;
+  final HaltedReaders haltedReaders;
   final StandbyLag standbyLag;
   final NodeStart start = new NodeStart(this);
   private final CompletableFuture<Void> failed = new CompletableFuture<>();
@@ -323,16 +329,26 @@ public final class ClusterMember implements AutoCloseable {
             config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN),
             raft::repeatedPauseMs,
             raft::promiseMs));
+    this.watchdog =
+        new Watchdog(
+            config.nodeId(),
+            config.settings().millis(ClusterSettings.ELECTION_TIMEOUT_MIN),
+            WatchedParts::log);
+    this.haltedReaders =
+        new HaltedReaders(config.nodeId(), stream -> broker().streams().stats(stream));
     this.fitness =
         new FitnessMonitor(
             config,
             incarnation,
             new FitnessMonitor.Parts(
-                groups, replicas, members, leaders, links, diskAlarm, diskSpace, problems),
+                groups, replicas, members, leaders, links, diskAlarm, diskSpace, problems,
+                watchdog),
             this::ready,
             background,
             this::fail);
     problems.add(fitness);
+    problems.add(watchdog);
+    problems.add(haltedReaders);
     this.broker =
         new ClusterBroker(
             config,
@@ -346,7 +362,8 @@ public final class ClusterMember implements AutoCloseable {
             new Authenticator(Tokens.of(config.settings()), Directory.of(config.settings())),
             usage,
             flowControl,
-            new ClusterStreams(clients, streams.reads()::read));
+            new ClusterStreams(clients, streams.reads()::read, haltedReaders::report));
+    this.watched = new WatchedParts(this, broker);
     this.membership =
         new MembershipTask(
             config,
@@ -450,6 +467,16 @@ public final class ClusterMember implements AutoCloseable {
    */
   public void onTurningClientsAway(Consumer<@Nullable String> listener) {
     fitness.setClientListener(listener);
+  }
+
+  /** For the threads of the other modules. */
+  public Watchdog watchdog() {
+    return watchdog;
+  }
+
+  /** Adds what another module finds to the problems of this node. */
+  public void addProblems(Problem.Source source) {
+    problems.add(source);
   }
 
   public Broker broker() {

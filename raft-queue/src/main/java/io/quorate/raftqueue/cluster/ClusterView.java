@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.backup.ClusterBackup;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
@@ -162,6 +163,20 @@ final class ClusterView implements ClusterStatus {
     List<Problem> all = new ArrayList<>(ClusterStatus.super.problems());
     all.addAll(member.problems.all());
     return all;
+  }
+
+  @Override
+  public List<Problem> stalls(HealthCheck check) {
+    List<Integer> others =
+        member.members.current().present().stream()
+            .filter(node -> node.id() != nodeId() && node.state() == Membership.State.ACTIVE)
+            .map(Membership.Node::id)
+            .filter(member.links::isReachable)
+            .toList();
+    return member.watchdog.failing(
+        check,
+        member.fitness.report(nodeId()).ailments().contains(Ailment.HANGING_DISK),
+        !others.isEmpty() && others.stream().noneMatch(member.problems::hasReportedStall));
   }
 
   private Group group(int id, List<Integer> nodes) {

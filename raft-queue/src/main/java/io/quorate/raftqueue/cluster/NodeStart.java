@@ -77,6 +77,7 @@ final class NodeStart {
     member.localGroups.startLocalShard(member.incarnation);
     announceStart();
     member.maintenance.start(member.background);
+    member.watched.start();
     member.fitness.start();
     member.quarantine.start();
     hasStartedGroups = true;

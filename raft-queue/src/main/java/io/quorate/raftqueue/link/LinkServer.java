@@ -6,9 +6,11 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PacedTask;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -17,6 +19,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
+import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +47,7 @@ public final class LinkServer implements AutoCloseable {
   /** The rejections that were logged since a link last opened. */
   private final Set<String> loggedRejections = ConcurrentHashMap.newKeySet();
 
+  private final Set<Executor> loops = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService checker =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("quorate-link-watch"));
 
@@ -64,9 +68,18 @@ public final class LinkServer implements AutoCloseable {
 
   /** Creates the handler of a connection to the Raft port that begins with {@link #MAGIC}. */
   public ChannelHandler accept() {
+    Executor loop = ThreadExecutorMap.currentExecutor();
+    if (loop != null) {
+      loops.add(loop);
+    }
     InboundLink link = new InboundLink(this);
     unidentified.add(link);
     return link.createStream();
+  }
+
+  /** The event loops that have served a link. One that is stuck stays here when its links end. */
+  public List<Executor> loops() {
+    return List.copyOf(loops);
   }
 
   private void join(JoinRequest request, StreamObserver<JoinReply> out) {

@@ -113,6 +113,11 @@ public interface ClusterStatus {
     return problems;
   }
 
+  /** The stuck threads and the unanswered operations that fail a check of this node. */
+  default List<Problem> stalls(HealthCheck check) {
+    return List.of();
+  }
+
   /**
    * Sets a queue aside at which so many replicas of its shard have stopped that the shard is down.
    * Fails with {@link RefusedException} for any other queue.

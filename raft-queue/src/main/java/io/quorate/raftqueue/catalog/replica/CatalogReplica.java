@@ -20,6 +20,8 @@ import io.quorate.raftqueue.catalog.Redeclarations;
 import io.quorate.raftqueue.raft.Epochs;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;
+import io.quorate.raftqueue.thread.CountedProgress;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -92,6 +94,7 @@ public final class CatalogReplica implements ReplicatedState {
   private final ProposalFilter filter = new ProposalFilter();
   private final ProposalBatcher batcher;
   private final CatalogLease lease;
+  private final CountedProgress progress = new CountedProgress();
 
   /** As {@link LocalCatalog#appliedIndex}, for readers that must not wait for its lock. */
   private volatile long lastChangeIndex = -1;
@@ -138,6 +141,11 @@ public final class CatalogReplica implements ReplicatedState {
   /** Tells whether {@link #catalog} is current. */
   public CatalogLease lease() {
     return lease;
+  }
+
+  /** Of the thread that applies entries. */
+  public Progress progress() {
+    return progress;
   }
 
   public void observe(BrokerObserver given) {
@@ -312,7 +320,7 @@ public final class CatalogReplica implements ReplicatedState {
   @Override
   public CompletableFuture<Void> apply(
       long entryTerm, long index, ByteBuffer entry, @Nullable Object context) {
-    apply(index, CatalogCodec.decodeEntry(entry));
+    progress.run(() -> apply(index, CatalogCodec.decodeEntry(entry)));
     lastChangeIndex = catalog.appliedIndex();
     if (context instanceof Runnable onPropagated) {
       propagation.await(index, onPropagated);

@@ -49,6 +49,8 @@ import io.quorate.raftqueue.cluster.peer.PeerUsage;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.thread.Activity;
+import io.quorate.raftqueue.thread.CountedProgress;
+import io.quorate.raftqueue.thread.Progress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +88,8 @@ public final class ClusterBroker implements Broker {
   private final Committer committer;
   private final Streams streams;
   private final MessageCounts messageCounts;
+  private final CountedProgress catalogChanges = new CountedProgress();
+  private final CountedProgress catalogReads = new CountedProgress();
 
   /**
    * @param session of this run of the node
@@ -170,9 +174,10 @@ public final class ClusterBroker implements Broker {
       CatalogChange change, @Nullable String user) {
     if (change instanceof CatalogChange.ConnectionClosed closed) {
       return deleteQueuesWithLetters(closed.owner(), user)
-          .thenCompose(done -> withTimeout(catalog.changeCatalog(change, user)));
+          .thenCompose(
+              done -> withTimeout(catalogChanges.count(catalog.changeCatalog(change, user))));
     }
-    return withTimeout(catalog.changeCatalog(change, user));
+    return withTimeout(catalogChanges.count(catalog.changeCatalog(change, user)));
   }
 
   @Override
@@ -183,7 +188,7 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Void> refreshCatalog() {
-    return withTimeout(readBarrier.get());
+    return withTimeout(catalogReads.count(readBarrier.get()));
   }
 
   @Override
@@ -193,7 +198,15 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Void> awaitCurrentCatalog() {
-    return withTimeout(catalog.lease().await());
+    return withTimeout(catalogReads.count(catalog.lease().await()));
+  }
+
+  public Progress catalogChanges() {
+    return catalogChanges;
+  }
+
+  public Progress catalogReads() {
+    return catalogReads;
   }
 
   @Override

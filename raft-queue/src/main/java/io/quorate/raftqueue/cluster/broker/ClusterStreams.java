@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDetails;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.ReaderHalt;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.StreamCursor;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link Streams} of a node: passes each call to the client of its stream's shard. */
@@ -39,8 +41,15 @@ public final class ClusterStreams implements Streams {
 
   private final Map<Integer, ShardClient> clients;
   private final Reader reader;
+  private final ObjLongConsumer<ReaderHalt> halts;
 
   public ClusterStreams(Map<Integer, ShardClient> clients, Reader reader) {
+    this(clients, reader, (halted, offset) -> {});
+  }
+
+  public ClusterStreams(
+      Map<Integer, ShardClient> clients, Reader reader, ObjLongConsumer<ReaderHalt> halts) {
+    this.halts = halts;
     this.clients = clients;
     this.reader = reader;
   }
@@ -148,6 +157,11 @@ public final class ClusterStreams implements Streams {
   @Override
   public CompletableFuture<StreamTracking> tracking(QueueRef stream) {
     return request(stream, client -> client.streams().tracking(stream));
+  }
+
+  @Override
+  public void reportHalt(ReaderHalt halted, long offset) {
+    halts.accept(halted, offset);
   }
 
   /** Why an offset cannot be stored under a name; null if it can. */

@@ -66,7 +66,8 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
       NodeLinks links,
       DiskAlarm diskAlarm,
       DiskSpace diskSpace,
-      Problems problems) {}
+      Problems problems,
+      Watchdog watchdog) {}
 
   private final int node;
   private final long incarnation;
@@ -183,6 +184,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
     boolean isSaturated = Saturation.MACHINE.isSaturated();
 
     long nowMs = nowMs();
+    parts.watchdog().tick(nowMs);
     LoopProbes.Waits waits = loops.measure(nowMs, shardLoops(), this::isLeader);
     fitness.observe(
         nowMs,

@@ -93,6 +93,18 @@ public final class Problems {
         .toList();
   }
 
+  /** Whether the last ping of another node has named a finding of its {@link Watchdog}. */
+  public boolean hasReportedStall(int node) {
+    Report report = reports.get(node);
+    return report != null
+        && report.problems().stream()
+            .map(Problem::kind)
+            .anyMatch(
+                kind ->
+                    kind == Problem.Kind.THREAD_STUCK
+                        || kind == Problem.Kind.OPERATIONS_UNANSWERED);
+  }
+
   /** Replaces what a node has reported before. */
   public void read(int node, Ping ping) {
     if (ping.getProblemsCount() == 0) {

@@ -30,6 +30,7 @@ import io.quorate.raftqueue.shard.ReplicaStats;
 import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -92,7 +93,7 @@ public final class ShardReplicas implements ReplicaServices {
 
   /** Reads and writes page files. */
   private final ExecutorService pageIo =
-      Executors.newSingleThreadExecutor(DaemonThreads.named("quorate-pages"));
+      Executors.newFixedThreadPool(1, DaemonThreads.named("quorate-pages"));
 
   /**
    * @param onFailed receives the failure of a replica: the node must stop
@@ -183,6 +184,10 @@ public final class ShardReplicas implements ReplicaServices {
 
   public void forEach(Consumer<ShardReplica> action) {
     replicas.values().forEach(action);
+  }
+
+  public Progress pageProgress() {
+    return Progress.ofPool(pageIo);
   }
 
   public Problem.Source defects() {

@@ -21,6 +21,7 @@ import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.disk.SegmentStore;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -352,5 +353,10 @@ public final class StreamReplicas implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Of the threads that read segment files. */
+  public Progress readProgress() {
+    return Progress.ofPool(fileReaders);
   }
 }

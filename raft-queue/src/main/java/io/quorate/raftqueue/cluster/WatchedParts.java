@@ -1,0 +1,145 @@
+package io.quorate.raftqueue.cluster;
+
+import io.quorate.raftqueue.client.Silence;
+import io.quorate.raftqueue.cluster.broker.ClusterBroker;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.health.Watchdog;
+import io.quorate.raftqueue.cluster.health.Watchdog.Part;
+import io.quorate.raftqueue.cluster.health.Watchdog.Role;
+import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
+import io.quorate.raftqueue.link.PeerLink;
+import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.LoopProgress;
+import io.quorate.raftqueue.thread.PeriodicTask;
+import io.quorate.raftqueue.thread.Progress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Shows the {@link Watchdog} the parts of a {@link ClusterMember} on which clients depend. */
+final class WatchedParts {
+  private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
+
+  /** The log may be on a disk that hangs, and the other threads of the node may be stuck. */
+  private static final Executor LOGGER = DaemonThreads.onDemand("quorate-watchdog-log", 1);
+
+  private static final long TICK_MS = 1_000;
+
+  /** The limit of the watchdog has room for the default of {@code catalog.propagation-timeout}. */
+  private static final long USUAL_PROPAGATION_MS = 1_000;
+
+  private final ClusterMember member;
+  private final ClusterBroker broker;
+  private final long catalogGraceMs;
+
+  // Of the periodic task.
+  private final Map<Integer, Silence> silences = new HashMap<>();
+  private final AtomicLong ticks = new AtomicLong();
+
+  /** The task takes the locks of all clients of shards, and shares its threads with the catalog. */
+  private final Progress periodicTask = nowMs -> ticks.get();
+
+  /** By link or event loop; of the watchdog's thread. */
+  private Map<Object, Progress> probed = Map.of();
+
+  WatchedParts(ClusterMember member, ClusterBroker broker) {
+    this.member = member;
+    this.broker = broker;
+    this.catalogGraceMs =
+        Math.max(
+            0,
+            member.config.settings().millis(ClusterSettings.CATALOG_TIMEOUT)
+                - USUAL_PROPAGATION_MS);
+  }
+
+  static void log(String stall) {
+    LOGGER.execute(() -> LOG.warn("{}", stall));
+  }
+
+  void start() {
+    PeriodicTask.schedule(member.background, TICK_MS, "check for answers", this::tick);
+    List<Part> threads =
+        List.of(
+            new Part(
+                Role.STORAGE, RaftGroup.CATALOG, "the catalog", member.catalogReplica.progress()),
+            new Part(Role.STORAGE, null, "page files", member.replicas.pageProgress()),
+            new Part(Role.STORAGE, null, "reads of streams", member.streams.readProgress()),
+            new Part(Role.STORAGE, null, "periodic tasks", periodicTask));
+    member.watchdog.watch(() -> threads);
+    member.watchdog.watch(this::loops);
+    member.watchdog.watch(this::catalogRequests);
+  }
+
+  private void tick() {
+    ticks.incrementAndGet();
+    Map<Integer, Long> silentMs = new TreeMap<>();
+    member.clients.forEach(
+        (shard, client) -> {
+          LeaderDirectory.Leader leader = member.leaders.leader(shard);
+          Silence silence = silences.computeIfAbsent(shard, id -> new Silence(id, client));
+          silentMs.put(shard, TICK_MS * silence.tick(leader == null ? null : leader.node()));
+        });
+    member.watchdog.setSilences(silentMs);
+    member.haltedReaders.tick();
+  }
+
+  private List<Part> loops() {
+    List<Part> parts = new ArrayList<>();
+    Map<Object, Progress> next = new HashMap<>();
+    BiFunction<Object, Executor, Progress> probe =
+        (key, loop) ->
+            next.computeIfAbsent(
+                key,
+                same ->
+                    Objects.requireNonNullElseGet(probed.get(key), () -> new LoopProgress(loop)));
+    member.replicas.forEach(
+        replica -> {
+          int shard = replica.shard();
+          parts.add(
+              new Part(
+                  Role.STORAGE,
+                  shard < 0 ? null : shard,
+                  Watchdog.shardName(shard),
+                  probe.apply(replica.loop(), replica.loop()::execute)));
+        });
+    for (PeerLink link : member.links.peers()) {
+      if (link.isUp()) { // otherwise it may wait for DNS, and delays nobody
+        parts.add(
+            new Part(
+                Role.NETWORK,
+                null,
+                "the link to node " + link.node(),
+                probe.apply(link, link::execute)));
+      }
+    }
+    for (Executor loop : member.linkServer.loops()) {
+      parts.add(new Part(Role.NETWORK, null, "links from other nodes", probe.apply(loop, loop)));
+    }
+    probed = next;
+    return parts;
+  }
+
+  /** The answers pass through this node's replica. If that is behind, it has a problem already. */
+  private List<Part> catalogRequests() {
+    int id = RaftGroup.CATALOG;
+    RaftGroup replica = member.groups.get(id);
+    if (replica == null
+        || member.leaders.leader(id) == null
+        || replica.standing() != RaftGroup.Standing.CAUGHT_UP) {
+      return List.of();
+    }
+    return List.of(
+        new Part(
+            Role.OPERATIONS, id, "changes of the catalog", broker.catalogChanges(), catalogGraceMs),
+        new Part(Role.OPERATIONS, id, "reads of the catalog", broker.catalogReads()));
+  }
+}
