@@ -143,6 +143,7 @@ final class History {
               });
         });
     totals.keySet().retainAll(shards(status));
+    queues.keySet().removeIf(id -> broker.catalog().queue(id) == null);
     long ready = totals.values().stream().mapToLong(QueueStats::ready).sum();
     long unacked = totals.values().stream().mapToLong(QueueStats::unacked).sum();
     Map<String, Long> figures = new HashMap<>(lengths(ready, unacked, ready + unacked));

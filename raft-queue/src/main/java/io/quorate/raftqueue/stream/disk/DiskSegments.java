@@ -14,10 +14,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -102,7 +105,7 @@ public final class DiskSegments implements Segments {
   private final Object forcing = new Object();
 
   // Guarded by this.
-  private final Set<Path> unforcedFiles = new HashSet<>();
+  private final NavigableSet<Path> unforcedFiles = new TreeSet<>();
   private final Set<Path> unforcedDirectories = new HashSet<>();
   private final List<Action> heldDeletions = new ArrayList<>();
   private int holds;
@@ -230,11 +233,24 @@ public final class DiskSegments implements Segments {
   }
 
   private synchronized void discard(Path path) {
-    Action deletion = () -> store.discard(path);
+    Action deletion =
+        () -> {
+          store.discard(path);
+          forgetUnforced(path);
+        };
     if (holds > 0) {
       heldDeletions.add(deletion);
     } else {
       store.submit(deletion);
+    }
+  }
+
+  /** The next snapshot may be days away. The files of a directory follow it in the set's order. */
+  private synchronized void forgetUnforced(Path deleted) {
+    unforcedDirectories.remove(deleted);
+    Iterator<Path> files = unforcedFiles.tailSet(deleted).iterator();
+    while (files.hasNext() && files.next().startsWith(deleted)) {
+      files.remove();
     }
   }
 
