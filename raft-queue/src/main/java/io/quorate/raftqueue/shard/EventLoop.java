@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.shard;
 
+import io.quorate.raftqueue.queue.leader.Timer;
+
 /** The one thread of a shard, with its clock. The simulation implements it with virtual time. */
 public interface EventLoop {
 
@@ -20,6 +22,12 @@ public interface EventLoop {
   default void awaitRoom() {}
 
   void schedule(Runnable task, long delayMs);
+
+  /** As {@link #schedule}. Cancelling only frees memory: the task may run all the same. */
+  default Timer setTimer(Runnable task, long delayMs) {
+    schedule(task, delayMs);
+    return Timer.NONE;
+  }
 
   /** Runs {@link #afterBurst}'s hook again after this time at the latest. On the loop. */
   default void wakeIn(long nanos) {

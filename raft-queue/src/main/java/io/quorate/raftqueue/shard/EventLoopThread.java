@@ -1,11 +1,12 @@
 package io.quorate.raftqueue.shard;
 
+import io.quorate.raftqueue.queue.leader.Timer;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.Saturation;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -23,8 +24,12 @@ public final class EventLoopThread implements EventLoop, AutoCloseable {
   /** Bounded, since the loop may wait for the caller. */
   private static final int ROOM_WAIT_MS = 100;
 
-  private static final ScheduledExecutorService TIMER =
-      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("quorate-timer"));
+  private static final ScheduledThreadPoolExecutor TIMER =
+      new ScheduledThreadPoolExecutor(1, DaemonThreads.named("quorate-timer"));
+
+  static {
+    TIMER.setRemoveOnCancelPolicy(true);
+  }
 
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger size = new AtomicInteger();
@@ -87,7 +92,13 @@ public final class EventLoopThread implements EventLoop, AutoCloseable {
 
   @Override
   public void schedule(Runnable task, long delayMs) {
-    TIMER.schedule(() -> execute(task), delayMs, TimeUnit.MILLISECONDS);
+    setTimer(task, delayMs);
+  }
+
+  @Override
+  public Timer setTimer(Runnable task, long delayMs) {
+    Future<?> timer = TIMER.schedule(() -> execute(task), delayMs, TimeUnit.MILLISECONDS);
+    return () -> timer.cancel(false);
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.leader.ShardLeader;
+import io.quorate.raftqueue.queue.leader.Timer;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
@@ -299,8 +300,8 @@ final class LeadingReplica implements LeaderContext {
   }
 
   @Override
-  public void schedule(Runnable task, long delayMs) {
-    loop.schedule(
+  public Timer schedule(Runnable task, long delayMs) {
+    return loop.setTimer(
         () -> {
           if (!isStopped) {
             guard.accept(task);

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -129,5 +130,20 @@ class EventLoopThreadTest {
         });
     loop.execute(() -> {});
     assertThat(runs.await(10, TimeUnit.SECONDS)).isTrue();
+  }
+
+  @Test
+  void aCancelledTimerLetsGoOfItsTask() {
+    try (EventLoopThread own = new EventLoopThread("timers")) {
+      WeakReference<Object> queue = setAndCancelTimer(own);
+      System.gc();
+      assertThat(queue.get()).isNull();
+    }
+  }
+
+  private static WeakReference<Object> setAndCancelTimer(EventLoop loop) {
+    Object queue = new Object();
+    loop.setTimer(queue::notifyAll, 3_600_000).cancel();
+    return new WeakReference<>(queue);
   }
 }

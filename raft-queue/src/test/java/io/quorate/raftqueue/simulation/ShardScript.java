@@ -194,6 +194,8 @@ final class ShardScript {
       case "reconnect-grace" -> shard.endTimeout(SteppedShard.RECONNECT_GRACE);
       case "hold-timeout" -> shard.endTimeout(SteppedShard.HOLD_TIMEOUT);
       case "time" -> shard.setTime(Long.parseLong(first));
+      case "show-timers" ->
+          events.add("timers: " + new TreeSet<>(shard.timeouts()).tailSet(60_000L));
       case "timer" -> shard.endTimeout(Long.parseLong(first));
       case "other-shards" -> shard.silence(first.equals("silent"));
       case "await-leader" -> awaitLeader(first, Integer.parseInt(words.get(1)));

@@ -24,6 +24,7 @@ import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.leader.FrontendRoute;
 import io.quorate.raftqueue.queue.leader.LeaderContext.Bounds;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.Timer;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -726,6 +727,14 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     @Override
     public void schedule(Runnable task, long delayMs) {
       timers.computeIfAbsent(delayMs, ms -> new ArrayList<>()).add(task);
+    }
+
+    @Override
+    public Timer setTimer(Runnable task, long delayMs) {
+      schedule(task, delayMs);
+      return () ->
+          timers.computeIfPresent(
+              delayMs, (ms, waiting) -> waiting.remove(task) && waiting.isEmpty() ? null : waiting);
     }
 
     @Override

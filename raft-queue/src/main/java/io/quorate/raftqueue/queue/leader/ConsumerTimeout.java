@@ -32,6 +32,8 @@ final class ConsumerTimeout {
   /** The number of the latest check. Earlier ones were scheduled for a longer timeout. */
   private long latestCheck;
 
+  private Timer timer = Timer.NONE;
+
   /**
    * @param end receives the overdue consumers, and the positions of overdue gets
    */
@@ -51,10 +53,13 @@ final class ConsumerTimeout {
     if (timeout < scheduledForMs && queue.messages().unackedCount() > 0) {
       scheduledForMs = timeout;
       long check = ++latestCheck;
-      queue.schedule(
-          () -> checkTimeouts(check, null),
-          Math.max(
-              MIN_TIMEOUT_CHECK_MS, Math.min(QueueRules.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
+      timer.cancel();
+      timer =
+          queue.schedule(
+              () -> checkTimeouts(check, null),
+              Math.max(
+                  MIN_TIMEOUT_CHECK_MS,
+                  Math.min(QueueRules.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
     }
   }
 

@@ -27,6 +27,8 @@ final class DeliveryRate implements Dispatch {
   private boolean isWaiting;
   private long wakeNanos;
 
+  private Timer timer = Timer.NONE;
+
   DeliveryRate(QueueContext queue, Dispatch limited) {
     this.limited = limited;
     this.queue = queue;
@@ -64,12 +66,14 @@ final class DeliveryRate implements Dispatch {
     if (!isWaiting || at - wakeNanos < 0) { // sooner, after a policy has raised the rate
       isWaiting = true;
       wakeNanos = at;
-      queue.schedule(
-          () -> {
-            isWaiting &= wakeNanos != at;
-            queue.touch();
-          },
-          Math.min(QueueRules.MAX_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(waitNanos - 1) + 1));
+      timer.cancel();
+      timer =
+          queue.schedule(
+              () -> {
+                isWaiting = false;
+                queue.touch();
+              },
+              Math.min(QueueRules.MAX_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(waitNanos - 1) + 1));
     }
   }
 

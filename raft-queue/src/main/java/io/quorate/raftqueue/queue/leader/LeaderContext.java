@@ -118,5 +118,5 @@ public interface LeaderContext {
   long clusterTimeMs();
 
   /** Runs a task later, unless this leadership has ended by then. */
-  void schedule(Runnable task, long delayMs);
+  Timer schedule(Runnable task, long delayMs);
 }

@@ -55,7 +55,7 @@ interface QueueContext {
   void touch();
 
   /** Runs a task later, unless the queue is deleted or rests by then. */
-  void schedule(Runnable task, long delayMs);
+  Timer schedule(Runnable task, long delayMs);
 
   /** Whether an exchange is gone, by a catalog that may be out of date. */
   boolean isDeleted(KeyExchange exchange);

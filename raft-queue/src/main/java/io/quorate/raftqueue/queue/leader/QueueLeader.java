@@ -219,4 +219,7 @@ interface QueueLeader extends QueueListener {
 
   /** The leadership has ended. */
   default void stop() {}
+
+  /** The queue is deleted, has moved or rests, or the leadership has ended. */
+  void cancelTimers();
 }

@@ -261,6 +261,9 @@ final class QueueLeaders {
 
   void remove(long id) {
     QueueLeader queue = queues.remove(id);
+    if (queue != null) {
+      queue.cancelTimers();
+    }
     memos.remove(id);
     unrecorded.remove(queue);
     abandoned.remove(queue);
@@ -317,8 +320,8 @@ final class QueueLeaders {
   // ---- timers
 
   /** Sets a timer of a queue. One that keeps throwing exceptions is put off. */
-  void schedule(ScheduledQueue queue, Runnable task, long delayMs) {
-    context.schedule(
+  Timer schedule(ScheduledQueue queue, Runnable task, long delayMs) {
+    return context.schedule(
         () -> {
           if (!runUnlessRefused(queue.id(), task)) {
             schedule(queue, task, TimeUnit.NANOSECONDS.toMillis(FailedDecisions.REFUSAL_NANOS));

@@ -17,6 +17,8 @@ final class QueueLease {
   /** When it is checked next whether the queue is used; valid if that is scheduled. */
   private long leaseCheckNanos;
 
+  private Timer timer = Timer.NONE;
+
   QueueLease(QueueContext queue, BooleanSupplier areConsumersKnown, Runnable onEnded) {
     this.areConsumersKnown = areConsumersKnown;
     this.onEnded = onEnded;
@@ -53,14 +55,12 @@ final class QueueLease {
     if (!leaseScheduled || check - leaseCheckNanos < 0) { // it may expire sooner than before
       leaseScheduled = true;
       leaseCheckNanos = check;
-      queue.schedule(() -> checkLease(check), delay);
+      timer.cancel();
+      timer = queue.schedule(this::checkLease, delay);
     }
   }
 
-  private void checkLease(long scheduled) {
-    if (scheduled != leaseCheckNanos) {
-      return; // an earlier check has replaced it
-    }
+  private void checkLease() {
     leaseScheduled = false;
     if (hasEnded(queue.settings())) {
       onEnded.run();

@@ -42,6 +42,8 @@ final class QueueRules {
   /** When the queue is looked at again, in milliseconds since 1970; 0: not planned. */
   private long timerAtMs;
 
+  private Timer timer = Timer.NONE;
+
   QueueRules(FifoLeader queue) {
     this.queue = queue;
     this.length = new LengthLimit(queue, () -> queue.dispatch().credit(queue));
@@ -262,14 +264,14 @@ final class QueueRules {
     if (next != Long.MAX_VALUE && (timerAtMs == 0 || next < timerAtMs)) {
       timerAtMs = next;
       long delay = Math.max(1, Math.min(MAX_DELAY_MS, next - queue.context.clusterTimeMs()));
-      queue.context.schedule(
-          () -> {
-            if (timerAtMs == next) {
-              timerAtMs = 0;
-            }
-            queue.touch();
-          },
-          delay);
+      timer.cancel();
+      timer =
+          queue.schedule(
+              () -> {
+                timerAtMs = 0;
+                queue.touch();
+              },
+              delay);
     }
   }
 }

@@ -28,6 +28,8 @@ final class Retention {
   /** When the next timer ends, in milliseconds since 1970. */
   private long timerAtMs = Long.MAX_VALUE;
 
+  private Timer timer = Timer.NONE;
+
   Retention(StreamLeader leader) {
     this.leader = leader;
     this.context = leader.context;
@@ -127,15 +129,14 @@ final class Retention {
       return;
     }
     timerAtMs = atMs;
-    leader.leaders.schedule(
-        leader,
-        () -> {
-          if (timerAtMs == atMs && !leader.isDeleted()) {
-            timerAtMs = Long.MAX_VALUE;
-            check();
-          }
-        },
-        delayMs);
+    timer.cancel();
+    timer =
+        leader.schedule(
+            () -> {
+              timerAtMs = Long.MAX_VALUE;
+              check();
+            },
+            delayMs);
   }
 
   /** Also after a trim: then a decision may be proposed twice, which does no harm. */

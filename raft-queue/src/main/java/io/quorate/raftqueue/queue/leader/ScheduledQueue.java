@@ -24,6 +24,7 @@ abstract class ScheduledQueue implements QueueListener {
   final LeaderContext context;
   final QueueLeaders leaders;
   private final long id;
+  private final QueueTimers timers = new QueueTimers(this);
 
   /** Whether it is listed in {@link QueueLeaders#touch}. */
   boolean touched;
@@ -101,15 +102,12 @@ abstract class ScheduledQueue implements QueueListener {
     store.readAhead(messages, position);
   }
 
-  public final void schedule(Runnable task, long delayMs) {
-    leaders.schedule(
-        this,
-        () -> {
-          if (!isDeleted()) {
-            task.run();
-          }
-        },
-        delayMs);
+  public final Timer schedule(Runnable task, long delayMs) {
+    return timers.set(task, delayMs);
+  }
+
+  public final void cancelTimers() {
+    timers.close();
   }
 
   // ---- the catalog

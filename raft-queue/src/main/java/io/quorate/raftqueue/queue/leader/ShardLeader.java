@@ -299,6 +299,7 @@ public final class ShardLeader implements ApplyListener {
 
   /** The leadership has ended: the frontends look for the next leader. */
   public void stop() {
+    queues.all().forEach(QueueLeader::cancelTimers);
     queues.all().forEach(QueueLeader::stop);
     quota.stop();
     frontends.stop();
