@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * there, so a start removes both before it starts Ratis.
  *
  * <p>Each write ends with zeros. If they are missing, or if intact entries follow them, then a
- * write is torn or the disk has damaged it. The start says so, keeps a copy, and tells the {@link
- * CutLogGuard}.
+ * write is torn or the disk has damaged it. A segment that ends before its {@link ForcedMark} has
+ * lost a write. The start says so, keeps a copy, and tells the {@link CutLogGuard}.
  */
 final class OpenSegment {
   private static final Logger LOG = LoggerFactory.getLogger(OpenSegment.class);
@@ -118,19 +118,35 @@ final class OpenSegment {
   private void cutFile(Path logDirectory, Path file) throws IOException {
     Entry last = lastInOrder(firstIndex(file));
     List<Entry> later = findLaterEntries(last);
-    if (!later.isEmpty() || !endsAt(last.end())) {
+    TermIndex forced = ForcedMark.read(logDirectory);
+    boolean lacksForced =
+        forced.getIndex() > last.index()
+            && (last.term() == UNKNOWN || last.term() == forced.getTerm());
+    boolean isDamaged = !later.isEmpty() || !endsAt(last.end());
+    if (isDamaged || lacksForced) {
       String damage =
           "%s: entry %d at byte %d is damaged or was written in part, and %d intact entries follow"
               .formatted(file, last.index() + 1, last.end(), later.size());
-      if (!canBeTorn(last, later) && !VoteFiles.hasSeveralMembers(logDirectory)) {
+      if (lacksForced) {
+        damage += ". The disk had reported the entries up to " + forced.getIndex() + " as durable";
+      }
+      if (!later.isEmpty()
+          && (lacksForced || !canBeTorn(last, later))
+          && !VoteFiles.hasSeveralMembers(logDirectory)) {
         throw new IOException(
             damage
                 + ". A power cut does not explain this, and there is no other replica. Restore a backup, or truncate the file at that byte to give these entries up");
       }
       Path copy = DiscardedLog.keep(logDirectory, file);
-      CutLogGuard.record(
-          Objects.requireNonNull(logDirectory.getParent()),
-          lastInDoubt(later.isEmpty() ? last : later.get(later.size() - 1)));
+      Path group = Objects.requireNonNull(logDirectory.getParent());
+      if (isDamaged) {
+        CutLogGuard.record(
+            group, lastInDoubt(later.isEmpty() ? last : later.get(later.size() - 1)));
+      }
+      if (lacksForced) {
+        CutLogGuard.record(group, forced);
+        Files.delete(logDirectory.resolve(ForcedMark.FILE));
+      }
       LOG.warn("{}. The log is cut there, and {} has the whole file", damage, copy);
     }
     FileTime lastWrite = Files.getLastModifiedTime(file); // an operator may ask for it
@@ -173,9 +189,7 @@ final class OpenSegment {
 
   /** Returns whether a power cut during one force can have left the gap behind an entry. */
   private boolean canBeTorn(Entry last, List<Entry> later) {
-    if (later.isEmpty()) {
-      return true;
-    }
+
     Entry latest = later.get(later.size() - 1);
     if (latest.index() - last.index() > MAX_UNFORCED_ENTRIES) {
       return false;

@@ -16,6 +16,7 @@ enum LogDamage {
   FLIPPED_LAST_ENTRY,
   /** Zeros stand for the last entry but one. */
   LOST_WRITE,
+  LOST_LAST_WRITE,
   EMPTY_DISK;
 
   /**
@@ -47,6 +48,7 @@ enum LogDamage {
       case TORN_WRITE -> Arrays.fill(bytes, end, end + 50, (byte) 100);
       case FLIPPED_LAST_ENTRY -> bytes[Math.max(8, end - 5)] ^= 1;
       case LOST_WRITE -> Arrays.fill(bytes, beforeLast, last, (byte) 0);
+      case LOST_LAST_WRITE -> Arrays.fill(bytes, last, end, (byte) 0);
       case NONE, EMPTY_DISK -> {
         return stored;
       }

@@ -182,10 +182,12 @@ class OpenSegmentTest {
       long first = seed % 2 == 0 ? purgedSegment(0, 300, random) : 0;
       byte[] before;
       byte[] after;
+      byte[] mark;
       try (SegmentedRaftLogOutputStream segment = start(first)) {
         segment.write(entry(2, first, 300, random));
         segment.flush();
         before = Files.readAllBytes(open(first));
+        mark = Files.readAllBytes(log.resolve(ForcedMark.FILE));
         for (int i = 1; i <= 10; i++) {
           segment.write(entry(2, first + i, 300, random));
         }
@@ -195,6 +197,9 @@ class OpenSegmentTest {
       int lost = random.nextInt(5) * SECTOR;
       System.arraycopy(before, lost, after, lost, SECTOR);
       Files.write(open(first), after);
+      assertThatThrownBy(() -> OpenSegment.cut(log), "the same gap after the force has ended")
+          .hasMessageContaining("as durable");
+      Files.write(log.resolve(ForcedMark.FILE), mark);
 
       OpenSegment.cut(log);
 
@@ -247,5 +252,41 @@ class OpenSegmentTest {
     start(firstIndex).close();
 
     assertThat(open(firstIndex)).hasBinaryContent(Arrays.copyOf("RaftLog1".getBytes(), 8));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aLostLastWriteIsReportedOnce(int intact) throws Exception {
+    Random random = new Random(6);
+    byte[] before = {};
+    try (SegmentedRaftLogOutputStream segment = start(0)) {
+      for (int i = 0; i <= intact; i++) {
+        before = Files.readAllBytes(open(0));
+        segment.write(entry(2, i, 100, random));
+        segment.flush();
+      }
+    }
+    Files.write(open(0), before);
+
+    OpenSegment.cut(log);
+    assertThat(group.resolve(CutLogGuard.FILE)).hasContent("2 " + intact);
+
+    Files.delete(group.resolve(CutLogGuard.FILE));
+    OpenSegment.cut(log);
+    assertThat(group.resolve(CutLogGuard.FILE)).doesNotExist();
+  }
+
+  @Test
+  void neitherReplacedEntriesNorADamagedMarkCountAsALostWrite() throws Exception {
+    purgedSegment(0, 100, new Random(7));
+    byte[] mark = Files.readAllBytes(log.resolve(ForcedMark.FILE));
+    start(0).close();
+    OpenSegment.cut(log);
+
+    mark[Long.BYTES + 1] ^= 1;
+    Files.write(log.resolve(ForcedMark.FILE), mark);
+    OpenSegment.cut(log);
+
+    assertThat(group.resolve(CutLogGuard.FILE)).doesNotExist();
   }
 }

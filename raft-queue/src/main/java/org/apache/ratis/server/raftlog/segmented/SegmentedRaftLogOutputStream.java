@@ -1,5 +1,6 @@
 package org.apache.ratis.server.raftlog.segmented;
 
+import io.quorate.raftqueue.raft.ratis.ForcedMark;
 import io.quorate.raftqueue.raft.ratis.SpareSegments;
 import java.io.Closeable;
 import java.io.File;
@@ -42,6 +43,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
   private final String name;
   private final Path path;
   private final FileChannel file;
+  private final ForcedMark mark;
   private final long maxBytes;
   private final long extensionBytes;
   private final PureJavaCrc32C checksum = new PureJavaCrc32C();
@@ -54,6 +56,13 @@ public class SegmentedRaftLogOutputStream implements Closeable {
 
   /** Where the content of the buffer goes. */
   private long position;
+
+  // The last entry that was given to this stream. The header of a new segment resets the mark.
+  private long lastTerm;
+  private long lastIndex = -1;
+
+  /** The last entry that has left the buffer. A failed write drops the later ones. */
+  private long writtenIndex = -1;
 
   private long forcedPosition;
   private boolean forced = true;
@@ -81,6 +90,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);
+    mark = new ForcedMark(path);
     size = file.size();
     if (append) {
       position = size;
@@ -97,6 +107,12 @@ public class SegmentedRaftLogOutputStream implements Closeable {
    * {@link #flush}.
    */
   public void write(LogEntryProto entry) throws IOException {
+    put(entry);
+    lastTerm = entry.getTerm();
+    lastIndex = entry.getIndex();
+  }
+
+  private void put(LogEntryProto entry) throws IOException {
     int entryBytes = entry.getSerializedSize();
     int checkedBytes = CodedOutputStream.computeUInt32SizeNoTag(entryBytes) + entryBytes;
     int total = checkedBytes + CHECKSUM_BYTES + Long.BYTES;
@@ -157,6 +173,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
       buffer.clear();
     }
     position = end;
+    writtenIndex = lastIndex;
   }
 
   /**
@@ -205,6 +222,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
       }
       forced = true;
       forcedPosition = position;
+      mark.set(lastTerm, writtenIndex);
     }
   }
 
@@ -242,9 +260,11 @@ public class SegmentedRaftLogOutputStream implements Closeable {
   @Override
   public void close() throws IOException {
     if (!file.isOpen()) {
+      mark.close();
       return;
     }
-    try (file) {
+    try (file;
+        mark) {
       flush();
       forcing.join();
       file.truncate(position);
