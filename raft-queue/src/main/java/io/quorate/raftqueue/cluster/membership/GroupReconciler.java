@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
@@ -33,13 +34,18 @@ final class GroupReconciler {
   }
 
   /** Takes the next step for a group that this node leads, if one is possible. */
-  void step(RaftGroup raft, List<Integer> wantedVoters, List<Integer> wantedListeners) {
+  void step(RaftGroup raft, List<Integer> wantedVoters, List<Integer> wantedListeners, int level) {
     List<Integer> voters = raft.status().members();
     if (changing.contains(raft.id()) || voters.isEmpty()) {
       return; // A change is in progress.
     }
     Roles now = new Roles(voters, raft.listeners());
-    Roles next = next(raft.id(), self, now, new Roles(wantedVoters, wantedListeners), isReachable);
+    Roles wanted = new Roles(wantedVoters, wantedListeners);
+    Roles replaced =
+        raft.id() != RaftGroup.CATALOG && level >= Release.LEVEL_2
+            ? replaceDeadVoter(self, now, wantedVoters, isReachable)
+            : null;
+    Roles next = replaced != null ? replaced : next(raft.id(), self, now, wanted, isReachable);
     if (next == null) {
       return;
     }
@@ -47,12 +53,57 @@ final class GroupReconciler {
     if (next.voters().equals(voters)) {
       track(raft, "replicas without a vote", now.listeners(), next.listeners(), change);
     } else {
-      track(raft, "replicas", voters, next.voters(), change);
+      CompletableFuture<Void> tracked = track(raft, "replicas", voters, next.voters(), change);
+      if (replaced != null && next.voters().size() < voters.size()) {
+        // The shard lacks a voter until the next step, so that does not wait for the next second.
+        tracked.thenRunAsync(() -> step(raft, wantedVoters, wantedListeners, level));
+      }
     }
   }
 
   /** The nodes that have a replica of a group. */
   record Roles(List<Integer> voters, List<Integer> listeners) {}
+
+  /**
+   * The next step that replaces a dead voter of a shard; null if {@link #next} decides. As a fourth
+   * voter, the successor would be needed for each majority. So it gets its copy as a listener, then
+   * the dead voter goes, and then the successor gets its vote.
+   */
+  static @Nullable Roles replaceDeadVoter(
+      int self, Roles now, List<Integer> wanted, Predicate<Integer> isReachable) {
+    List<Integer> voters = new ArrayList<>(now.voters());
+    List<Integer> listeners = new ArrayList<>(now.listeners());
+    Integer successor =
+        wanted.stream()
+            .filter(node -> !voters.contains(node) && isReachable.test(node))
+            .max(Comparator.comparing(listeners::contains))
+            .orElse(null);
+    if (successor == null) {
+      return null;
+    }
+    if (voters.size() % 2 == 0) { // one more voter does not raise the majority
+      voters.add(successor);
+      return listeners.remove(successor) ? new Roles(voters, listeners) : null;
+    }
+    Integer dead = findDeadVoter(self, voters, wanted, isReachable);
+    if (dead == null || voters.stream().filter(isReachable).count() != voters.size() / 2 + 1) {
+      return null;
+    }
+    if (listeners.contains(successor)) {
+      voters.remove(dead);
+    } else {
+      listeners.add(successor);
+    }
+    return new Roles(voters, listeners);
+  }
+
+  private static @Nullable Integer findDeadVoter(
+      int self, List<Integer> voters, List<Integer> wanted, Predicate<Integer> isReachable) {
+    return voters.stream()
+        .filter(node -> node != self && !wanted.contains(node) && !isReachable.test(node))
+        .findFirst()
+        .orElse(null);
+  }
 
   /**
    * The next single change of a group; null if none is possible now.
@@ -99,12 +150,7 @@ final class GroupReconciler {
   private static @Nullable List<Integer> withoutDeadVoter(
       int self, Roles now, Roles wanted, Predicate<Integer> isReachable) {
     List<Integer> voters = new ArrayList<>(now.voters());
-    Integer dead =
-        voters.stream()
-            .filter(node -> node != self && !wanted.voters().contains(node))
-            .filter(isReachable.negate())
-            .findFirst()
-            .orElse(null);
+    Integer dead = findDeadVoter(self, voters, wanted.voters(), isReachable);
     return voters.size() >= Membership.MAX_VOTERS
             && voters.remove(dead)
             && hasMajority(voters, isReachable)
@@ -146,7 +192,7 @@ final class GroupReconciler {
     return next.remove(surplus) && hasMajority(next, isReachable) ? next : null;
   }
 
-  private void track(
+  private CompletableFuture<Void> track(
       RaftGroup raft,
       String what,
       List<Integer> from,
@@ -155,7 +201,7 @@ final class GroupReconciler {
     String name = Members.groupName(raft.id());
     changing.add(raft.id());
     LOG.info("{}: changing the {} from nodes {} to {}", name, what, from, to);
-    change.whenComplete(
+    return change.whenComplete(
         (done, failure) -> {
           changing.remove(raft.id());
           if (failure == null) {

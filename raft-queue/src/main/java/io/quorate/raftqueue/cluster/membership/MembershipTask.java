@@ -141,7 +141,8 @@ public final class MembershipTask {
                   reconciler.step(
                       group,
                       voters,
-                      id == RaftGroup.CATALOG ? catalogListeners(current) : standbys);
+                      id == RaftGroup.CATALOG ? catalogListeners(current) : standbys,
+                      current.level());
                 }
               });
     }

@@ -126,7 +126,12 @@ final class CheckedGroup implements AutoCloseable {
   }
 
   void changeMembers(List<Integer> members) {
-    atLeader(node -> replica(node).changeMembers(replica(node).members().all(), members));
+    changeMembers(members, List.of());
+  }
+
+  void changeMembers(List<Integer> members, List<Integer> listeners) {
+    atLeader(
+        node -> replica(node).changeMembers(replica(node).members().all(), members, listeners));
   }
 
   private void atLeader(IntFunction<CompletableFuture<Void>> step) {
