@@ -108,7 +108,9 @@ final class AppendReceiver implements AppendService {
     }
     int promiseMs = group.promiseFor(request);
     return group.voting().guard().mayAcknowledge(reply.getTerm(), promiseMs, System.nanoTime())
-        ? Promise.state(reply, promiseMs, group.election().state() == Election.State.NAPPING)
+        ? EmptyFollowerGuard.mark(
+            Promise.state(reply, promiseMs, group.election().state() == Election.State.NAPPING),
+            group.voting())
         : null;
   }
 

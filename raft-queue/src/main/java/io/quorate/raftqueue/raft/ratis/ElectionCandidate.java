@@ -68,7 +68,7 @@ final class ElectionCandidate {
     }
     checkReadiness(nowNanos);
     if (election.tick() && isStanding.compareAndSet(false, true)) {
-      DaemonThreads.of(this::stand, "raft-stand").start();
+      DaemonThreads.of(() -> group.voting().stand(this::stand), "raft-stand").start();
     }
   }
 

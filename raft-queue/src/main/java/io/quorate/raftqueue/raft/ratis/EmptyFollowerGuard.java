@@ -5,6 +5,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,10 +17,16 @@ import org.slf4j.LoggerFactory;
  * <p>An empty member therefore gets no entries, and grants no lease, until enough other members
  * have accepted a later append. Each majority with the empty member has one of them, so no newer
  * leader was elected with its lost vote. A new stream may lead to a new disk, and begins the check
- * again. Thread-safe.
+ * again.
+ *
+ * <p>In a new group all members are empty. There the leader counts at once on those that have a
+ * vote on their disks. Thread-safe.
  */
 final class EmptyFollowerGuard {
   private static final Logger LOG = LoggerFactory.getLogger(EmptyFollowerGuard.class);
+
+  /** A field of the reply that Ratis does not define. Earlier releases neither set nor read it. */
+  private static final int NO_VOTE_FIELD = 1900;
 
   private final RatisGroup group;
   private final RaftServer.Division division;
@@ -29,6 +36,9 @@ final class EmptyFollowerGuard {
 
   /** Holds for the first stream, which may open after a faster founder has completed a majority. */
   private boolean wasFounding;
+
+  /** Whether the group was new when this stream opened. */
+  private boolean admitsFounder;
 
   /** When the follower has first said on this stream that it is empty. */
   private @Nullable Long emptyNanos;
@@ -62,10 +72,8 @@ final class EmptyFollowerGuard {
   /** The leader has tried to open a stream. */
   synchronized void onConnect() {
     emptyNanos = null;
-    isAdmitted =
-        wasFounding
-            || division.getRaftConf().getPeer(follower) == null
-            || isFounding(division.getRaftLog());
+    isAdmitted = division.getRaftConf().getPeer(follower) == null;
+    admitsFounder = wasFounding || isFounding(division.getRaftLog());
     wasFounding = false;
   }
 
@@ -78,12 +86,22 @@ final class EmptyFollowerGuard {
     return Promise.isMadeBy(reply) && reply.getNextIndex() == 0;
   }
 
+  /** At the follower: marks the reply of a replica that has neither an entry nor a vote. */
+  static AppendEntriesReplyProto mark(AppendEntriesReplyProto reply, Voting voting) {
+    if (!isFromEmptyLog(reply) || voting.hasVoted()) {
+      return reply;
+    }
+    UnknownFieldSet field = UnknownFieldSet.newBuilder().mergeVarintField(NO_VOTE_FIELD, 1).build();
+    return reply.toBuilder().mergeUnknownFields(field).build();
+  }
+
   /** Takes a reply on the current stream. Returns whether it counts. */
   synchronized boolean admit(AppendEntriesReplyProto reply) {
     if (isAdmitted || !Promise.isMadeBy(reply)) {
       return true;
     }
-    if (!isFromEmptyLog(reply)) {
+    if (!isFromEmptyLog(reply)
+        || (admitsFounder && !reply.getUnknownFields().hasField(NO_VOTE_FIELD))) {
       isAdmitted = true;
       return true;
     }

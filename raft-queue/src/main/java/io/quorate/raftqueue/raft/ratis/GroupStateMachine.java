@@ -277,7 +277,10 @@ final class GroupStateMachine extends BaseStateMachine {
     TermIndexProto last = request.getCandidateLastEntry();
     return guard != null
         && group.isStarted()
-        && guard.admitElection(last.getTerm() > 0 ? last.getIndex() : -1, request.getPreVote())
+        && guard.admitElection(
+            last.getTerm() > 0 ? last.getIndex() : -1,
+            request.getPreVote(),
+            group.voting().hasVoted())
         && group.cutLog().admits(TermIndex.valueOf(last))
         && !lacksInstalledSnapshot(request);
   }

@@ -127,7 +127,9 @@ final class LeadershipHandoff {
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null && reply.isSuccess()) {
-                  DaemonThreads.of(() -> standAgain(term), "raft-new-term").start();
+                  DaemonThreads.of(
+                          () -> group.voting().stand(() -> standAgain(term)), "raft-new-term")
+                      .start();
                 } else {
                   group.runLater(this::leaveAskedTerm, POLL_MS);
                 }

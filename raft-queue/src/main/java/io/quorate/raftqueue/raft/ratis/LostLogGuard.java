@@ -84,9 +84,11 @@ final class LostLogGuard {
    * Returns whether this replica may answer a candidate, or be the candidate itself.
    *
    * @param candidateIndex of the last entry of the candidate; -1 if it has none
+   * @param hasVoted whether this disk has a vote. A founder that restarts before it gets the first
+   *     entry has one, and an emptied member has none
    */
-  synchronized boolean admitElection(long candidateIndex, boolean isPreVote) {
-    hasSeenLog |= mayHaveLostLog() && candidateIndex > FIRST_ENTRY;
+  synchronized boolean admitElection(long candidateIndex, boolean isPreVote, boolean hasVoted) {
+    hasSeenLog |= mayHaveLostLog() && candidateIndex > (hasVoted ? FIRST_ENTRY : NONE);
     // Also against an empty candidate: two emptied members would found the group anew.
     if (lastIndex.getAsLong() < target || (mayHaveLostLog() && hasSeenLog)) {
       return false;

@@ -67,6 +67,8 @@ final class RaftRpcInterceptor implements ServerInterceptor {
     }
     GuardedCall<Q, R> guarded = new GuardedCall<>(call);
     return new SimpleForwardingServerCallListener<>(next.startCall(guarded, headers)) {
+      private @Nullable RatisGroup askedToStand;
+
       @Override
       public void onMessage(Q message) {
         Status refusal = findRefusal(message);
@@ -87,9 +89,20 @@ final class RaftRpcInterceptor implements ServerInterceptor {
           RatisGroup group = groups.find(request.getServerRequest().getRaftGroupId());
           if (group != null) {
             group.handoff().recordRequest(request.getLeaderLastEntry().getTerm());
+            askedToStand = group;
           }
         }
         super.onMessage(message);
+      }
+
+      /** gRPC gives the request to Ratis in this call. */
+      @Override
+      public void onHalfClose() {
+        if (askedToStand == null) {
+          super.onHalfClose();
+        } else {
+          askedToStand.voting().stand(super::onHalfClose);
+        }
       }
     };
   }
@@ -109,6 +122,9 @@ final class RaftRpcInterceptor implements ServerInterceptor {
     RatisGroup group = groups.find(header.getRaftGroupId());
     if (group != null && group.isSittingOut()) {
       return Status.ABORTED.withDescription("the replica sits out");
+    }
+    if (group != null && message instanceof StartLeaderElectionRequestProto && !group.isStarted()) {
+      return Status.ABORTED.withDescription("the replica is not running");
     }
     boolean isSurvey = CutLogGuard.isSurvey(header);
     if (group != null

@@ -18,6 +18,7 @@ final class Voting {
 
   private final RatisGroup group;
   private final VoteGuard guard;
+  private final Candidacies candidacies = new Candidacies();
 
   /** Latest term in which this replica voted for itself. */
   private long votedTerm = -1;
@@ -31,6 +32,30 @@ final class Voting {
 
   VoteGuard guard() {
     return guard;
+  }
+
+  /**
+   * Each call that can make this replica a candidate goes through here. See {@link Candidacies}.
+   */
+  void stand(Runnable call) {
+    candidacies.begin(group.machine().division(), call);
+  }
+
+  /** Returns whether this replica's disk has a vote for its current term. */
+  boolean hasVoted() {
+    try {
+      return !group
+          .machine()
+          .division()
+          .getRaftLog()
+          .loadMetadata()
+          .getVotedFor()
+          .toString()
+          .isEmpty();
+    } catch (IOException e) {
+      group.reportLogFailure(e);
+      return false;
+    }
   }
 
   /**

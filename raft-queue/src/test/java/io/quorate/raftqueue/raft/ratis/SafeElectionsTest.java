@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.NotProposedException;
+import io.quorate.raftqueue.raft.election.Election;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
@@ -21,10 +26,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who may vote and lead after damage, a lost disk, a restart or a failed transfer. */
 @Tag("replication")
 class SafeElectionsTest {
+  private static final String APPEND = "RaftServerImpl.appendEntries";
+
   @TempDir Path directory;
   private CheckedGroup group;
 
@@ -35,11 +43,12 @@ class SafeElectionsTest {
 
   @AfterEach
   void stop() {
+    CodeInjectionForTesting.remove(APPEND);
     group.close();
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"FLIPPED_LAST_ENTRY", "LOST_WRITE"})
+  @EnumSource(names = {"FLIPPED_LAST_ENTRY", "LOST_WRITE", "LOST_LAST_WRITE"})
   void aReplicaThatHasCutItsLogWaitsForTheIntactCopy(LogDamage damage) throws Exception {
     group.found();
     group.stop(3);
@@ -163,6 +172,109 @@ class SafeElectionsTest {
               return true;
             });
 
+    group.check();
+  }
+
+  /** Node 1 wins the first election, and is cut off before any other node has its entry. */
+  @Test
+  void anEmptiedMemberNeitherServesNorElectsTheFirstLeader() throws Exception {
+    group.cluster.ownLimits.put(1, new RatisConfig.Limits(200, 20_000, 8 << 20, 1 << 30));
+    group.cluster.ownLimits.put(2, TestCluster.NEVER_A_CANDIDATE);
+    refuseEntriesFrom(0);
+    group.start(1, 2);
+    group.until(() -> group.log(1).getFlushIndex() == 0);
+    group.stop(2);
+    CodeInjectionForTesting.remove(APPEND);
+
+    // For all that node 1 knows, nodes 2 and 3 have confirmed entries, and node 3 has lost them.
+    group.start(3);
+    group.assertNever(() -> group.log(3).getNextIndex() > 0);
+    group.stop(1);
+    group.cluster.ownLimits.remove(1);
+    group.start(1);
+    group.assertNever(() -> group.replica(1).currentTerm() > 1);
+
+    group.start(2);
+    group.check();
+  }
+
+  /**
+   * @param received how many of the two entries of the change reach the new member
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aGroupThatGrowsFromOneToTwoSurvivesARestartOfBoth(int received) throws Exception {
+    group.cluster.start(1, List.of(1));
+    group.start(4);
+    group.confirm();
+    long missed = group.log(1).getNextIndex() + received;
+    refuseEntriesFrom(missed);
+    group.replica(1).changeMembers(List.of(1), List.of(1, 4));
+    group.until(() -> group.log(1).getFlushIndex() >= missed);
+    group.close();
+    CodeInjectionForTesting.remove(APPEND);
+
+    group.start(1, 4);
+
+    group.check();
+    assertThat(group.replica(4).members().all()).containsExactly(1, 4);
+  }
+
+  private static void refuseEntriesFrom(long index) {
+    CodeInjectionForTesting.put(
+        APPEND,
+        (local, remote, arguments) -> {
+          if (((AppendEntriesRequestProto) arguments[1])
+              .getEntriesList().stream().anyMatch(entry -> entry.getIndex() >= index)) {
+            throw new IllegalStateException("the test drops this append");
+          }
+          return true;
+        });
+  }
+
+  @Test
+  void aReplicaDoesNotStandWhileTheThreadOfItsLastElectionRuns() throws Exception {
+
+    PeerAddresses addresses = new PeerAddresses();
+    addresses.put(1, "127.0.0.1", group.cluster.port(1));
+    try (StalledThread election = new StalledThread("submit vote requests");
+        VoteChannels rival =
+            new VoteChannels(addresses, new RaftIdentity(group.cluster.config(2)), null)) {
+      group.start(1);
+      group.until(election::isHeld);
+      RatisGroup replica = group.replica(1);
+      RaftRpcRequestProto header = replica.header(RatisGroup.peerId(2), RatisGroup.peerId(1));
+      rival.requestVote(
+          RequestVoteRequestProto.newBuilder()
+              .setServerRequest(header)
+              .setCandidateTerm(1)
+              .build());
+      group.until(() -> replica.currentTerm() == 1);
+
+      replica.election().start(false); // ends its wait for the rival
+      group.until(() -> replica.election().state() != Election.State.LEADERLESS);
+      group.assertNever(() -> replica.status().role().equals("CANDIDATE"));
+    }
+    group.start(2);
+    group.check();
+  }
+
+  /** The steps with which a shard replaces a dead voter. */
+  @Test
+  void aGroupGoesOnIfTheSuccessorOfADeadMemberFails() throws Exception {
+    group.found();
+    group.stop(3);
+    group.start(4);
+    group.changeMembers(CheckedGroup.FOUNDERS, List.of(4));
+    group.stop(4);
+    group.changeMembers(List.of(1, 2), List.of(4));
+    group.changeMembers(List.of(1, 2, 4), List.of());
+    group.check();
+
+    group.start(4); // as a listener, for all that it knows
+    group.check();
+    group.lead(4);
+    group.stop(1);
     group.check();
   }
 }

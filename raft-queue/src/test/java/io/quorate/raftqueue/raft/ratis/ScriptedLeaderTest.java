@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -191,6 +192,32 @@ class ScriptedLeaderTest {
 
     await(() -> state.entries().contains("snapshot 20"));
     assertThat(state.events()).isEmpty();
+  }
+
+  @Test
+  void aSnapshotThatArrivesAtTheEndOfAReloadIsRead() throws Exception {
+    FutureTask<InstallSnapshotResult> second =
+        new FutureTask<>(() -> install(2, 20, members(2, 6, THREE)));
+    try (StalledThread updater = new StalledThread("appliedIndex: setUnconditionally")) {
+      install(2, 9, members(2, 6, THREE));
+      await(updater::isHeld);
+      Thread sender = new Thread(second);
+      sender.start();
+      sender.join(500);
+    }
+
+    assertThat(second.get(20, TimeUnit.SECONDS)).isEqualTo(InstallSnapshotResult.SUCCESS);
+    await(() -> state.entries().contains("snapshot 20"));
+  }
+
+  @Test
+  void aSnapshotReplacesStoredMembersThatAreAheadOfTheLog() throws Exception {
+    VoteFiles.writeMembers(files.resolve("current"), members(2, 200, FOUR));
+    restartWithSnapshot(2, 9);
+
+    install(3, 20, members(3, 15, THREE));
+
+    assertThat(replica.members().all()).isEqualTo(THREE);
   }
 
   /** With one old member, this is a cluster of one node that grows to two. */
