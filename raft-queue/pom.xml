@@ -92,4 +92,22 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- For chaos-tests/prove threads. Lincheck's own dependencies do not converge. -->
+      <id>lincheck</id>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.jetbrains.lincheck</groupId>
+          <artifactId>lincheck</artifactId>
+          <version>3.7</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
