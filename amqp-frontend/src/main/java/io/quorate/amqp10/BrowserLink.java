@@ -101,15 +101,20 @@ final class BrowserLink extends Link {
       await(
           session
               .connection()
-              .context()
-              .broker()
-              .peek(
-                  source.ref(),
-                  new PeekOptions(
-                      position,
-                      false,
-                      selector == null ? (int) Math.min(credit, MAX_PAGE) : MAX_PAGE,
-                      Integer.MAX_VALUE)),
+              .outputMemory()
+              .counting(
+                  session
+                      .connection()
+                      .context()
+                      .broker()
+                      .peek(
+                          source.ref(),
+                          new PeekOptions(
+                              position,
+                              false,
+                              selector == null ? (int) Math.min(credit, MAX_PAGE) : MAX_PAGE,
+                              Integer.MAX_VALUE)),
+                  PeekResult::payload),
           this::onPage);
     }
   }

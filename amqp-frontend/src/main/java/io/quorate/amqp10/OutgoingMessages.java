@@ -40,6 +40,7 @@ final class OutgoingMessages {
   private long nextDeliveryId;
   private long nextTransferId;
   private long window;
+  private long heldBytes;
   private boolean isStopped;
 
   OutgoingMessages(Amqp10Connection connection, int channel, AckSender acks, long window) {
@@ -60,7 +61,15 @@ final class OutgoingMessages {
 
   /** The session has ended: nothing more is sent. */
   void stop() {
+    hold(-heldBytes);
     isStopped = true;
+  }
+
+  private void hold(long bytes) {
+    if (!isStopped) {
+      heldBytes += bytes;
+      connection.outputMemory().hold(bytes);
+    }
   }
 
   /** The number of the next frame with a part of a message. */
@@ -151,6 +160,7 @@ final class OutgoingMessages {
    * @param batch takes the ack; null if the message is settled
    */
   void send(Link link, byte[] head, ByteString body, @Nullable AckBatch batch, long position) {
+    hold((long) head.length + body.size());
     send(new OutgoingMessage(link, head, body, batch, position));
   }
 
@@ -160,6 +170,7 @@ final class OutgoingMessages {
     private final ByteBuffer body;
     private final @Nullable AckBatch batch;
     private final long position;
+    private final long bytes;
     private long deliveryId = Transfer.NONE;
 
     OutgoingMessage(
@@ -169,6 +180,7 @@ final class OutgoingMessages {
       this.body = body.asReadOnlyByteBuffer();
       this.batch = batch;
       this.position = position;
+      this.bytes = (long) head.length + body.size();
     }
 
     @Override
@@ -187,6 +199,7 @@ final class OutgoingMessages {
         writeFrame(isFirst);
         isFirst = false;
       }
+      hold(-bytes);
       return true;
     }
 
@@ -222,6 +235,7 @@ final class OutgoingMessages {
 
     /** The link is detached: a message that is not sent yet is requeued. */
     boolean drop() {
+      hold(-bytes);
       if (batch == null) {
         link.onSettledMessageDropped();
       } else if (deliveryId == Transfer.NONE) {

@@ -183,4 +183,9 @@ final class FrameReader {
   private static StompException malformed(String problem, Object... values) {
     return StompException.fatal("Malformed frame", problem, values);
   }
+
+  /** The octets that it has read and not passed on. */
+  int undecodedBytes() {
+    return end - start + headBytes;
+  }
 }

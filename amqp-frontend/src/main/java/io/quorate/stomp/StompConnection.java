@@ -129,6 +129,10 @@ public final class StompConnection implements ClientEndpoint.Protocol {
 
   // ---- input
 
+  public int undecodedBytes() {
+    return reader.undecodedBytes();
+  }
+
   public void onInput(ByteBuffer octets) {
     if (endpoint.isReceiving()) {
       reader.add(octets);

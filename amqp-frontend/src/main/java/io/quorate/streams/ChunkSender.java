@@ -70,6 +70,7 @@ final class ChunkSender {
   private int readBytes = MIN_READ_BYTES;
 
   private boolean isPaused;
+  private boolean awaitsMemory;
 
   ChunkSender(
       StreamConnection connection,
@@ -147,10 +148,19 @@ final class ChunkSender {
       again.run();
     } else if (hasBlocks()
         && ++heldTicks >= (readBytes > MIN_READ_BYTES ? HELD_TICKS : HELD_TICKS_IF_SMALL)) {
-      readBytes = MIN_READ_BYTES;
-      dropBlocks();
-      cursor = StreamCursor.atOffset(offset);
+      rereadLater();
     }
+  }
+
+  private void rereadLater() {
+    readBytes = MIN_READ_BYTES;
+    dropBlocks();
+    cursor = StreamCursor.atOffset(offset);
+  }
+
+  private void onMemory() {
+    awaitsMemory = false;
+    send();
   }
 
   private boolean hasBlocks() {
@@ -159,13 +169,18 @@ final class ChunkSender {
 
   /** Sends what credit and socket allow, and reads more if nothing is left. */
   void send() {
-    if (cursor == null || isPaused || credit == 0) {
+    if (cursor == null || isPaused || credit == 0 || awaitsMemory) {
       return;
     }
     while (credit > 0 && connection.socket().isWritable()) {
       Chunk chunk = nextChunk();
       if (chunk == null) {
         break;
+      }
+      if (!connection.outputMemory().admits(chunk.data().size(), this::onMemory)) {
+        awaitsMemory = true;
+        rereadLater();
+        return;
       }
       deliver(chunk);
     }

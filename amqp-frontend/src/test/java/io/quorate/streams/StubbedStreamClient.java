@@ -132,4 +132,19 @@ final class StubbedStreamClient implements ClientSocket {
   public void closeAfterPeer(int timeoutMs) {
     reader.fail();
   }
+
+  @Override
+  public long sentBytes() {
+    return 0;
+  }
+
+  @Override
+  public long undecodedBytes() {
+    return 0;
+  }
+
+  @Override
+  public void abort(String reason) {
+    close();
+  }
 }

@@ -75,7 +75,10 @@ final class Runner implements AutoCloseable {
       MeterRegistry registry) {
     this.plan = plan;
     this.cluster = cluster;
-    this.memory = frontend.settings().get(BridgeSettings.MEMORY);
+    this.memory =
+        Math.min(
+            frontend.settings().get(BridgeSettings.MEMORY),
+            frontend.broker().memory().input().limitBytes());
     this.metrics = new BridgeMetrics(registry);
     EventLoop loop = thread.next();
     this.progress = new LoopProgress(loop);

@@ -68,7 +68,10 @@ public final class AdminServer implements AutoCloseable {
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("admin-io", true), NioIoHandler.newFactory());
     List<ServerInterceptor> interceptors =
-        List.of(new NodeTrailer(services.status().nodeId()), new Authorization(services, tls));
+        List.of(
+            new NodeTrailer(services.status().nodeId()),
+            new Authorization(services, tls),
+            new MemoryInterceptor(services));
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .executor(services.executor())

@@ -7,7 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.DefinitionsText;
 import io.quorate.admin.definitions.ImportReport;
-import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
@@ -49,7 +49,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
 
   DefinitionsServiceImpl(Services services) {
     this.definitions = services.definitions();
-    this.maxBytes = services.settings().get(AdminSettings.DEFINITIONS_BYTES);
+    this.maxBytes = CallMemory.maxDefinitionsBytes(services);
     this.executor = services.executor();
   }
 
@@ -136,9 +136,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
       if (file.size() + request.getData().size() > maxBytes) {
         received.completeExceptionally(
             Status.RESOURCE_EXHAUSTED
-                .withDescription(
-                    "the file is too large: expected at most %d bytes (admin.definitions-bytes)"
-                        .formatted(maxBytes))
+                .withDescription(CallMemory.whyTooLarge(maxBytes))
                 .asRuntimeException());
         return;
       }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.admin.definitions.DefinitionsText;
 import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
 import java.nio.charset.Charset;
@@ -32,6 +33,14 @@ final class Bodies {
     context.put(CONTENT_TYPE, type == null ? "" : type);
     headers.remove(CONTENT_TYPE);
     reader.handle(context);
+  }
+
+  /** The size of the body; {@code limit} if it comes in chunks. Netty has checked the header. */
+  static long expectedBytes(HttpServerRequest request, long limit) {
+    String length = request.getHeader("content-length");
+    return request.getHeader("transfer-encoding") != null
+        ? limit
+        : length == null ? 0 : Long.parseLong(length.strip());
   }
 
   /** Throws if the bytes are no text: a replaced byte would change a name or a password. */

@@ -2,9 +2,11 @@ package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -58,6 +60,10 @@ public final class HttpApi implements AutoCloseable {
 
   /** Strangers send these bodies, and admin.max-calls does not count them. */
   private static final int SIGN_ON_BYTES = 16 * 1024;
+
+  // keys in the context of a call
+  private static final String MEMORY = "memory";
+  private static final String WORK = "work";
 
   private final Services services;
   private final SettingValues settings;
@@ -128,7 +134,7 @@ public final class HttpApi implements AutoCloseable {
     BodyHandler body =
         BodyHandler.create(false).setBodyLimit(settings.get(HttpSettings.BODY_BYTES));
     BodyHandler file =
-        BodyHandler.create(false).setBodyLimit(settings.get(AdminSettings.DEFINITIONS_BYTES));
+        BodyHandler.create(false).setBodyLimit(CallMemory.maxDefinitionsBytes(services));
     BodyHandler signOn = BodyHandler.create(false).setBodyLimit(SIGN_ON_BYTES);
     Handler<RoutingContext> onFailure = Responses::onFailure;
     for (Endpoint endpoint : endpoints) {
@@ -140,6 +146,7 @@ public final class HttpApi implements AutoCloseable {
                 .failureHandler(onFailure);
           };
       route.get().handler(context -> authenticate(context, endpoint));
+      route.get().handler(context -> reserve(context, endpoint));
       BodyHandler reader = endpoint.isSignOn() ? signOn : endpoint.isFile() ? file : body;
       route.get().handler(context -> Bodies.read(context, reader));
       route.get().handler(context -> run(context, endpoint));
@@ -203,7 +210,54 @@ public final class HttpApi implements AutoCloseable {
     return true;
   }
 
+  /** A large body stays in its socket until the node has memory for it. */
+  private void reserve(RoutingContext context, Endpoint endpoint) {
+    HttpServerRequest request = context.request();
+    CallMemory memory = new CallMemory(services.broker().memory());
+    context.put(MEMORY, memory);
+    // An import goes on when its client has left.
+    context.addEndHandler(
+        ended ->
+            context
+                .<CompletableFuture<?>>get(WORK, CompletableFuture.completedFuture(null))
+                .whenComplete((done, failure) -> memory.end()));
+    long limit =
+        endpoint.isFile()
+            ? CallMemory.maxDefinitionsBytes(services)
+            : settings.get(HttpSettings.BODY_BYTES);
+    long bytes = Bodies.expectedBytes(request, limit);
+    if (bytes > limit && endpoint.isFile()) {
+      Responses.fail(context, new HttpError(413, "bad_request", CallMemory.whyTooLarge(limit)));
+      return;
+    } else if (bytes <= MemoryBudget.SMALL_BYTES || bytes > limit || endpoint.isSignOn()) {
+      context.next();
+      return;
+    }
+    request.pause();
+    Context loop = context.vertx().getOrCreateContext();
+    memory
+        .reserve(bytes)
+        .orTimeout(timeoutMs(), TimeUnit.MILLISECONDS)
+        .whenComplete(
+            (granted, failure) ->
+                loop.runOnContext(
+                    done -> {
+                      request.resume();
+                      if (failure != null) {
+                        Responses.fail(
+                            context,
+                            HttpError.unavailable(
+                                "the node has no memory for this request now; try again, or use another node"));
+                      } else {
+                        memory.awaitRequest(bytes, request::bytesRead, request.connection()::close);
+                        context.next();
+                      }
+                    }));
+  }
+
   private void run(RoutingContext context, Endpoint endpoint) {
+    CallMemory memory = context.get(MEMORY);
+    memory.onReceived();
     Call call;
     try {
       call = call(context, endpoint);
@@ -212,25 +266,27 @@ public final class HttpApi implements AutoCloseable {
       return;
     }
     Context loop = context.vertx().getOrCreateContext();
-    CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
-        .thenCompose(Function.identity())
-        .thenComposeAsync(found -> endpoint.action().run(call), executor)
-        .orTimeout(endpoint.isFile() ? FILE_TIMEOUT_MS : timeoutMs(), TimeUnit.MILLISECONDS)
-        .whenComplete(
-            (reply, failure) -> {
-              HttpError error = failure == null ? null : HttpError.of(failure, timeoutMs());
-              if (endpoint.isSignOn() ? error != null : endpoint.isChange()) {
-                audit(context, endpoint, call, error);
-              }
-              loop.runOnContext(
-                  done -> {
-                    if (error == null) {
-                      Responses.send(context, reply, executor);
-                    } else {
-                      Responses.fail(context, error);
-                    }
-                  });
-            });
+    CompletableFuture<Reply> work =
+        CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
+            .thenCompose(Function.identity())
+            .thenComposeAsync(found -> endpoint.action().run(call), executor)
+            .orTimeout(endpoint.isFile() ? FILE_TIMEOUT_MS : timeoutMs(), TimeUnit.MILLISECONDS);
+    context.put(WORK, work);
+    work.whenComplete(
+        (reply, failure) -> {
+          HttpError error = failure == null ? null : HttpError.of(failure, timeoutMs());
+          if (endpoint.isSignOn() ? error != null : endpoint.isChange()) {
+            audit(context, endpoint, call, error);
+          }
+          loop.runOnContext(
+              done -> {
+                if (error == null) {
+                  Responses.send(context, reply, services.broker().memory(), executor);
+                } else {
+                  Responses.fail(context, error);
+                }
+              });
+        });
   }
 
   private Call call(RoutingContext context, Endpoint endpoint) {

@@ -11,6 +11,7 @@ import io.quorate.admin.service.Services;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -33,9 +34,19 @@ record MessageResource(Services services) implements Routes.Resource {
   record Payload(String payload, String payloadEncoding, long payloadBytes) {
 
     static Payload of(ByteString shown, boolean isText, long bytes) {
-      return isText
+      return isText && !growsInJson(shown)
           ? new Payload(shown.toStringUtf8(), "string", bytes)
           : new Payload(Base64.getEncoder().encodeToString(shown.toByteArray()), "base64", bytes);
+    }
+
+    /** JSON takes six characters for a control character, so 16 MiB of zeros would fill a heap. */
+    private static boolean growsInJson(ByteString text) {
+      int controls = 0;
+      for (ByteString.ByteIterator all = text.iterator(); all.hasNext(); ) {
+        byte next = all.nextByte();
+        controls += next >= 0 && next < ' ' && next != '\n' && next != '\r' && next != '\t' ? 1 : 0;
+      }
+      return controls > MAX_CONTROL_CHARACTERS;
     }
   }
 
@@ -76,6 +87,7 @@ record MessageResource(Services services) implements Routes.Resource {
   record RoutedView(boolean routed) {}
 
   private static final int MAX_PAGE = 500;
+  private static final int MAX_CONTROL_CHARACTERS = 1 << 18;
 
   /** Characters of a body in a list of messages. */
   private static final int BODY_BYTES = 1 << 16;
@@ -239,7 +251,11 @@ record MessageResource(Services services) implements Routes.Resource {
             call.isAwaited())
         .thenCompose(
             got ->
-                ready(call)
+                services
+                    .broker()
+                    .memory()
+                    .output()
+                    .countDuring(Messages.COPIES_OF_A_REPLY * MessageSize.payload(got), ready(call))
                     .thenApply(
                         ready -> {
                           long left =

@@ -1,9 +1,12 @@
 package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
+import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Json;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.RefusedException;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpServerResponse;
@@ -26,7 +29,7 @@ final class Responses {
 
   private Responses() {}
 
-  static void send(RoutingContext context, Reply reply, Executor executor) {
+  static void send(RoutingContext context, Reply reply, MemoryBudget budget, Executor executor) {
     HttpServerResponse response = context.response().setStatusCode(reply.status());
     reply.headers().forEach(response::putHeader);
     Supplier<CompletableFuture<List<JsonObject>>> parts = reply.parts();
@@ -36,7 +39,15 @@ final class Responses {
     } else if (reply.body() == null) {
       response.end();
     } else {
-      asJson(response).end(reply.body());
+      CallMemory memory = new CallMemory(budget);
+      Future<Void> sent = asJson(response).end(reply.body());
+      memory.onReply(
+          reply.body().length(),
+          () -> {
+            context.request().connection().close();
+            memory.end();
+          });
+      sent.onComplete(done -> memory.end());
     }
   }
 

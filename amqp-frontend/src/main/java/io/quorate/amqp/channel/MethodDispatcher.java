@@ -40,6 +40,7 @@ import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
 import io.quorate.frontend.core.MessageTracer;
+import io.quorate.frontend.core.OutputMemory;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.Subscription;
 import io.quorate.frontend.core.Transaction;
@@ -211,8 +212,13 @@ final class MethodDispatcher {
     if (queue.isStream()) {
       throw Errors.notForStreams("basic.get", queue);
     }
+    OutputMemory memory = connection.outputMemory();
+    if (memory.isBehind()) {
+      methods.awaitDone(memory.caughtUp(), () -> get(method, queue));
+      return;
+    }
     methods.awaitOutcome(
-        Subscription.getOne(broker, queue, method.noAck()),
+        memory.counting(Subscription.getOne(broker, queue, method.noAck()), GetResult::payload),
         (result, error) -> {
           if (error == null) {
             replyToGet(method, queue, Objects.requireNonNull(result));
@@ -237,9 +243,15 @@ final class MethodDispatcher {
     BasicGetOk ok = deliveries.addFetched(queue.ref(), result, delivery, method.noAck());
     Message message =
         BasicFormat.convert(new QueueTransformation(context, queue).apply(delivery.getMessage()));
+    OutputMemory memory = connection.outputMemory();
+    memory.hold(result.payload());
     methods.reply(
-        () -> deliveries.writeFetched(ok, queue.ref(), message, delivery.getDeliveryCount()),
         () -> {
+          memory.hold(-result.payload());
+          deliveries.writeFetched(ok, queue.ref(), message, delivery.getDeliveryCount());
+        },
+        () -> {
+          memory.hold(-result.payload());
           if (method.noAck()) {
             metrics.dropped(DropReason.CONSUMER_GONE);
           }

@@ -20,6 +20,7 @@ import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
@@ -178,6 +179,7 @@ final class Publisher {
             message.getRoutingKey()),
         message.getProperties(),
         message.getBody());
+    flowControl.onReturned(MessageSize.payload(message));
   }
 
   private final class InFlight extends Publishing.InFlight {

@@ -283,4 +283,9 @@ public final class FrameDecoder {
     fail();
     return ProtocolException.of(code, text);
   }
+
+  /** The octets that it has read and not passed on. */
+  public int undecodedBytes() {
+    return buffer.size();
+  }
 }

@@ -139,4 +139,9 @@ public final class FrameReader {
     fail();
     return EndpointException.connection(Condition.FRAMING_ERROR, text, values);
   }
+
+  /** The octets that it has read and not passed on. */
+  public int undecodedBytes() {
+    return buffer.size();
+  }
 }

@@ -230,7 +230,12 @@ public final class AdminMessages implements Messages {
                           .handle((done, error) -> error)
                           .thenCompose(
                               error ->
-                                  release(got, error == null ? release : Release.REQUEUE)
+                                  broker
+                                      .memory()
+                                      .output()
+                                      .countDuring(
+                                          COPIES_OF_A_REPLY * MessageSize.payload(got.messages),
+                                          release(got, error == null ? release : Release.REQUEUE))
                                       .thenCompose(
                                           released ->
                                               error == null

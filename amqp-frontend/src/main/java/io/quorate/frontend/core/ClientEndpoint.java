@@ -59,6 +59,10 @@ public final class ClientEndpoint {
       return endpoint().flowControl;
     }
 
+    default OutputMemory outputMemory() {
+      return endpoint().outputMemory;
+    }
+
     default ConnectionQueues queues() {
       return endpoint().queues;
     }
@@ -111,6 +115,7 @@ public final class ClientEndpoint {
   private final Protocol protocol;
   private final EventQueue events;
   private final InboundFlowControl flowControl;
+  private final OutputMemory outputMemory;
   private final ConnectionQueues queues;
   private final ConnectionUser owner;
   private final ClientLogin login;
@@ -131,7 +136,18 @@ public final class ClientEndpoint {
     this.events = new EventQueue(socket, this::onEvents);
     this.flowControl =
         new InboundFlowControl(
-            context, socket, events, protocol::notifyBlocked, protocol::resumeInput);
+            context,
+            socket,
+            events,
+            protocol::notifyBlocked,
+            protocol::resumeInput,
+            this::closeByOperator);
+    this.outputMemory =
+        new OutputMemory(
+            context.broker().memory().output(),
+            socket,
+            events,
+            context.settings().millis(AmqpSettings.SEND_TIMEOUT) / 3);
     this.owner = new ConnectionUser(context, peer, socket, this::onTokenExpired);
     this.queues = new ConnectionQueues(context, owner, socket);
     this.login = new ClientLogin(this, context, peer);
@@ -299,6 +315,7 @@ public final class ClientEndpoint {
   /** The socket can be written to again. */
   public void onWritable() {
     flowControl.onWritable();
+    outputMemory.onWritable();
     run(protocol::onWritable);
     endBurst();
   }
@@ -315,6 +332,17 @@ public final class ClientEndpoint {
     }
     flushRequests.clear();
     socket.flush();
+    outputMemory.update();
+    flowControl.onFlushed();
+    updateInputMemory();
+  }
+
+  /** After each read from the socket: decides whether the node has memory for another one. */
+  public void updateInputMemory() {
+    // A frame at the gate has left its decoder and is no message yet, and must keep its memory.
+    if (!gate.isHolding() || !isReceiving()) {
+      flowControl.updateMemory();
+    }
   }
 
   private void run(Runnable task) {
@@ -451,6 +479,7 @@ public final class ClientEndpoint {
    * @param reason for the log
    */
   public void onDisconnected(String reason) {
+    outputMemory.close();
     if (isOpen() && gate.isHolding()) {
       // A WebSocket closes although it is not read, and so can overtake its last messages.
       socket.scheduleBeyondClose(HELD_INPUT_MS, () -> endDisconnected(reason));

@@ -19,8 +19,17 @@ public interface ClientSocket extends Executor {
   /** False while too many written bytes are not sent yet. */
   boolean isWritable();
 
-  /** Bytes written and not sent yet. Exact only while {@link #isWritable} is false. */
+  /** Bytes that were flushed and are not sent yet. */
   long unsentBytes();
+
+  /** Grows while the client reads. */
+  long sentBytes();
+
+  /** Bytes that were read and wait in the decoders. */
+  long undecodedBytes();
+
+  /** Closes the socket without sending what was written. */
+  void abort(String reason);
 
   /** For administration. */
   SocketFigures figures();

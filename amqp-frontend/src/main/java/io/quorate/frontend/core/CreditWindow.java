@@ -1,5 +1,6 @@
 package io.quorate.frontend.core;
 
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.settings.SettingValues;
 
 /**
@@ -74,7 +75,8 @@ public final class CreditWindow {
 
   /** Whether to report written bytes to the queue although no credit is granted. */
   boolean shouldReportWritten() {
-    return writtenBytes >= Math.max(1, maxBytes / 2);
+    // While memory is short, the queue sends only to consumers with less than a small message.
+    return writtenBytes >= Math.max(1, Math.min(MemoryBudget.SMALL_BYTES, maxBytes / 2));
   }
 
   /** The bytes written since the last call. */

@@ -30,6 +30,8 @@ public final class InboundFlowControl {
     BROKER_FULL,
     /** A shard that the connection has published to is over its budget. */
     AWAITED_TURN,
+    /** The connection holds more than a small message, and the node has no memory for more. */
+    AWAITED_MEMORY,
     /** The other connections of this thread have waited long enough. */
     YIELDED,
     /** Too many methods wait for an earlier one of their channel. */
@@ -53,6 +55,7 @@ public final class InboundFlowControl {
   private final Consumer<@Nullable String> notices;
   private final Runnable resumeInput;
   private final PublisherTurns turns;
+  private final InputMemory memory;
   private final int maxQueuedMethods;
   private final long maxQueuedBytes;
   private final long maxUnfinishedBytes;
@@ -64,6 +67,7 @@ public final class InboundFlowControl {
   private long unconfirmedBytes;
   private long unfinishedBytes;
   private long transactionBytes;
+  private long returnedBytes;
   private int queuedMethods;
   private long queuedBytes;
   // how often the broker has been full
@@ -75,13 +79,15 @@ public final class InboundFlowControl {
   /**
    * @param notices receives why a publisher waits for the broker, and null when it waits no more
    * @param resumeInput handles the input that has waited while {@link #isAwaitingTurn}
+   * @param close closes the connection, and tells its client the reason
    */
   public InboundFlowControl(
       FrontendContext context,
       ClientSocket socket,
       EventQueue events,
       Consumer<@Nullable String> notices,
-      Runnable resumeInput) {
+      Runnable resumeInput,
+      Consumer<String> close) {
     this.context = context;
     this.socket = socket;
     this.events = events;
@@ -89,6 +95,16 @@ public final class InboundFlowControl {
     this.resumeInput = resumeInput;
     this.turns = new PublisherTurns(context.broker(), socket, events, this::onTurn);
     SettingValues settings = context.settings();
+    this.memory =
+        new InputMemory(
+            context.broker().memory().input(),
+            socket,
+            settings.millis(AmqpSettings.SEND_TIMEOUT) / 6,
+            () -> events.post(() -> {}), // each burst ends with an update
+            () -> reasons.isEmpty() || reasons.contains(Reason.UNSENT_BYTES),
+            () ->
+                close.accept(
+                    "the client is too slow with a message or a transaction while others wait for its memory"));
     this.maxUnconfirmedBytes = settings.get(AmqpSettings.UNCONFIRMED_BYTES);
     this.maxQueuedMethods = settings.get(AmqpSettings.QUEUED_METHODS);
     this.maxQueuedBytes = settings.get(AmqpSettings.QUEUED_BYTES);
@@ -139,6 +155,7 @@ public final class InboundFlowControl {
   public void stop() {
     stopped = true;
     turns.end();
+    memory.end(unconfirmedBytes, context.settings().millis(AmqpSettings.CLOSE_TIMEOUT));
     if (!reasons.isEmpty()) {
       reasons.clear();
       socket.setReading(true);
@@ -155,6 +172,32 @@ public final class InboundFlowControl {
 
   public void onWritable() {
     resume(Reason.UNSENT_BYTES);
+  }
+
+  /** What the burst has written is flushed. */
+  void onFlushed() {
+    if (returnedBytes > 0) {
+      returnedBytes = socket.isWritable() ? 0 : Math.min(returnedBytes, socket.unsentBytes());
+    }
+  }
+
+  /** After each read and each burst: reserves memory for what the connection holds, or pauses. */
+  void updateMemory() {
+    if (stopped) {
+      memory.updateAfterEnd(unconfirmedBytes);
+      return;
+    }
+    long incomplete = socket.undecodedBytes() + unfinishedBytes + transactionBytes + returnedBytes;
+    if (memory.update(incomplete, unconfirmedBytes + queuedBytes)) {
+      resume(Reason.AWAITED_MEMORY);
+    } else {
+      pause(Reason.AWAITED_MEMORY);
+    }
+  }
+
+  /** A message was written back to its publisher. It counts as input until the client reads it. */
+  public void onReturned(long bytes) {
+    returnedBytes += bytes;
   }
 
   // ---- methods

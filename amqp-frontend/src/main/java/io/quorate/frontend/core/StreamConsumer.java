@@ -2,9 +2,11 @@ package io.quorate.frontend.core;
 
 import io.quorate.frontend.message.StreamRecords;
 import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
@@ -46,10 +48,17 @@ final class StreamConsumer implements ConsumerHandle {
   private final StreamProgress progress = new StreamProgress();
   private final @Nullable NamedConsumer named;
   private final Runnable onDeleted;
+  private final Runnable onMemory =
+      () -> {
+        this.awaitsMemory = false;
+        deliver();
+      };
   private final ReaderHalt halt;
   private Supplier<CompletableFuture<Void>> leave = () -> CompletableFuture.completedFuture(null);
   private @Nullable StreamCursor start;
   private @Nullable CompletableFuture<Void> drained;
+  private @Nullable OutputMemory memory;
+  private boolean awaitsMemory;
   private long id;
   private long credit;
   private long unwrittenBytes;
@@ -79,6 +88,12 @@ final class StreamConsumer implements ConsumerHandle {
     String name = wanted.name();
     this.halt = new ReaderHalt(broker.streams(), stream, name);
     this.named = name == null ? null : new NamedConsumer(broker, events, this, progress, name);
+  }
+
+  /** Makes it wait for the memory of a connection. */
+  StreamConsumer within(OutputMemory ofConnection) {
+    memory = ofConnection;
+    return this;
   }
 
   /** Finds where it begins, and tells the stream's leader of it. */
@@ -197,7 +212,20 @@ final class StreamConsumer implements ConsumerHandle {
   }
 
   private boolean hasRoom() {
-    return credit > 0 && unwrittenBytes < options.windowBytes();
+    boolean isShort = memory != null && memory.isShort();
+    return credit > 0
+        && !awaitsMemory
+        && unwrittenBytes < (isShort ? MemoryBudget.SMALL_BYTES : options.windowBytes());
+  }
+
+  /** If not, the record is read again when there is memory for it. */
+  private boolean hasMemoryFor(long offset, Message message) {
+    if (memory == null || memory.admits(MessageSize.payload(message), onMemory)) {
+      return true;
+    }
+    awaitsMemory = true;
+    reader.seek(StreamCursor.atOffset(offset));
+    return false;
   }
 
   private void deliver() {
@@ -245,9 +273,13 @@ final class StreamConsumer implements ConsumerHandle {
     StreamRecords record;
     long left = RECORDS_IN_A_TURN;
     while (hasRoom() && (record = reader.next(progress.wanted())) != null) {
+      Message message = record.message();
+      if (!hasMemoryFor(record.offset(), message)) {
+        break;
+      }
       boolean isRedelivered = record.offset() < progress.next();
       if (progress.reach(record.offset())) {
-        offer(record, isRedelivered, deliveries);
+        offer(record, message, isRedelivered, deliveries);
       }
       left -= 1 + record.unpackedBytes() / UNPACKED_BYTES_OF_A_RECORD;
       if (left <= 0) {
@@ -258,12 +290,13 @@ final class StreamConsumer implements ConsumerHandle {
     return deliveries;
   }
 
-  private void offer(StreamRecords record, boolean isRedelivered, List<Delivery> deliveries) {
+  private void offer(
+      StreamRecords record, Message message, boolean isRedelivered, List<Delivery> deliveries) {
     Delivery delivery =
         Delivery.newBuilder()
             .setPosition(record.offset())
             .setRedelivered(isRedelivered)
-            .setMessage(record.message())
+            .setMessage(message)
             .build();
     if (isRedelivered || wanted.selector().test(delivery)) {
       credit--;

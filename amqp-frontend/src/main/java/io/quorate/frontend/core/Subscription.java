@@ -33,6 +33,7 @@ public class Subscription {
 
   private final FrontendContext context;
   private final EventQueue events;
+  private final OutputMemory memory;
   private final @Nullable MessageTracer tracer;
   private final Supplier<Runnable> reportStart;
   private final QueueDefinition queue;
@@ -45,6 +46,9 @@ public class Subscription {
   private @Nullable Runnable reportEnd;
   private boolean isAutoAck;
   private boolean isQueueDeleted;
+  private boolean isEnded;
+  // of deliveries that have arrived and are not written yet
+  private long heldBytes;
 
   /**
    * @param queue one that the client may read
@@ -58,6 +62,7 @@ public class Subscription {
       ClientConsumer asked) {
     this.context = connection.context();
     this.events = connection.events();
+    this.memory = connection.outputMemory();
     this.reportStart = () -> connection.endpoint().reportConsumer(channel, asked);
     this.tracer = context.monitoring().tracer();
     this.queue = queue;
@@ -118,6 +123,7 @@ public class Subscription {
     Consumer<List<Delivery>> counted =
         deliveries -> {
           window.delivered(deliveries.size());
+          hold(MessageSize.payload(deliveries));
           onDeliveries.accept(deliveries);
         };
     Runnable onDeleted =
@@ -128,8 +134,22 @@ public class Subscription {
     Broker broker = context.broker();
     return queue.isStream()
         ? new StreamConsumer(broker, events, queue, options, streamOptions, counted, onDeleted)
+            .within(memory)
             .start()
-        : broker.consume(queue.ref(), options, events.listener(counted, onDeleted));
+        : broker.consume(queue.ref(), options, memory.listener(counted, onDeleted));
+  }
+
+  private void hold(long bytes) {
+    if (!isEnded) {
+      heldBytes += bytes;
+      memory.hold(bytes);
+    }
+  }
+
+  private void onPassed(Delivery delivery) {
+    long bytes = MessageSize.payload(delivery.getMessage());
+    window.written(bytes);
+    hold(-bytes);
   }
 
   /** Why the queue has not accepted the consumer. */
@@ -196,6 +216,9 @@ public class Subscription {
    * @param room messages that the client can take, those in flight included
    */
   public final void grant(long room) {
+    if (memory.isBehind()) {
+      return; // each protocol grants again when its socket is writable
+    }
     if (handle instanceof StreamConsumer reader) {
       reader.onClientRoom(room);
     }
@@ -223,7 +246,7 @@ public class Subscription {
    * @param isSettled whether the client does not ack it
    */
   public final void onSent(Delivery delivery, boolean isSettled) {
-    window.written(MessageSize.payload(delivery.getMessage()));
+    onPassed(delivery);
     context.metrics().delivered(isSettled, delivery.getRedelivered());
     counts.onDelivered(false, isSettled, delivery.getRedelivered());
     if (tracer != null) {
@@ -236,7 +259,7 @@ public class Subscription {
    * receive is rejected, so that a dead-letter exchange of its queue can keep it.
    */
   public final void drop(Delivery delivery, DropReason reason, AckSender sender) {
-    window.written(MessageSize.payload(delivery.getMessage()));
+    onPassed(delivery);
     context.metrics().dropped(reason);
     if (!isAutoAck) {
       boolean isWanted = reason == DropReason.TOO_LARGE || reason == DropReason.INVALID_TOPIC;
@@ -254,6 +277,7 @@ public class Subscription {
     } else {
       unsent.forEach(one -> sender.add(AckBatch.Kind.REQUEUE, acks(), one.getPosition()));
     }
+    unsent.forEach(this::onPassed);
     unsent.clear();
   }
 
@@ -284,6 +308,8 @@ public class Subscription {
 
   /** Instead of {@link #cancel}, for a consumer that has ended with its queue. */
   public final void onEnded() {
+    hold(-heldBytes);
+    isEnded = true;
     context.metrics().consumerEnded();
     reportEnd();
   }

@@ -57,4 +57,9 @@ final class Amqp091Protocol implements ClientProtocol {
   public void writeHeartbeat(WireWriter out) {
     FrameWriter.heartbeat(out);
   }
+
+  @Override
+  public int undecodedBytes() {
+    return decoder.undecodedBytes();
+  }
 }

@@ -56,4 +56,9 @@ final class Amqp10Protocol implements ClientProtocol {
   public void writeHeartbeat(WireWriter out) {
     Frames.end(out, Frames.begin(out, Frames.TYPE_AMQP, 0));
   }
+
+  @Override
+  public int undecodedBytes() {
+    return reader.undecodedBytes();
+  }
 }

@@ -17,4 +17,7 @@ interface ClientProtocol {
   void stopReading();
 
   void writeHeartbeat(WireWriter out);
+
+  /** The octets that it has read and not passed on. */
+  int undecodedBytes();
 }

@@ -56,4 +56,9 @@ final class MqttProtocol implements ClientProtocol {
   /** Only clients send them. */
   @Override
   public void writeHeartbeat(WireWriter out) {}
+
+  @Override
+  public int undecodedBytes() {
+    return reader.undecodedBytes();
+  }
 }

@@ -5,14 +5,18 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.WriteBufferWaterMark;
 import io.quorate.amqp.connection.Transport;
 import io.quorate.amqp.protocol.FrameWriter;
 import io.quorate.amqp.protocol.Method;
+import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.Throughput;
 import java.net.InetSocketAddress;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +28,17 @@ final class NettyTransport implements Transport {
   private static final int FIRST_BUFFER_BYTES = 1024;
   private static final int BUFFER_BYTES = 64 * 1024;
 
+  /** While the node's memory is used up, a client gets more only when it has read nearly all. */
+  private static final WriteBufferWaterMark SHORT_WATER_MARK =
+      new WriteBufferWaterMark(MemoryBudget.SMALL_BYTES / 2, MemoryBudget.SMALL_BYTES);
+
   private final Channel channel;
+  private final MemoryPool memory;
+  private final WriteBufferWaterMark usualWaterMark;
   private final Heartbeats heartbeats;
   private final SocketTimers timers;
   private final int sendTimeoutMs;
-  private final Runnable onSendTimeout;
+  private final Consumer<String> onAbort;
   private final Runnable onTuned;
   private @Nullable ClientProtocol protocol;
   private @Nullable ByteBufWriter gathered;
@@ -39,23 +49,28 @@ final class NettyTransport implements Transport {
   private final Throughput received = new Throughput(System.nanoTime());
   private final Throughput written = new Throughput(System.nanoTime());
   private boolean isWatched;
+  private boolean isMemoryShort;
+  private long partialFrameBytes;
 
   /**
    * @param sendTimeoutMs how long the client may read nothing although output waits for it
-   * @param onSendTimeout closes the socket
+   * @param onAbort closes the socket
    * @param onTuned runs when the client has logged in
    */
   NettyTransport(
       Channel channel,
+      MemoryPool memory,
       Heartbeats heartbeats,
       int frameMaxBytes,
       int sendTimeoutMs,
-      Runnable onSendTimeout,
+      Consumer<String> onAbort,
       Runnable onTuned) {
     this.onTuned = onTuned;
     this.sendTimeoutMs = sendTimeoutMs;
-    this.onSendTimeout = onSendTimeout;
+    this.onAbort = onAbort;
     this.channel = channel;
+    this.memory = memory;
+    this.usualWaterMark = channel.config().getWriteBufferWaterMark();
     this.heartbeats = heartbeats;
     this.timers = new SocketTimers(channel.eventLoop());
     this.frameMaxBytes = frameMaxBytes;
@@ -145,6 +160,10 @@ final class NettyTransport implements Transport {
     long now = System.nanoTime();
     heartbeats.onWritten(now);
     written.add(writer.buffer().readableBytes(), now);
+    if (isMemoryShort != memory.isUsedUp()) {
+      isMemoryShort = !isMemoryShort;
+      channel.config().setWriteBufferWaterMark(isMemoryShort ? SHORT_WATER_MARK : usualWaterMark);
+    }
     channel.write(writer.buffer(), channel.voidPromise());
   }
 
@@ -154,21 +173,22 @@ final class NettyTransport implements Transport {
     if (writer != null) {
       send(writer);
       channel.flush();
-      if (!isWatched && pendingBytes() > 0) {
+      if (!isWatched && unsentBytes() > 0) {
         watch();
       }
     }
   }
 
-  private long pendingBytes() {
+  @Override
+  public long unsentBytes() {
     ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
     return pending == null ? 0 : pending.totalPendingWriteBytes();
   }
 
-  /** Grows while the client reads. */
-  private long sentBytes() {
+  @Override
+  public long sentBytes() {
     ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
-    return written.total() - pendingBytes() + (pending == null ? 0 : pending.currentProgress());
+    return written.total() - unsentBytes() + (pending == null ? 0 : pending.currentProgress());
   }
 
   /** The client's receive buffer is full: it has to take something until the timeout. */
@@ -179,13 +199,13 @@ final class NettyTransport implements Transport {
         sendTimeoutMs,
         () -> {
           isWatched = false;
-          if (pendingBytes() == 0) {
+          if (unsentBytes() == 0) {
             return;
           }
           if (sentBytes() > before) {
             watch();
           } else {
-            onSendTimeout.run();
+            abort("the client does not read, closing the connection");
           }
         });
   }
@@ -205,8 +225,18 @@ final class NettyTransport implements Transport {
   }
 
   @Override
-  public long unsentBytes() {
-    return channel.isWritable() ? 0 : channel.bytesBeforeWritable();
+  public long undecodedBytes() {
+    return partialFrameBytes + (protocol == null ? 0 : protocol.undecodedBytes());
+  }
+
+  /** What the decoder of a WebSocket holds. */
+  void setPartialFrameBytes(long bytes) {
+    partialFrameBytes = bytes;
+  }
+
+  @Override
+  public void abort(String reason) {
+    onAbort.accept(reason);
   }
 
   @Override

@@ -75,10 +75,11 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
     NettyTransport socket =
         new NettyTransport(
             ctx.channel(),
+            context.broker().memory().output(),
             beats,
             AmqpSettings.MIN_FRAME_MAX_BYTES,
             context.settings().millis(AmqpSettings.SEND_TIMEOUT),
-            () -> close(ctx, "the client does not read, closing the connection"),
+            why -> close(ctx, why),
             () -> onLoggedIn.run());
     heartbeats = beats;
     transport = socket;
@@ -148,6 +149,7 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
         if (spoken != null) {
           spoken.endpoint().gate().onRead();
           spoken.onInput(octets);
+          spoken.endpoint().updateInputMemory();
         }
       }
     } finally {
@@ -200,6 +202,21 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
               : new Amqp10Protocol(context, socket, peer);
       use(spoken);
       spoken.onInput(header.duplicate().flip().limit(before));
+    }
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event instanceof WebSockets.PartialFrame partial
+        && transport != null
+        && heartbeats != null) {
+      transport.setPartialFrameBytes(partial.bytes());
+      if (partial.bytes() > 0) {
+        heartbeats.onRead();
+        run(ClientEndpoint::updateInputMemory);
+      }
+    } else {
+      ctx.fireUserEventTriggered(event);
     }
   }
 

@@ -34,4 +34,9 @@ record StompProtocol(StompConnection connection) implements ClientProtocol {
   public void writeHeartbeat(WireWriter out) {
     out.putByte('\n');
   }
+
+  @Override
+  public int undecodedBytes() {
+    return connection.undecodedBytes();
+  }
 }

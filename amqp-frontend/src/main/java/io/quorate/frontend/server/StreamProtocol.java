@@ -71,4 +71,9 @@ final class StreamProtocol implements ClientProtocol {
   public void writeHeartbeat(WireWriter out) {
     new FrameWriter(out, Command.HEARTBEAT.key(), 1).end();
   }
+
+  @Override
+  public int undecodedBytes() {
+    return reader.undecodedBytes();
+  }
 }

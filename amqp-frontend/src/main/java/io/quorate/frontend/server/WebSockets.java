@@ -65,13 +65,16 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
     if (message instanceof ByteBuf octets && octets.isReadable()) {
       ChannelPipeline pipeline = ctx.pipeline();
       if (octets.getByte(octets.readerIndex()) == 'G') {
+        PartialFrames partial = new PartialFrames();
         // each behind this one, so the last comes first
         pipeline
             .addAfter(ctx.name(), null, new Octets())
             .addAfter(ctx.name(), null, new WebSocketServerProtocolHandler(protocol()))
+            .addAfter(ctx.name(), null, partial.behindDecoder)
             .addAfter(ctx.name(), null, new OriginCheck())
             .addAfter(ctx.name(), null, new HttpObjectAggregator(MAX_REQUEST_BYTES))
-            .addAfter(ctx.name(), null, new HttpServerCodec());
+            .addAfter(ctx.name(), null, new HttpServerCodec())
+            .addAfter(ctx.name(), null, partial);
       }
       pipeline.remove(this);
     }
@@ -145,6 +148,43 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
     boolean isFixed =
         name.equals("localhost") || name.startsWith("[") || NetUtil.isValidIpV4Address(name);
     return isFixed || !client.isLoopback();
+  }
+
+  /** An event: the decoder holds so many bytes of a frame, beside the rest of one read. */
+  record PartialFrame(long bytes) {}
+
+  /** Stands before the decoder, which gathers whole frames, and subjects it to flow control. */
+  private static final class PartialFrames extends ChannelDuplexHandler {
+    private long bytes;
+
+    final ChannelInboundHandlerAdapter behindDecoder =
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void channelRead(ChannelHandlerContext ctx, Object frame) {
+            if (bytes > 0) {
+              bytes = 0;
+              ctx.fireUserEventTriggered(new PartialFrame(0));
+            }
+            ctx.fireChannelRead(frame);
+          }
+        };
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      bytes += message instanceof ByteBuf octets ? octets.readableBytes() : 0;
+      ctx.fireChannelRead(message);
+      if (bytes > 0) {
+        ctx.fireUserEventTriggered(new PartialFrame(bytes));
+      }
+    }
+
+    /** The decoder asks for the rest of a frame even if the connection is paused. */
+    @Override
+    public void read(ChannelHandlerContext ctx) {
+      if (ctx.channel().config().isAutoRead()) {
+        ctx.read();
+      }
+    }
   }
 
   /** Turns frames into octets, and back. */

@@ -64,6 +64,11 @@ public final class InputBuffer {
     return all;
   }
 
+  /** The octets that it holds. */
+  public int size() {
+    return partialFilled + held.length;
+  }
+
   /** Drops everything. */
   public void clear() {
     partial = NOTHING;

@@ -129,4 +129,9 @@ public final class PacketReader {
       handler.onPacket(read, flags, body);
     }
   }
+
+  /** The octets that it has read and not passed on. */
+  public int undecodedBytes() {
+    return buffer.size();
+  }
 }

@@ -95,4 +95,9 @@ public final class FrameReader {
         "frame too large: expected %d octets at most, got %d"
             .formatted(maxSize, Integer.toUnsignedLong(size)));
   }
+
+  /** The octets that it has read and not passed on. */
+  public int undecodedBytes() {
+    return buffer.size();
+  }
 }

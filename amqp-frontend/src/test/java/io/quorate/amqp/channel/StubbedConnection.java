@@ -99,7 +99,7 @@ final class StubbedConnection {
                   case "clusterName" -> "test";
                   case "catalog" -> catalog;
                   case "messageCounts" -> new MessageCounts(catalog);
-                  case "find", "withoutLost", "isCatalogCurrent" ->
+                  case "find", "memory", "withoutLost", "isCatalogCurrent" ->
                       InvocationHandler.invokeDefault(proxy, method, arguments);
                   case "newPublisherBudget" -> budget;
                   case "authenticate" ->

@@ -22,6 +22,7 @@ import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,13 @@ final class TestBroker implements AutoCloseable {
             store
                 .with(LimitSettings.MEMORY_ALARM_BYTES, bytes)
                 .with(PagingSettings.PAGE_OUT_BYTES, 1L << 40));
+  }
+
+  /** A broker with so much memory for each direction, which soon gives up on stalled clients. */
+  static TestBroker withMemoryBudget(long bytes) throws Exception {
+    return new TestBroker(
+        config -> config.with(AmqpSettings.SEND_TIMEOUT, Duration.ofSeconds(9)),
+        store -> store.with(LimitSettings.MEMORY_BUDGET_BYTES, bytes));
   }
 
   /** A broker whose queues are in several shards, in turn. */

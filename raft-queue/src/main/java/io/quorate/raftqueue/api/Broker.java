@@ -299,4 +299,9 @@ public interface Broker {
 
   /** Runs {@code task} once when {@link #isWritable}, possibly at once. It must not block. */
   void onWritable(Runnable task);
+
+  /** The memory that this node has for the messages of its clients. */
+  default MemoryBudget memory() {
+    return MemoryBudget.UNLIMITED;
+  }
 }

@@ -10,4 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param consumer to be named when the message is acked or requeued
  * @param remaining ready messages after this one
  */
-public record GetResult(@Nullable Delivery delivery, long consumer, long remaining) {}
+public record GetResult(@Nullable Delivery delivery, long consumer, long remaining) {
+  /** The bytes of the body and the properties. */
+  public long payload() {
+    return delivery == null ? 0 : MessageSize.payload(delivery.getMessage());
+  }
+}

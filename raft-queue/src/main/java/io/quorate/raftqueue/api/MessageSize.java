@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.api;
 
+import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
+import java.util.List;
 
 /** What a message counts against limits, in bytes, and the size of operations. */
 public final class MessageSize {
@@ -26,6 +28,14 @@ public final class MessageSize {
   /** Body and properties: what prefetch windows count. */
   public static long payload(Message message) {
     return (long) message.getProperties().size() + message.getBody().size();
+  }
+
+  public static long payload(List<Delivery> deliveries) {
+    long bytes = 0;
+    for (int i = 0; i < deliveries.size(); i++) {
+      bytes += payload(deliveries.get(i).getMessage());
+    }
+    return bytes;
   }
 
   /** Payload, names and a fixed overhead: what a message in flight counts. */

@@ -18,6 +18,9 @@ public interface Messages {
   /** Messages of one get. */
   int MAX_GET = 1_000;
 
+  /** How often a message counts against the {@link MemoryBudget} until its reply is encoded. */
+  int COPIES_OF_A_REPLY = 4;
+
   /** The names of the properties of a message. */
   List<String> PROPERTIES =
       List.of(

@@ -9,4 +9,11 @@ import java.util.List;
  * @param messages in the order in which they were read
  * @param next the position at which the next page begins; 0 after the last one
  */
-public record PeekResult(List<PeekedMessage> messages, long next) {}
+public record PeekResult(List<PeekedMessage> messages, long next) {
+  /** The bytes of all bodies and properties. */
+  public long payload() {
+    return messages.stream()
+        .mapToLong(one -> MessageSize.payload(one.getDelivery().getMessage()))
+        .sum();
+  }
+}

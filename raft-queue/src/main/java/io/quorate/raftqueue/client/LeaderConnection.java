@@ -44,6 +44,10 @@ final class LeaderConnection {
   private final PendingOperations operations;
   private final PendingRequests requests;
   private final ClientMoves moves;
+
+  /** Null if deliveries to this node need no room. */
+  @Nullable DeliveryGrants grants;
+
   private Session session;
   private State state = State.DETACHED;
   private @Nullable LeaderRoute route;
@@ -89,7 +93,11 @@ final class LeaderConnection {
 
   /** Whether a message belongs to this attachment and not to an earlier one. */
   boolean isFor(FromShard message) {
-    return message.getAttachment() == attachment && route != null;
+    return isCurrent(message.getAttachment());
+  }
+
+  boolean isCurrent(long id) {
+    return id == attachment && route != null;
   }
 
   void leaderFound(LeaderRoute leader) {
@@ -177,6 +185,9 @@ final class LeaderConnection {
         return;
       }
       Attach.Builder attach = Attach.newBuilder().setSession(session);
+      if (grants != null) {
+        grants.addTo(attach);
+      }
       moves.onAttaching();
       consumers.forgetLostMessages();
       consumers.addStates(attach, operations.releases());
@@ -210,6 +221,7 @@ final class LeaderConnection {
         && !operations.isUrgent()
         && !requests.anyUnsent()
         && !moves.anyArrived()
+        && (grants == null || !grants.hasAnswer())
         && !consumers.anyCredited()) {
       return null;
     }
@@ -217,6 +229,9 @@ final class LeaderConnection {
     operations.addTo(work, limit, MESSAGE_BYTES);
     moves.addHandovers(work);
     consumers.addCredits(work);
+    if (grants != null) {
+      grants.addTo(work);
+    }
     requests.addTo(work);
     return work.build();
   }

@@ -60,6 +60,10 @@ final class LeaderMessages {
     message.getDeliveriesList().forEach(deliveries -> delivered(deliveries, callbacks));
     message.getTurnsList().forEach(turn -> consumers.onTurn(turn, callbacks));
     message.getEndedConsumersList().forEach(id -> consumers.ended(id, callbacks));
+    DeliveryGrants grants = connection.grants;
+    if (grants != null) {
+      callbacks.add(() -> grants.onReceived(message));
+    }
     if (message.getNotLeader()) {
       connection.leaderLost();
       consumers.pauseMembers(callbacks);

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
+import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.api.NamedQueues;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueRef;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
@@ -95,6 +97,15 @@ public final class ShardClient {
     this.connection =
         new LeaderConnection(shard, session, ids, lock, consumers, operations, requests, moves);
     this.messages = new LeaderMessages(this, consumers, operations, requests, connection);
+  }
+
+  /**
+   * Makes leaders ask for memory before they deliver. To be called before the first one is found.
+   *
+   * @param isUnderstood whether the feature level allows it
+   */
+  public void limitDeliveries(MemoryPool pool, BooleanSupplier isUnderstood) {
+    connection.grants = new DeliveryGrants(this, pool, isUnderstood);
   }
 
   /** Numbers a message that a consumer receives. The caller holds the lock. */
@@ -369,6 +380,9 @@ public final class ShardClient {
   /** To be called regularly: refuses requests without a reply after {@code limit} calls. */
   public void tick(long limit) {
     synchronized (inbound) {
+      if (connection.grants != null) {
+        connection.grants.tick();
+      }
       List<PendingRequests.Pending> expired;
       synchronized (lock) {
         expired = requests.expire(limit, connection.isAttached());

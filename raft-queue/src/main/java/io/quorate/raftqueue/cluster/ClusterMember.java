@@ -223,8 +223,7 @@ public final class ClusterMember implements AutoCloseable {
     this.config = lost.exist() ? given.with(ClusterSettings.JOIN, "true") : given;
     this.key = key(config);
     this.incarnation = Incarnation.next(config.dataDir());
-    this.flowControl =
-        new PublisherFlowControl(config.settings().get(LimitSettings.IN_FLIGHT_BYTES));
+    this.flowControl = new PublisherFlowControl(config.settings());
     problems.add(new BudgetProblems(config.nodeId(), flowControl));
     this.diskAlarm =
         new DiskAlarm(usableBytes, config.settings().get(LimitSettings.DISK_FREE_LIMIT));
@@ -404,6 +403,8 @@ public final class ClusterMember implements AutoCloseable {
               consumerIds,
               flowControl.budget(shard)::addInFlight,
               shard < 0 ? null : moved);
+      client.limitDeliveries(
+          flowControl.memory().output(), () -> catalog.membership().level() >= Release.LEVEL_3);
       clients.put(shard, client);
       leaders.repeat(shard);
     }

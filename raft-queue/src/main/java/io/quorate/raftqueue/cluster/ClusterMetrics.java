@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
+import io.quorate.raftqueue.api.MemoryPool;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -58,13 +59,15 @@ final class ClusterMetrics {
             .orElse(0);
   }
 
-  private void registerLimits(int node, PublisherFlowControl flowControl, DiskAlarm diskAlarm) {
+  private void registerMemory(String direction, MemoryPool pool) {Gauge.builder("quorate.memory.budget.limit.bytes", pool, MemoryPool::limitBytes).tag("direction", direction).description("Memory for messages between clients and queues").register(registry);Gauge.builder("quorate.memory.budget.used.bytes", pool, MemoryPool::usedBytes).tag("direction", direction).description("Reserved part of the memory budget").register(registry);Gauge.builder("quorate.memory.budget.waiting", pool, MemoryPool::waiting).tag("direction", direction).description("Connections, calls and shards that wait for the memory budget").register(registry);}
+
+private void registerLimits(int node, PublisherFlowControl flowControl, DiskAlarm diskAlarm) {
     gauge(
         "quorate.publish.inflight.bytes",
         "Bytes of published messages that are not yet replicated",
         flowControl,
         PublisherFlowControl::inFlightBytes);
-    gauge("quorate.disk.free.bytes", "Free space under data.dir", diskAlarm, DiskAlarm::freeBytes);
+    registerMemory("input", flowControl.memory().input()); registerMemory("output", flowControl.memory().output()); gauge("quorate.disk.free.bytes", "Free space under data.dir", diskAlarm, DiskAlarm::freeBytes);
     for (Alarm alarm : Alarm.values()) {
       Gauge.builder(
               "quorate.alarm",

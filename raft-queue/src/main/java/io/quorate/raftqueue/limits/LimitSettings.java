@@ -1,9 +1,13 @@
 package io.quorate.raftqueue.limits;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.OperatingSystemMXBean;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.settings.ValueTypes;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 
 /** Settings of flow control for publishers. */
@@ -47,6 +51,52 @@ public final class LimitSettings {
   public static long memoryAlarmBytes(SettingValues settings) {
     long bytes = settings.get(MEMORY_ALARM_BYTES);
     return bytes == 0 ? Runtime.getRuntime().maxMemory() / 2 : bytes;
+  }
+
+  // Not in the reference: only tests change it.
+  public static final Setting<Long> MEMORY_BUDGET_BYTES =
+      new Setting<>(
+          "memory.budget-bytes",
+          ValueTypes.bytes(0, 1024 * GIB),
+          "0",
+          "Memory for each direction of the messages between clients and queues. With 0 it follows from the heap.",
+          false);
+
+  /** A new budget that fits this JVM. */
+  public static MemoryBudget memoryBudget(SettingValues settings) {
+    long given = settings.get(MEMORY_BUDGET_BYTES);
+    if (given > 0) {
+      return new MemoryBudget(given, given);
+    }
+    long heap = Runtime.getRuntime().maxMemory();
+    long machine =
+        ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+            ? system.getTotalMemorySize()
+            : Long.MAX_VALUE;
+    long direct = maxDirectBytes();
+    return memoryBudget(heap, direct == 0 ? heap : direct, machine);
+  }
+
+  /** 0 if it is as much as the heap. */
+  private static long maxDirectBytes() {
+    try {
+      HotSpotDiagnosticMXBean vm =
+          ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      return vm == null ? 0 : Long.parseLong(vm.getVMOption("MaxDirectMemorySize").getValue());
+    } catch (IllegalArgumentException e) {
+      return 0; // an embedded broker can run in a JVM other than HotSpot
+    }
+  }
+
+  /**
+   * An eighth of the heap for each direction, because a message is copied on its way. The buffers
+   * of sockets are outside of the heap, so they must fit there too.
+   *
+   * @param machine the memory of the machine or of the container
+   */
+  static MemoryBudget memoryBudget(long heap, long direct, long machine) {
+    long bytes = Math.min(Math.min(heap, direct) / 8, Math.max(16 * MIB, (machine - heap) / 4));
+    return new MemoryBudget(bytes, bytes);
   }
 
   private LimitSettings() {}

@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.limits;
 
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.HashMap;
@@ -26,6 +28,7 @@ public final class PublisherFlowControl {
 
   private final long maxInFlightBytes;
   private final LongSupplier nanoClock;
+  private final MemoryBudget memory;
   private final AtomicLong inFlight = new AtomicLong();
   private final Map<Integer, ShardBudget> budgets = new ConcurrentHashMap<>();
 
@@ -50,8 +53,24 @@ public final class PublisherFlowControl {
   }
 
   public PublisherFlowControl(long maxInFlightBytes, LongSupplier nanoClock) {
+    this(maxInFlightBytes, nanoClock, MemoryBudget.UNLIMITED);
+  }
+
+  public PublisherFlowControl(SettingValues settings) {
+    this(
+        settings.get(LimitSettings.IN_FLIGHT_BYTES),
+        System::nanoTime,
+        LimitSettings.memoryBudget(settings));
+  }
+
+  private PublisherFlowControl(long maxInFlightBytes, LongSupplier nanoClock, MemoryBudget memory) {
+    this.memory = memory;
     this.maxInFlightBytes = maxInFlightBytes;
     this.nanoClock = nanoClock;
+  }
+
+  public MemoryBudget memory() {
+    return memory;
   }
 
   public ShardBudget budget(int shard) {

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
@@ -530,6 +531,11 @@ public final class ClusterBroker implements Broker {
   private boolean isStream(QueueRef queue) {
     QueueDefinition definition = catalog().queue(queue.id());
     return definition != null && definition.isStream();
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return flowControl.memory();
   }
 
   @Override

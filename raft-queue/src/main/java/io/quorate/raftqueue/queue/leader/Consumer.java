@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.MemberState;
 import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.MemoryBudget;
 
 /** A consumer, or the gets of one node from one queue, in the memory of the leader. */
 final class Consumer {
@@ -91,6 +92,12 @@ final class Consumer {
         && credit > 0
         && inFlightBytes < windowBytes
         && frontend.connected
-        && frontend.hasRoomFor(queueId());
+        && frontend.hasRoomFor(queueId(), isCaughtUp());
+  }
+
+  /** Whether it gets a small message whatever the memory of its node. */
+  boolean isCaughtUp() {
+    // One without a window never reports what it has handled.
+    return inFlightBytes < MemoryBudget.SMALL_BYTES || windowBytes == Long.MAX_VALUE;
   }
 }

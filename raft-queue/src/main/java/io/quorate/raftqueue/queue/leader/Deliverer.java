@@ -4,6 +4,7 @@ import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.GetReply;
 import io.quorate.link.v1.Reply;
 import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -15,7 +16,11 @@ import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +36,9 @@ final class Deliverer {
    */
   private record PendingCancel(Consumer consumer, long requestId) {}
 
+  /** A get waits for memory between one and two such times, which is well before it expires. */
+  private static final long GET_WAIT_MS = 5_000;
+
   private final FifoLeader queue;
   private final ArrayDeque<PendingGet> gets = new ArrayDeque<>(1);
   private final ArrayDeque<PendingCancel> cancels = new ArrayDeque<>(1);
@@ -38,6 +46,10 @@ final class Deliverer {
   /** Whether the next message is being read from its page. */
   private boolean loading;
 
+  /** Room for the next message, at most one claim for each node. */
+  private final List<DeliveryRoom.Claim> claims = new ArrayList<>(0);
+
+  private boolean areGetsWatched;
   private int steps;
 
   /** What becomes of the messages that this turn sends without acks; null until one is sent. */
@@ -52,12 +64,13 @@ final class Deliverer {
     return steps;
   }
 
+  /** Whether a ready message follows soon: from its page, or after a round trip for room. */
   boolean isLoading() {
-    return loading;
+    return loading || claims.stream().anyMatch(one -> !one.isPaid() && !one.room().isShort());
   }
 
   boolean isIdle() {
-    return gets.isEmpty() && cancels.isEmpty() && !loading;
+    return gets.isEmpty() && cancels.isEmpty() && !loading && claims.isEmpty();
   }
 
   boolean anyCanReceive() {
@@ -75,6 +88,20 @@ final class Deliverer {
 
   /** True if a consumer or a get still waits for a message that is ready. */
   boolean deliverReady(QueueState state, int maxSteps) {
+    boolean isAwaited = deliverWhilePossible(state, maxSteps);
+    if (claims.isEmpty()) {
+      return isAwaited;
+    }
+    if (!isAwaited) {
+      // An unpaid claim may be the only reason why no client can receive.
+      boolean hasClients = !gets.isEmpty() || !queue.consumers().isEmpty();
+      endClaims(claim -> claim.isPaid() || !hasClients);
+    }
+    watchGets();
+    return isAwaited || !claims.isEmpty();
+  }
+
+  private boolean deliverWhilePossible(QueueState state, int maxSteps) {
     steps = 0;
     ackFate = null;
     Dispatch dispatch = queue.dispatch();
@@ -108,14 +135,14 @@ final class Deliverer {
       }
       QueuedMessage message = messages.get(position);
       if (message == null) {
-        if (!loading) {
+        if (!loading && mayLoad(dispatch, messages, position)) {
           loading = true;
           queue.load(messages, position, () -> loading = false);
         }
         return true;
       }
       if (!deliver(dispatch, state, withFeedback(state, message))) {
-        return true; // until the watermark is raised, or the catalog has answered
+        return true; // until the watermark is raised, or the catalog or a node has answered
       }
       queue.context.state().store().readAhead(messages, position);
     }
@@ -132,9 +159,10 @@ final class Deliverer {
             stored.deliveryCount());
   }
 
-  /** False if the message has to wait for the watermark or the catalog. */
+  /** False if the message has to wait for the watermark, the catalog or room. */
   private boolean deliver(Dispatch dispatch, QueueState state, QueuedMessage message) {
     long position = message.position();
+    long size = MessageStore.payload(message.message());
     // A consumer would have had the message before the get came.
     PendingGet get = dispatch.anyCanReceive(queue) ? null : Objects.requireNonNull(firstGet());
     Consumer consumer;
@@ -150,10 +178,15 @@ final class Deliverer {
         }
         return false;
       }
+      if (!takeRoom(consumer.frontend().room, size, consumer.isCaughtUp())) {
+        queue.consumers().keepTurn(consumer);
+        return false;
+      }
       consumer.credit--;
       consumer.inFlightBytes += MessageSize.payload(message.message());
     } else {
-      if (!mayDeliver(state, position, get.autoAck())) {
+      if (!mayDeliver(state, position, get.autoAck())
+          || !takeRoom(get.frontend().room, size, true)) {
         return false;
       }
       gets.remove(get);
@@ -161,13 +194,13 @@ final class Deliverer {
     }
     boolean autoAck = get == null ? consumer.autoAck() : get.autoAck();
     long now = queue.context.nanoTime();
-    long bytes = MessageStore.payload(message.message());
+
     queue.states.deliver(
         state.messages(),
         position,
-        new Unacked(consumer, false, autoAck ? message : null, get, now, bytes),
+        new Unacked(consumer, false, autoAck ? message : null, get, now, size),
         dispatch.isByGroup());
-    queue.rules.length.onTaken(bytes);
+    queue.rules.length.onTaken(size);
     dispatch.onDelivered(queue);
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more
       queue.releases().autoAck(position, Objects.requireNonNull(ackFate));
@@ -225,6 +258,79 @@ final class Deliverer {
     }
   }
 
+  // ---- memory at the client's node
+
+  /** A large message stays on disk until it has room, or a thousand queues would load theirs. */
+  private boolean mayLoad(Dispatch dispatch, QueueMessages messages, long position) {
+    long size = messages.payload(position);
+    if (size <= MemoryBudget.SMALL_BYTES) {
+      return true;
+    }
+    if (!dispatch.anyCanReceive(queue)) {
+      return claim(Objects.requireNonNull(firstGet()).frontend().room, size).isPaid();
+    }
+    Consumer consumer = dispatch.choose(queue, messages, position);
+    if (consumer == null) {
+      return true;
+    }
+    queue.consumers().keepTurn(consumer);
+    return claim(consumer.frontend().room, size).isPaid();
+  }
+
+  private boolean takeRoom(DeliveryRoom room, long size, boolean isCaughtUp) {
+    if ((isCaughtUp && size <= MemoryBudget.SMALL_BYTES) || (claims.isEmpty() && room.take(size))) {
+      return true;
+    }
+    DeliveryRoom.Claim claim = claim(room, size);
+    if (!claim.isPaid()) {
+      return false;
+    }
+    claims.remove(claim);
+    claim.end(size);
+    return true;
+  }
+
+  private DeliveryRoom.Claim claim(DeliveryRoom room, long size) {
+    for (DeliveryRoom.Claim known : claims) {
+      if (known.room() == room && (known.covers(size) || !known.isPaid())) {
+        return known;
+      }
+    }
+    endClaims(tooSmall -> tooSmall.room() == room);
+    DeliveryRoom.Claim claim = room.claim(queue.id(), size, queue::touch);
+    claims.add(claim);
+    if (room.isShortFor(queue.id())) {
+      queue.touch(); // for the consumers of other nodes
+    }
+    return claim;
+  }
+
+  private void endClaims(Predicate<DeliveryRoom.Claim> which) {
+    for (int i = claims.size() - 1; i >= 0; i--) {
+      if (which.test(claims.get(i))) {
+        claims.remove(i).end(0);
+      }
+    }
+  }
+
+  /** A get without an ack that is served after it has expired at its node would lose a message. */
+  private void watchGets() {
+    if (areGetsWatched || gets.isEmpty() || claims.stream().allMatch(DeliveryRoom.Claim::isPaid)) {
+      return;
+    }
+    areGetsWatched = true;
+    Set<PendingGet> waiting = Set.copyOf(gets);
+    queue.schedule(
+        () -> {
+          areGetsWatched = false;
+          while (!gets.isEmpty() && waiting.contains(gets.element())) {
+            replyEmpty(gets.remove());
+          }
+          queue.touch();
+        },
+        GET_WAIT_MS);
+  }
+
   // ---- gets
 
   void addGet(PendingGet get) {
@@ -260,10 +366,14 @@ final class Deliverer {
   void replyEmpty() {
     PendingGet get;
     while ((get = gets.poll()) != null) {
-      queue.statistics().onEmptyGet();
-      get.frontend()
-          .reply(Reply.newBuilder().setId(get.requestId()).setGet(GetReply.getDefaultInstance()));
+      replyEmpty(get);
     }
+  }
+
+  private void replyEmpty(PendingGet get) {
+    queue.statistics().onEmptyGet();
+    get.frontend()
+        .reply(Reply.newBuilder().setId(get.requestId()).setGet(GetReply.getDefaultInstance()));
   }
 
   // ---- the last messages of a consumer
@@ -311,6 +421,7 @@ final class Deliverer {
 
   /** The queue is deleted: every request about it gets its reply. */
   void onDeleted() {
+    endClaims(claim -> true);
     gets.forEach(Deliverer::refuse);
     gets.clear();
     for (Unacked message : queue.states.unacked().all()) {

@@ -5,6 +5,7 @@ import io.quorate.link.v1.Deliveries;
 import io.quorate.link.v1.Empty;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.GetReply;
+import io.quorate.link.v1.MemoryGrant;
 import io.quorate.link.v1.Refusal;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
@@ -67,6 +68,8 @@ final class FrontendSession {
   long proposedBefore;
 
   boolean connected = true;
+
+  final DeliveryRoom room = new DeliveryRoom(bytes -> out().setWantedBytes(bytes));
   private final Map<Long, Deliveries.Builder> deliveries = new LinkedHashMap<>();
   private FromShard.@Nullable Builder out;
   private long deliveryBytes;
@@ -149,18 +152,30 @@ final class FrontendSession {
 
   /** Whether deliveries may be sent; if not, {@link #hasRoomAgain} tells when they may. */
   boolean hasRoom() {
-    boolean room = route.hasRoom(reservedBytes);
-    blockedByLink |= !room;
-    return room;
+    boolean isOpen = route.hasRoom(reservedBytes);
+    blockedByLink |= !isOpen;
+    return isOpen;
   }
 
   /** As {@link #hasRoom}; without room, {@link #takeWaitingQueues} then names the queue. */
   boolean hasRoomFor(long queueId) {
-    boolean room = hasRoom();
-    if (!room) {
+    return hasRoomFor(queueId, true);
+  }
+
+  /**
+   * @param isCaughtUp whether the client has little on its way; others wait while memory is short
+   */
+  boolean hasRoomFor(long queueId, boolean isCaughtUp) {
+    boolean maySend = hasRoom() && !(isCaughtUp ? room.isShortFor(queueId) : room.isShort());
+    if (!maySend) {
       waitingQueues.add(queueId);
     }
-    return room;
+    return maySend;
+  }
+
+  void onMemoryGrant(MemoryGrant grant) {
+    blockedByLink |= room.isShort(); // so that the waiting queues try again
+    room.onAnswer(grant);
   }
 
   List<Long> takeWaitingQueues() {

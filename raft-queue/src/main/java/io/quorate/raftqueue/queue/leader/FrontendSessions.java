@@ -118,6 +118,7 @@ final class FrontendSessions {
     fresh
         .consumers()
         .watch(queue -> users.computeIfAbsent(queue, none -> new ArrayList<>(1)).add(fresh));
+    fresh.onMemoryGrant(attach.getMemory());
     sessions.put(session.getNode(), fresh);
     FrontendSession earlier = latest.put(session.getNode(), fresh);
     if (earlier != null) {
@@ -125,6 +126,7 @@ final class FrontendSessions {
     }
     handOver(fresh, attach.getConsumersList());
     if (before != null) {
+      before.room.close();
       removeConsumers(before);
       for (QueueLeader queue : queuesOf(before)) {
         queue.subscriptions().reclaim(before);
@@ -202,6 +204,7 @@ final class FrontendSessions {
 
   private void disconnect(FrontendSession session) {
     session.connected = false;
+    session.room.close();
     session.requests.clear(); // sent again after it has attached
     removeGets(session);
     context.schedule(() -> endIfDisconnected(session), context.options().reconnectGraceMs());
@@ -217,6 +220,7 @@ final class FrontendSessions {
   private void end(FrontendSession session) {
     sessions.remove(session.node(), session);
     session.connected = false;
+    session.room.close();
     removeConsumers(session);
     for (QueueLeader queue : queuesOf(session)) {
       queue.subscriptions().requeueAll(consumer -> consumer.frontend() == session);

@@ -7,6 +7,7 @@ import io.quorate.link.v1.Reply;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
@@ -44,7 +45,7 @@ final class Peeks {
     waiting.removeIf(peek -> !peek.frontend.connected);
     for (int left = waiting.size(); left > 0 && !reading; left--) {
       Peek peek = waiting.remove();
-      if (peek.frontend.hasRoom()) {
+      if (peek.frontend.hasRoom() && peek.hasMemory()) {
         peek.begin();
       } else {
         waiting.add(peek);
@@ -69,12 +70,41 @@ final class Peeks {
     private int end;
 
     private boolean damaged;
+    private DeliveryRoom.@Nullable Claim claim;
 
     Peek(FrontendSession frontend, long requestId, FifoLeader queue, PeekRequest request) {
       this.frontend = frontend;
       this.requestId = requestId;
       this.queue = queue;
       this.request = request;
+    }
+
+    /** Whether the reader's node has room for the reply. */
+    boolean hasMemory() {
+      if (claim == null) {
+        long expected = expectedBytes();
+        if (expected <= MemoryBudget.SMALL_BYTES) {
+          return true;
+        }
+        claim = frontend.room.claim(0, expected, () -> {});
+      }
+      return claim.isPaid();
+    }
+
+    private long expectedBytes() {
+      QueueState state = queue.state();
+      if (state == null) {
+        return 0;
+      }
+      long sum = 0;
+      long position = next(state.messages(), request.getPosition());
+      for (int i = 0;
+          i < request.getMaxMessages() && position >= 0 && sum < request.getMaxBytes();
+          i++) {
+        sum += Math.min(state.messages().payload(position), request.getMaxBodyBytes());
+        position = next(state.messages(), position + (request.getBackwards() ? -1 : 1));
+      }
+      return sum;
     }
 
     void begin() {

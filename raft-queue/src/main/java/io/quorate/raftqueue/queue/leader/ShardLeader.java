@@ -81,6 +81,9 @@ public final class ShardLeader implements ApplyListener {
 
   private void receive(FrontendSession frontend, Work work) {
     frontend.lastBeforeAttached = work.getLastBeforeAttached();
+    if (work.hasMemory()) {
+      frontend.onMemoryGrant(work.getMemory());
+    }
     for (int i = 0; i < work.getHandoversCount(); i++) {
       moves.onHandover(frontend, work.getHandovers(i));
     }

@@ -1,0 +1,126 @@
+package io.quorate.admin.grpc;
+
+import com.google.protobuf.Message;
+import io.grpc.ForwardingServerCall;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.CallMemory;
+import io.quorate.admin.service.Services;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Lets the calls that carry messages or definitions take their memory from the node's budget. Other
+ * calls never wait for it, so that an operator can look at a node whose budget is used up.
+ */
+record MemoryInterceptor(Services services) implements ServerInterceptor {
+  private static final Set<String> LARGE_REQUESTS =
+      Set.of("PublishMessage", "GetTransformedMessage", "ImportDefinitions");
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    CountedCall<Q, R> counted = new CountedCall<>(call, services);
+    return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
+        next.startCall(counted, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        counted.receivedBytes.addAndGet(((Message) message).getSerializedSize());
+        super.onMessage(message);
+      }
+
+      @Override
+      public void onHalfClose() {
+        counted.onReceived();
+        super.onHalfClose();
+      }
+
+      @Override
+      public void onCancel() {
+        counted.memory.end();
+        super.onCancel();
+      }
+
+      @Override
+      public void onComplete() {
+        counted.memory.end();
+        super.onComplete();
+      }
+    };
+  }
+
+  private static final class CountedCall<Q, R>
+      extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
+    final CallMemory memory;
+    final AtomicLong receivedBytes = new AtomicLong();
+    private final AtomicLong reservedBytes = new AtomicLong();
+    private final long maxRequestBytes;
+    private volatile boolean isReceived;
+    private boolean isClosed;
+
+    CountedCall(ServerCall<Q, R> call, Services services) {
+      super(call);
+      this.memory = new CallMemory(services.broker().memory());
+      this.maxRequestBytes = services.settings().get(AdminSettings.REQUEST_BYTES);
+    }
+
+    /** The size of the next part is not known, so it counts as the largest one. */
+    @Override
+    public void request(int parts) {
+      if (!LARGE_REQUESTS.contains(String.valueOf(getMethodDescriptor().getBareMethodName()))) {
+        super.request(parts);
+        return;
+      }
+      long bytes = receivedBytes.get() + maxRequestBytes;
+      memory
+          .reserve(bytes - reservedBytes.getAndSet(bytes))
+          .thenRun(
+              () -> {
+                super.request(parts);
+                if (!isReceived) {
+                  memory.awaitRequest(bytes, receivedBytes::get, this::closeStalled);
+                }
+              });
+    }
+
+    void onReceived() {
+      isReceived = true;
+      memory.onReceived();
+    }
+
+    private void closeStalled() {
+      if (isReceived) {
+        return;
+      }
+      close(
+          Status.RESOURCE_EXHAUSTED.withDescription(
+              "the request is too slow while others wait for its memory"),
+          new Metadata());
+      memory.end();
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+      if (!isClosed) {
+        isClosed = true;
+        super.close(status, trailers);
+      }
+    }
+
+    @Override
+    public void sendMessage(R message) {
+      if (getMethodDescriptor()
+          .getType()
+          .serverSendsOneMessage()) { // streams wait for their reader
+        // gRPC cannot take a reply back, and a client that does not read it must not stop others.
+        memory.onReply(((Message) message).getSerializedSize(), memory::end);
+      }
+      super.sendMessage(message);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package io.quorate.admin.service;
+
+import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.MemoryPool;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** What one call of the HTTP or gRPC API holds of the node's {@link MemoryBudget}. Thread-safe. */
+public final class CallMemory {
+  /** The bytes, the text and the decoded objects of a request exist at the same time. */
+  private static final int COPIES_OF_A_REQUEST = 8;
+
+  /** A client is stalled if it moves less than this part of its bytes between two looks. */
+  private static final int SHARE = 16;
+
+  private static final Executor NEXT_LOOK =
+      CompletableFuture.delayedExecutor(5, TimeUnit.SECONDS, Runnable::run);
+
+  private final MemoryPool.Account request;
+  private final MemoryPool.Account reply;
+  private final AtomicReference<@Nullable Watch> watch = new AtomicReference<>();
+  private volatile boolean isEnded;
+
+  private record Watch(
+      MemoryPool.Account account, long bytes, LongSupplier moved, Runnable close) {}
+
+  public CallMemory(MemoryBudget budget) {
+    this.request = budget.input().newAccount();
+    this.reply = budget.output().newAccount();
+  }
+
+  /** The largest file of definitions. Its copies take half of the heap at most. */
+  public static long maxDefinitionsBytes(Services services) {
+    return Math.min(
+        services.settings().get(AdminSettings.DEFINITIONS_BYTES),
+        services.broker().memory().input().limitBytes() / 2);
+  }
+
+  public static String whyTooLarge(long maxBytes) {
+    return "the file is too large: expected at most %d bytes (admin.definitions-bytes, and at most a sixteenth of the heap)"
+        .formatted(maxBytes);
+  }
+
+  /** Completes on any thread when so many more bytes of the request may be read. */
+  public CompletableFuture<Void> reserve(long bytes) {
+    CompletableFuture<Void> granted = new CompletableFuture<>();
+    if (request.reserve(bytes * COPIES_OF_A_REQUEST, true, () -> granted.complete(null))) {
+      granted.complete(null);
+    }
+    clearIfEnded();
+    return granted;
+  }
+
+  /**
+   * Until {@link #onReceived}, closes a client that stalls while others wait for its memory.
+   *
+   * @param received bytes so far; called on any thread, as {@code close} is
+   */
+  public void awaitRequest(long bytes, LongSupplier received, Runnable close) {
+    begin(new Watch(request, bytes, received, close));
+  }
+
+  public void onReceived() {
+    watch.set(null);
+    request.setStalled(false);
+  }
+
+  /** Counts a reply until the end of the call, and closes a client that keeps others waiting. */
+  public void onReply(long bytes, Runnable close) {
+    if (bytes > MemoryBudget.SMALL_BYTES) {
+      reply.add(bytes);
+      begin(new Watch(reply, bytes, () -> 0, close));
+    }
+  }
+
+  private void begin(Watch next) {
+    if (watch.getAndSet(next) == null) {
+      lookLater(next.moved().getAsLong());
+    }
+    clearIfEnded();
+  }
+
+  private void lookLater(long before) {
+    NEXT_LOOK.execute(
+        () -> {
+          Watch current = watch.get();
+          if (current == null) {
+            return;
+          }
+          long moved = current.moved().getAsLong();
+          current.account().setStalled(moved - before <= current.bytes() / SHARE);
+          if (current.account().isInTheWay()) {
+            current.close().run();
+          } else {
+            lookLater(moved);
+          }
+        });
+  }
+
+  public void end() {
+    isEnded = true;
+    clearIfEnded();
+  }
+
+  private void clearIfEnded() {
+    if (isEnded) {
+      watch.set(null);
+      request.clear();
+      reply.clear();
+    }
+  }
+}

@@ -1,0 +1,23 @@
+package io.quorate.raftqueue.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class MemoryBudgetTest {
+  private static final long MIB = 1 << 20;
+
+  @Test
+  void followsTheHeapDirectMemoryAndTheContainer() {
+    assertThat(limitMib(256, 256, 512)).isEqualTo(32);
+    assertThat(limitMib(4096, 4096, 16_384)).isEqualTo(512);
+    assertThat(limitMib(4096, 512, 16_384)).isEqualTo(64);
+    assertThat(limitMib(4096, 4096, 4608)).isEqualTo(128);
+    assertThat(limitMib(4096, 4096, 2048)).isEqualTo(16);
+  }
+
+  private static long limitMib(long heap, long direct, long machine) {
+    return LimitSettings.memoryBudget(heap * MIB, direct * MIB, machine * MIB).output().limitBytes()
+        / MIB;
+  }
+}
