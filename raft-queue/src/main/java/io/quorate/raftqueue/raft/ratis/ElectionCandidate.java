@@ -104,6 +104,10 @@ final class ElectionCandidate {
           || !group.members().includeSelf()) {
         return;
       }
+      // Ratis elects an only voter without any vote, even while a second one is being added.
+      if (group.members().all().size() <= 2 && group.machine().lacksLog()) {
+        return;
+      }
       if (info.getLeaderId() != null && !group.isSittingOut()) {
         LOG.info(
             "{}: leader {} is silent, requesting pre-votes",

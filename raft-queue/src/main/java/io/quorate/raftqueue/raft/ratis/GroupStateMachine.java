@@ -234,6 +234,10 @@ final class GroupStateMachine extends BaseStateMachine {
     }
     if (request.getInitializing()) {
       catchUp.onAppendToNewMember();
+      if (request.getEntriesList().stream().anyMatch(this::namesOnlySelf)) {
+        // This node was once the only voter, and must not take that for the present.
+        Objects.requireNonNull(lostLog).require(index);
+      }
       return;
     }
     catchUp.onAppend(request.getLeaderTerm(), index, updaterIndex(), System.nanoTime());
@@ -241,6 +245,17 @@ final class GroupStateMachine extends BaseStateMachine {
     if (guard != null) {
       guard.onAppend(request.getLeaderTerm(), index);
     }
+  }
+
+  private boolean namesOnlySelf(LogEntryProto entry) {
+    RaftConfigurationProto members = entry.getConfigurationEntry();
+    return members.getPeersCount() == 1
+        && members.getPeers(0).getId().equals(getId().toByteString());
+  }
+
+  /** See {@link LostLogGuard}. */
+  boolean lacksLog() {
+    return Objects.requireNonNull(lostLog).lacksLog();
   }
 
   /** Ratis has accepted a chunk of a snapshot. */

@@ -76,6 +76,18 @@ final class LostLogGuard {
     }
   }
 
+  /** Keeps the replica out of elections until it has a committed entry. */
+  synchronized void require(long index) throws IOException {
+    if (index > target) {
+      DurableFiles.write(file, Long.toString(index));
+      target = index;
+    }
+  }
+
+  synchronized boolean lacksLog() {
+    return lastIndex.getAsLong() < target;
+  }
+
   private boolean mayHaveLostLog() {
     return !isFounder && lastIndex.getAsLong() < 0;
   }
@@ -90,7 +102,7 @@ final class LostLogGuard {
   synchronized boolean admitElection(long candidateIndex, boolean isPreVote, boolean hasVoted) {
     hasSeenLog |= mayHaveLostLog() && candidateIndex > (hasVoted ? FIRST_ENTRY : NONE);
     // Also against an empty candidate: two emptied members would found the group anew.
-    if (lastIndex.getAsLong() < target || (mayHaveLostLog() && hasSeenLog)) {
+    if (lacksLog() || (mayHaveLostLog() && hasSeenLog)) {
       return false;
     }
     // An empty candidate gets past the pre-vote only if a majority is empty.

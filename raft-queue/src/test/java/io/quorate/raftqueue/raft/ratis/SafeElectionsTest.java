@@ -266,6 +266,7 @@ class SafeElectionsTest {
     group.stop(3);
     group.start(4);
     group.changeMembers(CheckedGroup.FOUNDERS, List.of(4));
+    awaitEndOfAddition(4);
     group.stop(4);
     group.changeMembers(List.of(1, 2), List.of(4));
     group.changeMembers(List.of(1, 2, 4), List.of());
@@ -276,5 +277,19 @@ class SafeElectionsTest {
     group.lead(4);
     group.stop(1);
     group.check();
+  }
+
+  /**
+   * While a leader calls a replica new, that replica does not guard against the loss of its log.
+   */
+  private void awaitEndOfAddition(int node) {
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    CodeInjectionForTesting.put(
+        APPEND,
+        (local, remote, arguments) ->
+            RatisGroup.peerId(node).equals(local)
+                && !((AppendEntriesRequestProto) arguments[1]).getInitializing()
+                && ended.complete(null));
+    await(ended::isDone);
   }
 }

@@ -4,6 +4,7 @@ import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.raftqueue.raft.election.Election;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
@@ -218,6 +220,34 @@ class ScriptedLeaderTest {
     install(3, 20, members(3, 15, THREE));
 
     assertThat(replica.members().all()).isEqualTo(THREE);
+  }
+
+  /** The cluster has grown from this node. Now the node gets the log anew, and the leader fails. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplicaDoesNotLeadAloneByTheMembersOfAnOldEntry(boolean isBeingAdded) throws Exception {
+    cluster.stop(1);
+    LogDamage.EMPTY_DISK.apply(files);
+    start();
+    receiver
+        .append(
+            AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(header())
+                .setLeaderTerm(2)
+                .setInitializing(isBeingAdded)
+                .addCommitInfos(
+                    CommitInfoProto.newBuilder()
+                        .setServer(peers(List.of(2)).iterator().next())
+                        .setCommitIndex(100))
+                .addEntries(members(1, 0, List.of(1)))
+                .build())
+        .get(20, TimeUnit.SECONDS);
+
+    restart();
+    await(() -> replica.election().state() != Election.State.LEADERLESS);
+    Thread.sleep(500); // If this is too short, the test misses a defect but does not fail.
+
+    assertThat(replica.currentTerm()).isEqualTo(2);
   }
 
   /** With one old member, this is a cluster of one node that grows to two. */
