@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One part of the workload {@code everything}. A run that proves nothing fails too. */
-@Tag("chaos")
+@Tag("everything")
 class EverythingIT {
 
   @Test
