@@ -71,8 +71,10 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>1.28.0</google-java-format.version>
     <test.jvm.args/>
-    <!-- Short tests need less than half the CPU time without the second JIT compiler. -->
+    <!-- Short tests need less than half the CPU time without the second JIT compiler. So does Maven, see .mvn/jvm.config. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <!-- Fewer collections and page faults save a tenth of the CPU time. Only Java for Linux knows the option for huge pages. -->
+    <test.memory>-Xmx1g -Xmn300m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=128m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory>
     <!-- Tests block in tasks of the common pool. Java 25 gives it one thread on two cores. -->
     <test.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=32</test.pool>
     <!-- Processes that run test classes at one time, for unit tests and for end-to-end tests. -->
@@ -416,7 +418,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <argLine>${test.memory} ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <groups>${test.groups}</groups>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>true</trimStackTrace>
@@ -427,7 +429,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-Xmx1g -XX:+UseSerialGC ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <argLine>${test.memory} ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <groups>${it.groups}</groups>
             <forkCount>${it.forks}</forkCount>
             <!-- The classes share a cluster, so each machine runs them in the same order. -->
