@@ -9,6 +9,7 @@ import io.quorate.raftqueue.cluster.health.Watchdog.Role;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.shard.EventLoopThread;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.LoopProgress;
 import io.quorate.raftqueue.thread.PeriodicTask;
@@ -109,7 +110,7 @@ final class WatchedParts {
                   Role.STORAGE,
                   shard < 0 ? null : shard,
                   Watchdog.shardName(shard),
-                  probe.apply(replica.loop(), replica.loop()::execute)));
+                  (EventLoopThread) replica.loop()));
         });
     for (PeerLink link : member.links.peers()) {
       if (link.isUp()) { // otherwise it may wait for DNS, and delays nobody

@@ -3,12 +3,14 @@ package io.quorate.raftqueue.shard;
 import io.quorate.raftqueue.queue.leader.Timer;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.Progress;
 import io.quorate.raftqueue.thread.Saturation;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * An {@link EventLoop} with its own thread. It runs tasks in bursts: until its queue is empty, or
  * {@code shard.event-loop-burst} tasks.
  */
-public final class EventLoopThread implements EventLoop, AutoCloseable {
+public final class EventLoopThread implements EventLoop, Progress, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(EventLoopThread.class);
 
@@ -33,6 +35,7 @@ public final class EventLoopThread implements EventLoop, AutoCloseable {
 
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger size = new AtomicInteger();
+  private final AtomicLong steps = new AtomicLong();
   private final Thread thread;
   private final long maxBatchDelayNanos;
   private final int maxQueued;
@@ -184,7 +187,18 @@ public final class EventLoopThread implements EventLoop, AutoCloseable {
     return wakeScheduled && wakeAt - System.nanoTime() <= 0;
   }
 
+  @Override
+  public long mark(long nowMs) {
+    return parked || closed ? IDLE : steps.get();
+  }
+
+  @Override
+  public Thread thread() {
+    return thread;
+  }
+
   private void runSafely(Runnable task) {
+    steps.lazySet(steps.get() + 1);
     try {
       task.run();
     } catch (RuntimeException | Error e) {
