@@ -31,6 +31,9 @@ tests:
       - {series: 'quorate_shard_state_digest{job="healthy", instance="c", shard="0"}', values: 9x120}
       - {series: 'quorate_problems{job="healthy", instance="a", kind="replica_failed"}', values: 0x120}
       - {series: 'quorate_problems{job="healthy", instance="a", kind="shard_over_budget"}', values: 0x110 1x9}
+      - {series: 'quorate_problems{job="healthy", instance="a", kind="thread_stuck"}', values: 0x119 1}
+      - {series: 'quorate_problems{job="healthy", instance="a", kind="bridge_failed"}', values: 0x118 1x1}
+      - {series: 'quorate_problems{job="healthy", instance="a", kind="stream_consumer_stuck"}', values: 0x115 1x4}
       - {series: 'quorate_alarm{job="healthy", instance="a", reason="disk"}', values: 0x120}
       - {series: 'quorate_disk_free_bytes{job="healthy", instance="a"}', values: 100000000000x120}
       - {series: 'quorate_paging_damaged_pages{job="healthy", instance="a"}', values: 0x120}
@@ -73,6 +76,10 @@ tests:
       - {series: 'quorate_problems{job="broken", instance="a", kind="disk_hangs"}', values: 1x120}
       - {series: 'quorate_problems{job="broken", instance="a", kind="node_relayed"}', values: 1x120}
       - {series: 'quorate_problems{job="broken", instance="a", kind="slow_cluster"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="thread_stuck"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="operations_unanswered"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="bridge_failed"}', values: 1x120}
+      - {series: 'quorate_problems{job="broken", instance="a", kind="stream_consumer_stuck"}', values: 1x120}
       - {series: 'quorate_problems{job="unfit", instance="a", kind="no_spare_replica"}', values: 1x120}
       - {series: 'quorate_alarm{job="broken", instance="a", reason="disk"}', values: 1x120}
       - {series: 'quorate_disk_free_bytes{job="broken", instance="a"}', values: 100000000000-500000000x120}
@@ -98,4 +105,7 @@ tests:
           - {labels: '{job="broken", alertname="QuorateNodeUnfit"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateNodeRelayed"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateOverloaded"}', value: 1}
+          - {labels: '{job="broken", alertname="QuorateClientsNotServed"}', value: 2}
+          - {labels: '{job="broken", alertname="QuorateBridgeFailed"}', value: 1}
+          - {labels: '{job="broken", alertname="QuorateStreamConsumerStuck"}', value: 1}
           - {labels: '{job="unfit", alertname="QuorateNoSpareNode"}', value: 1}

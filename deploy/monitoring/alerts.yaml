@@ -68,6 +68,34 @@ groups:
           description: >-
             "quorate cluster status" names the node, the shard and the queue. See docs/troubleshooting.md, and report the error with the log of that node.
 
+      - alert: QuorateClientsNotServed
+        expr: max by (job, kind) (quorate_problems{kind=~"thread_stuck|operations_unanswered"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: a thread is stuck, or operations get no answer ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node, and the thread or the shard. See docs/troubleshooting.md.
+
+      - alert: QuorateBridgeFailed
+        expr: max by (job) (quorate_problems{kind="bridge_failed"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a shovel, a federation link or a webhook forwards no messages."
+          description: >-
+            "quorate bridge list" names the bridge and the reason. Its source keeps the messages meanwhile.
+
+      - alert: QuorateStreamConsumerStuck
+        expr: max by (job) (quorate_problems{kind="stream_consumer_stuck"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a consumer of a stream stays at one offset although messages wait."
+          description: >-
+            "quorate cluster status" names the consumer and the offset. Repair or restart its application before the retention of the stream removes
+            the messages.
+
       - alert: QuorateNodeUnfit
         expr: max by (job, kind) (quorate_problems{kind=~"disk_hangs|event_loop_stalls|node_pauses"}) > 0
         for: 2m
