@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import com.google.protobuf.ByteString;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -18,6 +19,11 @@ public record StreamFilter(Set<Integer> hashes) {
 
   public static final StreamFilter ALL = new StreamFilter(Set.of());
 
+  /** Not {@code Set.copyOf}, whose look-ups pass all hashes that collide. */
+  public StreamFilter {
+    hashes = Collections.unmodifiableSet(new HashSet<>(hashes));
+  }
+
   /** Without values all records are wanted. */
   public static StreamFilter of(Collection<String> values, boolean matchesUnfiltered) {
     Set<Integer> hashes = new HashSet<>();
@@ -25,7 +31,7 @@ public record StreamFilter(Set<Integer> hashes) {
     if (matchesUnfiltered && !hashes.isEmpty()) {
       hashes.add(UNFILTERED);
     }
-    return new StreamFilter(Set.copyOf(hashes));
+    return new StreamFilter(hashes);
   }
 
   public static int hash(String value) {

@@ -7,7 +7,6 @@ import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.disk.BlockScan;
-import io.quorate.raftqueue.stream.disk.SegmentFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -95,10 +94,8 @@ final class ReplicaReads {
     } else {
       fileReaders.execute(
           () -> {
-            try (SegmentFile file =
-                SegmentFile.forReading(
-                    shard.files().path(query.streamId(), segment.firstOffset()))) {
-              file.scan(scan, written);
+            try {
+              shard.files().scanFile(query.streamId(), segment, scan, written);
               complete.run();
             } catch (IOException | RuntimeException e) {
               shard.execute(read.result(), applied -> onUnreadable(read, segment, e, applied));

@@ -14,9 +14,9 @@ import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 
@@ -40,7 +40,7 @@ final class StreamMessages {
         query.getStreamId(),
         decode(query.getCursor()),
         Math.min(query.getMaxBytes(), Query.MAX_BYTES),
-        new StreamFilter(Set.copyOf(query.getFilterHashesList())),
+        new StreamFilter(new HashSet<>(query.getFilterHashesList())),
         query.getPurpose(),
         query.getIndex());
   }

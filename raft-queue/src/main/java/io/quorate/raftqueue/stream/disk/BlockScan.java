@@ -20,6 +20,7 @@ public final class BlockScan {
   private StreamCursor cursor;
   private long bytes;
   private boolean isFull;
+  private int seenBlocks;
 
   public BlockScan(StreamCursor cursor, int maxBytes, StreamFilter filter) {
     this.cursor = cursor;
@@ -29,6 +30,7 @@ public final class BlockScan {
 
   /** Whether the next block is to be read and {@link #add}ed. If not, it may be passed over. */
   boolean wants(Block.Header header, long position) {
+    seenBlocks++;
     if (header.nextOffset() <= cursor.offset()) {
       return false;
     }
@@ -46,6 +48,18 @@ public final class BlockScan {
     blocks.add(block);
     bytes += block.length() + BLOCK_OVERHEAD_BYTES;
     cursor = new StreamCursor(block.nextOffset(), 0, position + block.length());
+  }
+
+  /** Passes over the blocks before a mark, of which the reader wants none. */
+  void skipTo(SegmentIndex.Mark mark) {
+    if (mark.offset() > cursor.offset()) {
+      cursor = new StreamCursor(mark.offset(), cursor.timeMs(), mark.position());
+    }
+  }
+
+  /** The cost of the scan so far. */
+  int seenBlocks() {
+    return seenBlocks;
   }
 
   boolean isFull() {

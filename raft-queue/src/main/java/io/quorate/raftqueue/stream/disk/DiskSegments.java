@@ -65,11 +65,11 @@ public final class DiskSegments implements Segments {
             ? oldest.getValue().position()
             : segment.bytes();
       }
-      int scanned = 0;
+
       for (Placed placed : blocks.tailMap(first).values()) {
         if (scan.isFull()
             || placed.segment() != segment.firstOffset()
-            || scanned++ == MAX_SCANNED_BLOCKS) {
+            || scan.seenBlocks() == MAX_SCANNED_BLOCKS) {
           break;
         }
         if (scan.wants(placed.block().header(), placed.position())) {
@@ -161,6 +161,15 @@ public final class DiskSegments implements Segments {
   public long scanMemory(long streamId, Segment segment, BlockScan scan) {
     Tail tail = tails.get(streamId);
     return tail == null ? segment.bytes() : tail.scan(scan, segment);
+  }
+
+  /** Shows a scan the blocks in the file, as {@link SegmentFile#scan} does. Blocks. */
+  public void scanFile(long streamId, Segment segment, BlockScan scan, long end)
+      throws IOException {
+    Path path = path(streamId, segment.firstOffset());
+    try (SegmentFile file = SegmentFile.forReading(path)) {
+      file.scan(scan, end, store.index(path));
+    }
   }
 
   /** The next blocks do not follow those in memory. For the owner of the state; blocks. */

@@ -58,14 +58,15 @@ public final class SegmentFile implements AutoCloseable {
    * @param end the position up to which the file is written
    * @throws IOException if the scan cannot advance
    */
-  public void scan(BlockScan scan, long end) throws IOException {
+  void scan(BlockScan scan, long end, SegmentIndex index) throws IOException {
     StreamCursor from = scan.cursor();
     try {
-      for (long position = start(from, end); position < end && !scan.isFull(); ) {
+      for (long position = start(scan, end, index); position < end && !scan.isFull(); ) {
         Block.Header header = header(position);
         if (header.firstOffset() > scan.cursor().offset()) {
           throw new IOException("block %d is out of place".formatted(header.firstOffset()));
         }
+        index.add(header, position);
         if (scan.wants(header, position)) {
           scan.add(block(position, header), position);
         }
@@ -81,7 +82,26 @@ public final class SegmentFile implements AutoCloseable {
     }
   }
 
-  private long start(StreamCursor cursor, long end) {
+  private long start(BlockScan scan, long end, SegmentIndex index) {
+    long hinted = hinted(scan.cursor(), end);
+    SegmentIndex.Mark mark = index.find(scan.cursor(), end);
+    if (mark == null || mark.position() <= hinted || !isInPlace(mark)) {
+      return hinted;
+    }
+    scan.skipTo(mark);
+    return mark.position();
+  }
+
+  private boolean isInPlace(SegmentIndex.Mark mark) {
+    try {
+      Block.Header header = header(mark.position());
+      return header.firstOffset() == mark.offset() && header.timeMs() == mark.timeMs();
+    } catch (IOException e) {
+      return false; // the search finds the same damage
+    }
+  }
+
+  private long hinted(StreamCursor cursor, long end) {
     long hint = cursor.hint();
     try {
       return hint > 0 && hint < end && header(hint).firstOffset() <= cursor.offset() ? hint : 0;

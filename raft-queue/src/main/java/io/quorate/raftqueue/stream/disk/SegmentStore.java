@@ -39,6 +39,9 @@ public final class SegmentStore implements AutoCloseable {
 
   private static final long CLOSE_TIMEOUT_MS = 5_000;
 
+  /** That of a full segment takes 11 KiB. */
+  private static final int MAX_INDEXES = 512;
+
   private sealed interface Task {}
 
   /** A block in memory, and its place. */
@@ -73,6 +76,9 @@ public final class SegmentStore implements AutoCloseable {
   private long doneTasks;
   private boolean isScheduled;
   private @Nullable IOException end;
+
+  /** Of the files that were read last, the least recent first; guarded by itself. */
+  private final Map<Path, SegmentIndex> indexes = new LinkedHashMap<>(16, 0.75f, true);
 
   /** Of the writing thread. */
   private @Nullable ByteBuffer buffer;
@@ -110,6 +116,16 @@ public final class SegmentStore implements AutoCloseable {
 
   Path directory() {
     return directory;
+  }
+
+  SegmentIndex index(Path file) {
+    synchronized (indexes) {
+      SegmentIndex index = indexes.computeIfAbsent(file, any -> new SegmentIndex());
+      if (indexes.size() > MAX_INDEXES) {
+        indexes.remove(indexes.keySet().iterator().next());
+      }
+      return index;
+    }
   }
 
   /** Bytes of the blocks in memory. */
@@ -260,6 +276,9 @@ public final class SegmentStore implements AutoCloseable {
           Files.createDirectories(directory.resolve(DELETED)).resolve(UUID.randomUUID().toString());
       Files.move(path, moved, StandardCopyOption.ATOMIC_MOVE);
       deleter.execute(() -> deleteNow(moved));
+      synchronized (indexes) {
+        indexes.keySet().removeIf(file -> file.startsWith(path));
+      }
     }
   }
 

@@ -90,9 +90,7 @@ class DiskSegmentsTest {
       BlockScan scan = new BlockScan(cursor, bytes, filter);
       long written = files.scanMemory(model.streamId, model.segment, scan);
       if (written > 0) {
-        try (SegmentFile file = SegmentFile.forReading(model.path())) {
-          file.scan(scan, written);
-        }
+        files.scanFile(model.streamId, model.segment, scan, written);
       }
       assertThat(scan.cursor().offset()).isGreaterThan(cursor.offset());
       assertThat(scan.blocks().stream().skip(1).mapToInt(Block::length).sum()).isLessThan(bytes);
@@ -226,5 +224,42 @@ class DiskSegmentsTest {
     store.close();
     assertThatThrownBy(files::force).hasMessageContaining("the node stops");
     assertThat(failure).isNotDone();
+  }
+
+  @Test
+  void aSearchDeepInAFileCostsNoMoreThanOneAtItsStart() throws IOException {
+    Random random = new Random(58);
+    Model model = new Model(1, 700);
+    for (int i = 0; i < 2_000; i++) {
+      model.append(random, 500);
+    }
+    files.flush();
+    store.close();
+    open(); // nothing but the file is left, as after an upgrade
+    Segment segment = model.segment;
+    int searches = 300;
+    long seen = 0;
+    for (int i = 0; i < searches; i++) {
+      StreamCursor cursor =
+          random.nextBoolean()
+              ? StreamCursor.atOffset(random.nextLong(700, segment.nextOffset()))
+              : new StreamCursor(
+                  700, random.nextLong(segment.lastTimeMs() + 1), StreamCursor.NO_HINT);
+      BlockScan scan = new BlockScan(cursor, 1, StreamFilter.ALL);
+      files.scanFile(1, segment, scan, segment.bytes());
+      assertThat(bytes(scan.blocks()))
+          .isEqualTo(
+              bytes(
+                  model.blocks.stream()
+                      .filter(
+                          block ->
+                              block.nextOffset() > cursor.offset()
+                                  && block.timeMs() >= cursor.timeMs())
+                      .limit(1)
+                      .toList()));
+      seen += scan.seenBlocks();
+    }
+    assertThat(seen)
+        .isLessThan(model.blocks.size() + (long) searches * SegmentIndex.STRETCH_BYTES / 500);
   }
 }
