@@ -145,8 +145,17 @@ record Listing<T>(
     if (problem != null) {
       throw HttpError.badRequest("invalid regular expression in 'name': " + problem);
     }
-    NamePattern pattern = NamePattern.of("(?i)" + text);
-    return item -> pattern.isFoundIn(name.apply(item));
+    Predicate<String> names = search("(?i)" + text);
+    return item -> names.test(name.apply(item));
+  }
+
+  /** Searches the names of one request for a regular expression of its caller. */
+  static Predicate<String> search(String pattern) {
+    return NamePattern.of(pattern)
+        .series(
+            () ->
+                HttpError.badRequest(
+                    "the regular expression takes too many steps: expected one that backtracks less"));
   }
 
   // ---- order

@@ -150,7 +150,8 @@ final class CatalogState {
     } else if (change instanceof PutPolicy c) {
       return inVhost(c.policy().vhost(), v -> putPolicy(c.policy(), verdict));
     } else if (change instanceof DeletePolicy c) {
-      setPolicies(c.vhost(), Policies.of(policies.without(c.vhost(), c.name(), c.operator())));
+      setPolicies(
+          c.vhost(), policies.replacedBy(policies.without(c.vhost(), c.name(), c.operator())));
       return CommandResult.DONE;
     } else if (change instanceof CatalogChange.PutParameter c) {
       String vhost = c.parameter().vhost();
@@ -385,7 +386,7 @@ final class CatalogState {
     parameters.deleteVhost(name, changes);
     List<PolicyDefinition> others = new ArrayList<>(policies.definitions());
     if (others.removeIf(one -> one.vhost().equals(name))) {
-      Policies left = Policies.of(others);
+      Policies left = policies.replacedBy(others);
       changes.notePolicies(policies, left);
       policies = left;
     }

@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.pattern.BoundedPattern;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -43,12 +44,21 @@ final class Policies {
   }
 
   static Policies of(List<PolicyDefinition> definitions) {
-    List<Policy> policies = new ArrayList<>();
+    return NONE.replacedBy(definitions);
+  }
+
+  /** Compiles only the patterns that are new. */
+  Policies replacedBy(List<PolicyDefinition> definitions) {
+    Map<String, PolicyPattern> compiled = new HashMap<>();
+    policies.forEach(policy -> compiled.put(policy.definition().pattern(), policy.pattern()));
+    List<Policy> next = new ArrayList<>();
     for (PolicyDefinition definition : definitions) {
-      policies.add(new Policy(definition, PolicyPattern.of(definition.pattern())));
+      next.add(
+          new Policy(
+              definition, compiled.computeIfAbsent(definition.pattern(), PolicyPattern::of)));
     }
-    policies.sort(Comparator.comparing(Policy::definition, PolicyDefinition.ORDER));
-    return new Policies(policies);
+    next.sort(Comparator.comparing(Policy::definition, PolicyDefinition.ORDER));
+    return new Policies(next);
   }
 
   /** In the order in which they are tried. */
@@ -59,7 +69,7 @@ final class Policies {
   Policies with(PolicyDefinition policy) {
     List<PolicyDefinition> changed = without(policy.vhost(), policy.name(), policy.operator());
     changed.add(policy);
-    return of(changed);
+    return replacedBy(changed);
   }
 
   /** The other policies, as a new list. */

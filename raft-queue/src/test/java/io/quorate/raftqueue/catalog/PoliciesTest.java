@@ -153,6 +153,12 @@ class PoliciesTest {
     }
   }
 
+  @Test
+  void aPatternThatWouldFillTheHeapIsRefusedBeforeItIsCompiled() {
+    assertThatThrownBy(() -> accept(policy("p", false, "((a{1000}){1000}){1000}", "all", 0)))
+        .hasMessageContaining("its pattern: too large");
+  }
+
   private void accept(CatalogChange... changes) {
     assertThat(
             catalog.applyProposals(

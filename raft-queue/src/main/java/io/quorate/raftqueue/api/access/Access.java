@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,8 @@ public final class Access {
   private static final String DEFAULT_EXCHANGE = "amq.default";
 
   private static final int MAX_REMEMBERED = 64;
+
+  private static final int LONG_ID = 255;
 
   private final Catalog catalog;
   private final UserDefinition user;
@@ -291,8 +294,14 @@ public final class Access {
         topicPatterns.computeIfAbsent(
             right == Right.WRITE ? topics.write() : topics.read(),
             text -> NamePattern.of(withNames(text)));
+    Predicate<String> isGranted =
+        routingKeys.size() == 1
+            ? pattern::isFoundIn
+            : pattern.series(
+                () ->
+                    refused(right.text + " access to these topics in exchange '" + exchange + "'"));
     for (String key : routingKeys) {
-      if (!pattern.isFoundIn(key)) {
+      if (!isGranted.test(key)) {
         throw refused(right.text + " access to topic '" + key + "' in exchange '" + exchange + "'");
       }
     }
@@ -305,7 +314,8 @@ public final class Access {
         clientId == null || clientId.contains("#") || clientId.contains("*")
             ? "{client_id}"
             : clientId;
-    return pattern
+    // Java takes quadratic time to compile a pattern that begins with a long text.
+    return (id.length() > LONG_ID ? "(?:)" + pattern : pattern)
         .replace("{username}", quoted(user.name()))
         .replace("{vhost}", quoted(vhost))
         .replace("{client_id}", quoted(id));

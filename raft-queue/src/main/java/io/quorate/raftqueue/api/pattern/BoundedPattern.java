@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api.pattern;
 
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
@@ -21,6 +22,9 @@ public final class BoundedPattern {
       return isFound ? FOUND : NOT_FOUND;
     }
   }
+
+  private static final long STEPS_OF_A_SERIES = 20_000_000;
+  private static final long STEPS_OF_A_CHARACTER = 100;
 
   private final Pattern counting;
   private final int maxSteps;
@@ -55,10 +59,33 @@ public final class BoundedPattern {
 
   /** Searches anywhere in a name. */
   public Result search(String name) {
+    return search(new CountedName(name, maxSteps));
+  }
+
+  /**
+   * Searches in many names, with one bound for all of them that grows with their lengths. For one
+   * thread.
+   */
+  Function<String, Result> series() {
+    return new Function<>() {
+      private long stepsLeft = STEPS_OF_A_SERIES;
+
+      @Override
+      public Result apply(String name) {
+        stepsLeft += STEPS_OF_A_CHARACTER * name.length();
+        int allowed = (int) Math.min(maxSteps, stepsLeft);
+        CountedName counted = new CountedName(name, allowed);
+        Result result = search(counted);
+        stepsLeft -= allowed - counted.stepsLeft;
+        return result;
+      }
+    };
+  }
+
+  private Result search(CountedName name) {
     try {
       // With transparent bounds each look-ahead asks for the length.
-      return Result.of(
-          counting.matcher(new CountedName(name, maxSteps)).useTransparentBounds(true).find());
+      return Result.of(counting.matcher(name).useTransparentBounds(true).find());
     } catch (TooManySteps | StackOverflowError e) {
       return Result.UNDECIDED;
     }

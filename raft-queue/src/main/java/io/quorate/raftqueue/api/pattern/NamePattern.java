@@ -1,5 +1,8 @@
 package io.quorate.raftqueue.api.pattern;
 
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +72,25 @@ public final class NamePattern {
 
   public boolean isFoundIn(String name) {
     return pattern == null || pattern.search(name) == BoundedPattern.Result.FOUND;
+  }
+
+  /**
+   * As {@link #isFoundIn} for all names of one request, which share a bound on their steps. For one
+   * thread.
+   *
+   * @param tooCostly is thrown when a search reaches the bound
+   */
+  public Predicate<String> series(Supplier<RuntimeException> tooCostly) {
+    if (pattern == null) {
+      return name -> true;
+    }
+    Function<String, BoundedPattern.Result> search = pattern.series();
+    return name ->
+        switch (search.apply(name)) {
+          case FOUND -> true;
+          case NOT_FOUND -> false;
+          case UNDECIDED -> throw tooCostly.get();
+        };
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.Permissions.TopicPermissions;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
+import io.quorate.raftqueue.api.pattern.Wildcards;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +64,12 @@ final class TokenScopes {
     }
 
     boolean matches(String name) {
-      return isAny() || NamePattern.of(anyOf(List.of(this))).isFoundIn(name);
+      IntStream signs =
+          texts.stream()
+              .flatMapToInt(
+                  text -> IntStream.concat(IntStream.of(Wildcards.ANY_TEXT), text.codePoints()))
+              .skip(1);
+      return isAny() || (!texts.isEmpty() && new Wildcards(signs.toArray()).matches(name));
     }
   }
 

@@ -1,7 +1,9 @@
 package io.quorate.raftqueue.api.pattern;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
@@ -121,5 +123,15 @@ class NamePatternTest {
           .as("/%s/", text)
           .isEqualTo(expected);
     }
+  }
+
+  @Test
+  void theNamesOfOneRequestShareTheirSteps() {
+    List<String> names = Collections.nCopies(10_000, "a".repeat(30));
+    NamePattern costly = NamePattern.of("^a*a*a*a*b|a");
+    assertThat(costly.isFoundIn(names.get(0))).isTrue();
+    assertThatThrownBy(() -> names.stream().allMatch(costly.series(IllegalStateException::new)))
+        .isInstanceOf(IllegalStateException.class);
+    assertThat(names).allMatch(NamePattern.of(".*a$").series(IllegalStateException::new));
   }
 }
