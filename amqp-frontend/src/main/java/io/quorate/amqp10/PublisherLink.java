@@ -211,17 +211,11 @@ final class PublisherLink extends Link {
     }
     Amqp10Message message;
     try {
-      message = Amqp10Message.read(octets);
+      message = Amqp10Message.read(octets, maxSectionBytes);
     } catch (EndpointException e) {
       throw new EndpointException(EndpointException.Endpoint.LINK, e.error());
     }
-    if (message.sections().size() > maxSectionBytes) {
-      throw EndpointException.link(
-          Condition.MESSAGE_SIZE_EXCEEDED,
-          "sections before the body: expected %d octets at most, got %d",
-          maxSectionBytes,
-          message.sections().size());
-    }
+
     if (message.exceeds(maxMessageBytes)) {
       throw EndpointException.link(
           Condition.MESSAGE_SIZE_EXCEEDED,

@@ -81,7 +81,7 @@ final class Selector {
   boolean selects(Delivery delivery) {
     Amqp10Message message = Amqp10Format.sections(delivery);
     Map<?, ?> own = message.applicationProperties();
-    return Boolean.TRUE.equals(condition.value(name -> property(message, own, name)));
+    return condition.isTrue(name -> property(message, own, name));
   }
 
   /** By the names of JMS, or by those that the type of the filter has for them. */

@@ -3,11 +3,14 @@ package io.quorate.amqp10;
 import com.google.protobuf.ByteString;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
+import io.quorate.raftqueue.api.pattern.Wildcards;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -20,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * streams (AMQP Filter Expressions 1.0, 6). Null stands for unknown: the value of a missing
  * property, and of most of what is said about it.
  *
- * <p>Bounded: length and depth, and the time for a message is at most their product.
+ * <p>Length and depth are bounded. For a message each part is evaluated at most once, and each
+ * property is read once.
  */
 final class SelectorParser {
 
@@ -46,6 +50,20 @@ final class SelectorParser {
      */
     @Nullable Object value(Function<String, @Nullable Object> properties) {
       return evaluation.value(properties);
+    }
+
+    /** Whether it is true of a message. Reading a property may decode it, so each is read once. */
+    boolean isTrue(Function<String, @Nullable Object> properties) {
+      Map<String, @Nullable Object> read = new HashMap<>();
+      Map<Object, Object> compounds = new HashMap<>();
+      return Boolean.TRUE.equals(
+          value(
+              name -> {
+                if (!read.containsKey(name)) {
+                  read.put(name, SelectorValues.simple(properties.apply(name), compounds));
+                }
+                return read.get(name);
+              }));
     }
   }
 
@@ -259,10 +277,7 @@ final class SelectorParser {
     boolean isNegated = accept("NOT");
     Part found;
     if (accept("BETWEEN")) {
-      Part low = comparison(left, ">=", sum());
-      expect("AND");
-      Part high = comparison(left, "<=", sum());
-      found = condition(of -> SelectorValues.join(false, low.value(of), high.value(of)));
+      found = between(left);
     } else if (accept("IN")) {
       found = in(isFilter() ? left : require(Type.TEXT, left));
     } else if (accept("LIKE")) {
@@ -276,14 +291,34 @@ final class SelectorParser {
   }
 
   private Part comparison(Part left, String operator, Part right) {
-    if (isFilter()) {
-      return condition(of -> SelectorValues.compareAny(left.value(of), operator, right.value(of)));
-    }
     if (!operator.equals("=") && !operator.equals("<>")) {
-      require(Type.NUMBER, left);
-      require(Type.NUMBER, right);
+      requireOrdered(left);
+      requireOrdered(right);
     }
-    return condition(of -> SelectorValues.compare(left.value(of), operator, right.value(of)));
+    return condition(of -> compare(left.value(of), operator, right.value(of)));
+  }
+
+  private Part requireOrdered(Part part) {
+    return isFilter() ? part : require(Type.NUMBER, part);
+  }
+
+  private @Nullable Object compare(@Nullable Object left, String operator, @Nullable Object right) {
+    return isFilter()
+        ? SelectorValues.compareAny(left, operator, right)
+        : SelectorValues.compare(left, operator, right);
+  }
+
+  private Part between(Part part) {
+    requireOrdered(part);
+    Part low = requireOrdered(sum());
+    expect("AND");
+    Part high = requireOrdered(sum());
+    return condition(
+        of -> {
+          Object value = part.value(of);
+          return SelectorValues.join(
+              false, compare(value, ">=", low.value(of)), compare(value, "<=", high.value(of)));
+        });
   }
 
   private Part in(Part part) {
@@ -311,31 +346,29 @@ final class SelectorParser {
     if (escape.length() > 1) {
       throw invalid("expected one character behind ESCAPE, got '" + escape + "'");
     }
-    int[] signs = signs(pattern, escape);
+    Wildcards wildcards = new Wildcards(signs(pattern.codePoints().toArray(), escape));
     return condition(
         of -> {
           Object value = part.value(of);
           return value == null || (isFilter() && !(value instanceof String))
               ? null
-              : (Object) (value instanceof String found && SelectorValues.isLike(found, signs));
+              : (Object) (value instanceof String found && wildcards.matches(found));
         });
   }
 
-  private int[] signs(String pattern, String escape) {
-    int[] signs = new int[pattern.length()];
+  private int[] signs(int[] pattern, String escape) {
+    int[] signs = new int[pattern.length];
     int count = 0;
-    for (int i = 0; i < pattern.length(); i++) {
-      char sign = pattern.charAt(i);
+    for (int i = 0; i < pattern.length; i++) {
+      int sign = pattern[i];
       if (escape.indexOf(sign) >= 0) {
-        if (++i == pattern.length()) {
+        if (++i == pattern.length) {
           throw invalid("expected a character behind the last '" + escape + "'");
         }
-        signs[count++] = pattern.charAt(i);
+        signs[count++] = pattern[i];
       } else {
         signs[count++] =
-            sign == '%'
-                ? SelectorValues.ANY_TEXT
-                : sign == '_' ? SelectorValues.ANY_CHARACTER : sign;
+            sign == '%' ? Wildcards.ANY_TEXT : sign == '_' ? Wildcards.ANY_CHARACTER : sign;
       }
     }
     return Arrays.copyOf(signs, count);

@@ -1,21 +1,21 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
+import io.quorate.amqp10.protocol.ArrayValue;
+import io.quorate.amqp10.protocol.Described;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Unsigned;
 import io.quorate.frontend.wire.OctetText;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Date;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** What the operators of selectors make of values. Null stands for unknown. */
 final class SelectorValues {
-
-  // in patterns of LIKE
-  static final int ANY_TEXT = -1;
-  static final int ANY_CHARACTER = -2;
 
   private SelectorValues() {}
 
@@ -135,33 +135,16 @@ final class SelectorValues {
     };
   }
 
-  /** Needs no more steps than the product of the lengths. */
-  static boolean isLike(String text, int[] signs) {
-    int at = 0;
-    int sign = 0;
-    // the last ANY_TEXT, and where what follows it was looked for
-    int anyText = -1;
-    int lookedAt = 0;
-    while (at < text.length()) {
-      if (sign < signs.length && signs[sign] == ANY_TEXT) {
-        anyText = sign++;
-        lookedAt = at;
-      } else if (sign < signs.length && signs[sign] == ANY_CHARACTER) {
-        sign++;
-        at += Character.charCount(text.codePointAt(at));
-      } else if (sign < signs.length && signs[sign] == text.charAt(at)) {
-        sign++;
-        at++;
-      } else if (anyText >= 0) {
-        sign = anyText + 1;
-        at = ++lookedAt;
-      } else {
-        return false;
-      }
-    }
-    while (sign < signs.length && signs[sign] == ANY_TEXT) {
-      sign++;
-    }
-    return sign == signs.length;
+  /**
+   * Replaces a value that has parts by an object that stands for all equal ones, so that a
+   * comparison takes one step.
+   */
+  static @Nullable Object simple(@Nullable Object value, Map<Object, Object> compounds) {
+    return value instanceof List
+            || value instanceof Map
+            || value instanceof ArrayValue
+            || value instanceof Described
+        ? compounds.computeIfAbsent(value, any -> new Object())
+        : value;
   }
 }

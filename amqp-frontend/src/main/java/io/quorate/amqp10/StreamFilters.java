@@ -134,7 +134,7 @@ final class StreamFilters {
       throw invalid(SQL, "expected a text");
     }
     SelectorParser.Part condition = SelectorParser.parseFilter(text, StreamFilters::sqlName);
-    conditions.add(message -> Boolean.TRUE.equals(condition.value(message::value)));
+    conditions.add(message -> condition.isTrue(message::value));
   }
 
   private static String sqlName(String name) {

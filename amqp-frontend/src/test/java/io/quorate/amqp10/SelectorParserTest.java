@@ -3,7 +3,12 @@ package io.quorate.amqp10;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -95,5 +100,45 @@ class SelectorParserTest {
   void many_wildcards_do_not_multiply() {
     String selector = "x LIKE '" + "%a".repeat(400) + "b'";
     assertThat(SelectorParser.parse(selector).value(name -> LONG)).isEqualTo(false);
+  }
+
+  private static String randomFilter(Random random, int depth) {
+    if (depth == 0) {
+      return "x";
+    }
+    List<String> forms =
+        List.of(
+            "(@ BETWEEN x AND 2)",
+            "(@ NOT BETWEEN 1 AND x + x)",
+            "(x BETWEEN @ AND x)",
+            "(@ IN (x, 1, x))",
+            "(@ = x)",
+            "(@ IS NULL)",
+            "(@ OR x LIKE '%a')",
+            "(x AND @)");
+    return forms.get(random.nextInt(forms.size())).replace("@", randomFilter(random, depth - 1));
+  }
+
+  @Test
+  void each_operand_is_evaluated_once_and_each_property_is_read_once() {
+    List<String> filters =
+        new ArrayList<>(
+            List.of(
+                "(".repeat(40) + "x" + " BETWEEN 1 AND 2)".repeat(40), "x+".repeat(2_045) + "x=1"));
+    Random random = new Random(58);
+    random.ints(100, 1, 49).forEach(depth -> filters.add(randomFilter(random, depth)));
+    for (String text : filters) {
+      SelectorParser.Part filter = SelectorParser.parseFilter(text, name -> name);
+      AtomicLong left = new AtomicLong(text.chars().filter(sign -> sign == 'x').count());
+      Function<String, Object> counting =
+          name -> {
+            assertThat(left.decrementAndGet()).isNotNegative();
+            return 1;
+          };
+      filter.value(counting);
+      left.set(1);
+      filter.isTrue(counting);
+      assertThat(left).hasValue(0);
+    }
   }
 }

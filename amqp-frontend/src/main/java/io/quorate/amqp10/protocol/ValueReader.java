@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,16 @@ public final class ValueReader {
   static final int DESCRIBED = 0x00;
   static final int NULL = 0x40;
 
+  /** Comparing two maps looks each key up twice, so each map in a key doubles the work. */
+  private static final int MAX_KEY_DEPTH = 4;
+
+  /** A hash table searches keys of one hash one by one, unless they have an order as texts do. */
+  private static final int MAX_KEYS_OF_A_HASH = 64;
+
+  private static final int MAX_SHARED_DESCRIPTOR_OCTETS = 260;
+
   private final ByteBuffer in;
+  private int keyDepth;
   private int depth;
 
   /**
@@ -128,15 +138,42 @@ public final class ValueReader {
       throw malformed("a map of %d keys and values: expected an even number", count);
     }
     Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
+    Map<Integer, Integer> keysByHash = new HashMap<>();
     for (int i = 0; i < count; i += 2) {
-      Object key = value();
-      if (key == null) {
-        throw malformed("a key of a map is null");
+      Object key = key();
+      if (!(key instanceof String || key instanceof Symbol)
+          && keysByHash.merge(key.hashCode(), 1, Integer::sum) > MAX_KEYS_OF_A_HASH) {
+        throw malformed("a map: expected at most %d keys with one hash", MAX_KEYS_OF_A_HASH);
       }
       entries.put(key, value());
     }
     leave(outer);
     return Collections.unmodifiableMap(entries);
+  }
+
+  private Object key() {
+    if (++keyDepth > MAX_KEY_DEPTH) {
+      throw malformed("keys of maps nested more than %d deep", MAX_KEY_DEPTH);
+    }
+    Object key = value();
+    keyDepth--;
+    if (key == null) {
+      throw malformed("a key of a map is null");
+    }
+    return key;
+  }
+
+  /** All elements of an array have it, so whatever walks over them passes it once for each. */
+  private @Nullable Object sharedDescriptor() {
+    int start = in.position();
+    int code = octet();
+    if (code != DESCRIBED && code < 0xc0) {
+      Object descriptor = value(code);
+      if (in.position() - start <= MAX_SHARED_DESCRIPTOR_OCTETS) {
+        return descriptor;
+      }
+    }
+    throw malformed("the descriptor of an array: expected a number or a short name");
   }
 
   private ArrayValue array(boolean isWide) {
@@ -146,7 +183,7 @@ public final class ValueReader {
     Object descriptor = null;
     boolean isDescribed = code == DESCRIBED;
     if (isDescribed) {
-      descriptor = value();
+      descriptor = sharedDescriptor();
       code = octet();
     }
     if (count > 0 && code >>> 4 == 4) {

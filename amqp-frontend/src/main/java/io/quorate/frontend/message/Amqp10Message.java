@@ -78,6 +78,16 @@ public final class Amqp10Message implements Publication {
    * @throws EndpointException if a section is malformed
    */
   public static Amqp10Message read(ByteString payload) {
+    return read(payload, Integer.MAX_VALUE);
+  }
+
+  /**
+   * As {@link #read(ByteString)}, with a limit.
+   *
+   * @param maxSectionBytes of the sections before the body. Larger ones are refused before they are
+   *     decoded, which takes many times their size
+   */
+  public static Amqp10Message read(ByteString payload, int maxSectionBytes) {
     ValueReader in = reader(payload);
     ByteString before = ByteString.EMPTY;
     int kept = 0;
@@ -95,13 +105,23 @@ public final class Amqp10Message implements Publication {
         kept = in.position();
       } else if (section >= Section.DATA) {
         checkBody(section, in);
-        return read(before.concat(payload.substring(kept, start)), payload.substring(start));
+        return read(
+            before.concat(payload.substring(kept, start)),
+            payload.substring(start),
+            maxSectionBytes);
       }
     }
-    return read(before.concat(payload.substring(kept)), ByteString.EMPTY);
+    return read(before.concat(payload.substring(kept)), ByteString.EMPTY, maxSectionBytes);
   }
 
-  private static Amqp10Message read(ByteString sections, ByteString body) {
+  private static Amqp10Message read(ByteString sections, ByteString body, int maxSectionBytes) {
+    if (sections.size() > maxSectionBytes) {
+      throw EndpointException.link(
+          Condition.MESSAGE_SIZE_EXCEEDED,
+          "sections before the body: expected %d octets at most, got %d",
+          maxSectionBytes,
+          sections.size());
+    }
     Amqp10Message message = new Amqp10Message(sections, body);
     message.header(); // what consumers are going to need has to be well-formed
     message.properties();

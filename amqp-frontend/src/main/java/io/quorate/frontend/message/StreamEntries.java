@@ -2,6 +2,7 @@ package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.frontend.wire.WireWriter;
@@ -44,12 +45,10 @@ public final class StreamEntries {
   static Message read(ByteString record, String stream) {
     Amqp10Message message;
     try {
-      message = Amqp10Message.read(record);
+      message = Amqp10Message.read(record, MAX_SECTION_BYTES);
     } catch (EndpointException e) {
-      return raw(record, stream, "malformed", 1);
-    }
-    if (message.sections().size() > MAX_SECTION_BYTES) {
-      return raw(record, stream, "too-large", 1);
+      boolean isTooLarge = e.error().condition().equals(Condition.MESSAGE_SIZE_EXCEEDED.text());
+      return raw(record, stream, isTooLarge ? "too-large" : "malformed", 1);
     }
     Map<?, ?> annotations = message.annotations();
     return Message.newBuilder()

@@ -107,6 +107,19 @@ class ValuesTest {
     assertThatThrownBy(() -> read("00".repeat(100_000))).hasMessageContaining("more than 32 deep");
   }
 
+  @Test
+  void values_that_cost_more_than_their_octets_are_refused() {
+    assertThatThrownBy(() -> read("e0 0b 02 00 e0 04 02 50 01 01 50 01 01"))
+        .hasMessageContaining("the descriptor of an array");
+    assertThatThrownBy(() -> read("c11302 c10f02 c10b02 c10702 c10302 41 40 40 40 40 40"))
+        .hasMessageContaining("keys of maps nested");
+    StringBuilder colliding = new StringBuilder("d1 %08x %08x".formatted(4 + 65 * 10, 65 * 2));
+    for (int i = 0; i < 65; i++) {
+      colliding.append("80 %08x %08x 40".formatted(i, i));
+    }
+    assertThatThrownBy(() -> read(colliding.toString())).hasMessageContaining("keys with one hash");
+  }
+
   private static String nested(int depth) {
     StringBuilder octets = new StringBuilder("40");
     for (int i = 0; i < depth; i++) {
