@@ -1,10 +1,12 @@
 package io.quorate.frontend.transform;
 
 import com.google.common.primitives.UnsignedLong;
+import dev.cel.common.CelAbstractSyntaxTree;
 import dev.cel.common.CelOptions;
 import dev.cel.common.CelValidationException;
 import dev.cel.common.types.MapType;
 import dev.cel.common.types.SimpleType;
+import dev.cel.common.values.CelByteString;
 import dev.cel.common.values.NullValue;
 import dev.cel.compiler.CelCompiler;
 import dev.cel.compiler.CelCompilerFactory;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An expression in CEL (Common Expression Language). Without CEL's macros for lists it has no
- * loops: the time and the memory that it takes are linear in its length and in the message.
+ * loops, and {@link CallCosts} bounds the work of its calls.
  */
 final class Expression {
 
@@ -62,13 +64,15 @@ final class Expression {
 
   private final String text;
   private final CelRuntime.Program program;
+  private final CallCosts costs;
 
   /** The variables that it may read. */
   private final Set<String> variables;
 
-  private Expression(String text, CelRuntime.Program program) {
+  private Expression(String text, CelAbstractSyntaxTree tree) throws CelEvaluationException {
     this.text = text;
-    this.program = program;
+    this.costs = new CallCosts(tree);
+    this.program = RUNTIME.createProgram(tree);
     this.variables = new HashSet<>(List.of(WORD_END.split(text)));
   }
 
@@ -77,8 +81,7 @@ final class Expression {
    */
   static Expression compile(String text) {
     try {
-      return new Expression(
-          text.strip(), RUNTIME.createProgram(COMPILER.compile(text.strip()).getAst()));
+      return new Expression(text.strip(), COMPILER.compile(text.strip()).getAst());
     } catch (CelValidationException | CelEvaluationException e) {
       throw new IllegalArgumentException(
           "invalid expression '" + text.strip() + "': " + firstLine(e), e);
@@ -103,16 +106,19 @@ final class Expression {
    * @param maxBytes of the result
    * @return for {@link #fromCel}
    */
-  @Nullable Object evaluate(Map<String, Object> variables, int maxBytes)
+  @Nullable Object evaluate(Map<String, Object> variables, int maxBytes, Work work)
       throws Transformation.FailedException {
+    CallCosts.Meter meter = costs.new Meter(work);
     try {
-      Object result = program.eval(variables);
+      Object result = program.trace(variables, meter);
+      meter.requireNotStopped();
       if (size(result, maxBytes) > maxBytes) {
         throw new Transformation.FailedException(
             "the result of '" + text + "' is too large: expected at most " + maxBytes + " bytes");
       }
       return result;
     } catch (CelEvaluationException e) {
+      meter.requireNotStopped();
       throw new Transformation.FailedException("'" + text + "': " + firstLine(e));
     }
   }
@@ -200,9 +206,15 @@ final class Expression {
   }
 
   /** About the bytes of a value; the count ends beyond {@code max}. */
-  private static long size(@Nullable Object value, long max) {
+  static long size(@Nullable Object value, long max) {
     if (value instanceof String text) {
       return text.length();
+    }
+    if (value instanceof CelByteString octets) {
+      return octets.size();
+    }
+    if (value instanceof byte[] octets) {
+      return octets.length;
     }
     long size = Long.BYTES;
     if (value instanceof Map<?, ?> map) {

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Steps that change a message for its consumer, such as {@code remove body.card; set headers.region
  * = body.address.country}. docs/transformations.md describes them. Thread-safe.
  *
- * <p>Bounded: the steps, the body that they read, and each result. An {@link Expression} has no
- * loops.
+ * <p>Bounded: the steps, the body that they read, each result, and the {@link Work}. An {@link
+ * Expression} has no loops.
  */
 public final class Transformation {
 
@@ -191,8 +191,11 @@ public final class Transformation {
     parts.put(PROPERTIES, new LinkedHashMap<>(message.properties()));
     // the body can be large: it is converted once for all steps, other parts for each
     parts.put(BODY, readsBody ? Expression.toCel(read(message.body(), maxBytes), numbers) : null);
+    Work work =
+        new Work(
+            Expression.size(message.headers(), maxBytes) + (readsBody ? message.body().size() : 0));
     for (Step step : steps) {
-      apply(step, parts, numbers, message, maxBytes);
+      apply(step, parts, numbers, message, maxBytes, work);
     }
     boolean changesBody = steps.stream().anyMatch(step -> step.part().equals(BODY));
     return new Content(
@@ -239,20 +242,24 @@ public final class Transformation {
       Map<String, @Nullable Object> parts,
       IdentityHashMap<Object, Object> numbers,
       Content message,
-      int maxBytes)
+      int maxBytes,
+      Work work)
       throws FailedException {
     Expression expression = step.expression();
     if (expression != null) {
       IdentityHashMap<Object, Object> originals = new IdentityHashMap<>();
       Object result =
-          expression.evaluate(variables(expression, parts, originals, message), maxBytes);
+          expression.evaluate(variables(expression, parts, originals, message), maxBytes, work);
       if (!step.part().equals(BODY)) {
-        Tree.set(parts, step.targets().get(0), Expression.fromCel(result, originals));
+        Tree.set(parts, step.targets().get(0), Expression.fromCel(result, originals), work);
         return;
       }
       Object value = Expression.fromCel(result, numbers);
       Tree.set(
-          parts, step.targets().get(0), value == null ? null : Expression.toCel(value, numbers));
+          parts,
+          step.targets().get(0),
+          value == null ? null : Expression.toCel(value, numbers),
+          work);
       if (Tree.room(parts.get(BODY), maxBytes) < 0) {
         throw new FailedException(
             "the new body is too large: expected at most " + maxBytes + " bytes");

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Tree {
 
+  /** The units of work for a map that is added: a long path adds many to each element of a list. */
+  private static final int NEW_MAP = 200;
+
   private Tree() {}
 
   static List<String> rest(List<String> path) {
@@ -38,13 +41,13 @@ final class Tree {
    * @param value null removes what is there
    */
   @SuppressWarnings("unchecked")
-  static void set(@Nullable Object node, List<String> path, @Nullable Object value)
+  static void set(@Nullable Object node, List<String> path, @Nullable Object value, Work work)
       throws Transformation.FailedException {
     if (value == null) {
       remove(node, path);
     } else if (node instanceof List<?> list) {
       for (Object element : list) {
-        set(element, path, value);
+        set(element, path, value, work);
       }
     } else if (node instanceof Map<?, ?>) {
       Map<String, @Nullable Object> map = (Map<String, @Nullable Object>) node;
@@ -53,9 +56,10 @@ final class Tree {
       } else {
         Object next = map.get(path.get(0));
         if (next == null || next instanceof NullValue) {
+          work.add(NEW_MAP);
           map.put(path.get(0), new LinkedHashMap<>());
         }
-        set(map.get(path.get(0)), rest(path), value);
+        set(map.get(path.get(0)), rest(path), value, work);
       }
     } else {
       throw new Transformation.FailedException(

@@ -230,4 +230,44 @@ class TransformationTest {
     }
     assertThat(seen).hasSizeGreaterThan(4);
   }
+
+  private static Content applyToLarge(String steps) throws FailedException {
+    String body =
+        "{\"a\":\"%s\",\"b\":\"%sb\",\"r\":\"((a{1000}){1000}){1000}\",\"l\":[%s{}]}"
+            .formatted("a".repeat(40_000), "a".repeat(20_000), "{},".repeat(2_000));
+    return Transformation.parse(steps).apply(message(body), 256 << 10);
+  }
+
+  @Test
+  void workBeyondAMultipleOfTheMessageFailsBeforeItIsDone() {
+    for (String steps :
+        List.of(
+            "set headers.x = body.a.contains(body.b)",
+            "set headers.x = body.a.contains(body.b) || true",
+            "set headers.x = (true ? body.a : '').contains(true ? body['b'] : '')",
+            "set headers.x = [body.a][0].contains({'k': body.b}.k)",
+            "set headers.x = body.a.matches('a{900}b')",
+            "set headers.x = (true ? body.a : '').matches('a{900}b')",
+            "set headers.x = body.a.matches('a{900}b') ? 1 : 2",
+            "set headers.x = matches(body.a, 'a{900}' + 'b')",
+            "set headers.x = size(" + "body.a+".repeat(40) + "'')",
+            "set headers.x = size(" + "body.l+".repeat(40) + "[])",
+            "set headers.x = size(" + "bytes(body.a)+".repeat(30) + "b'')",
+            "set body.l" + ".x".repeat(500) + " = 1")) {
+      assertThatThrownBy(() -> applyToLarge(steps), "%s", steps)
+          .hasMessageContaining("too much work");
+    }
+    assertThatThrownBy(() -> applyToLarge("set headers.x = 'a'.matches(body.r)"))
+        .hasMessageContaining("invalid regular expression: too large");
+    assertThat(Transformation.problem("set headers.x = 'a'.matches('((a{1000}){1000}){1000}')"))
+        .contains("invalid regular expression: too large");
+  }
+
+  @Test
+  void ordinaryStepsHaveRoomInALargeMessage() throws Exception {
+    String steps =
+        "set body.l.x.y = 1; set headers.y = body.b.matches('^(a|c)+[b-z]{1,3}$');"
+            + "set headers.x = (body.a + body.b).contains('aab') && size(body.l) > 0;".repeat(14);
+    assertThat(applyToLarge(steps).headers()).containsEntry("x", true).containsEntry("y", true);
+  }
 }
