@@ -33,6 +33,9 @@ final class RetainedFeed {
   private static final int BATCH_MESSAGES = 1_000;
   private static final long BATCH_BYTES = 4 << 20;
 
+  /** A batch has fewer messages if each of them can match many filters. */
+  private static final long BATCH_COPIES = 20_000;
+
   /** Requests of a batch. They are in flight together. */
   private static final int BATCH_READS = 250;
 
@@ -50,6 +53,7 @@ final class RetainedFeed {
   private final FrontendMetrics metrics;
   private final QueueDefinition target;
   private final QueueRef source;
+  private final int batchMessages;
   private final Filters<Integer> copies = new Filters<>();
   private final CompletableFuture<Boolean> firstBatch = new CompletableFuture<>();
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -67,10 +71,15 @@ final class RetainedFeed {
     this.metrics = connection.context().metrics();
     this.target = target;
     this.source = index.queue();
+    long mostRepeats = 1;
     for (String filter : filters) {
       Integer known = copies.get(filter);
-      copies.put(filter, known == null ? 1 : known + 1);
+      int repeats = known == null ? 1 : known + 1;
+      copies.put(filter, repeats);
+      mostRepeats = Math.max(mostRepeats, repeats);
     }
+    long fitting = BATCH_COPIES / (mostRepeats * (copies.shapeCount() + 1));
+    this.batchMessages = (int) Math.max(1, Math.min(BATCH_MESSAGES, fitting));
     // The read waits for this ack, and so for what the leader has not committed yet: a client that
     // publishes and then subscribes gets its own message, without the one before it.
     broker.ack(source, NOBODY, new long[] {NOBODY}, true, outcome -> {});
@@ -78,9 +87,17 @@ final class RetainedFeed {
         index.refresh(),
         view -> {
           connection.subscriptions().onRead(filters, view.end());
-          wanted = view.find(filters);
-          copyBatch();
+          search(view.search(filters));
         });
+  }
+
+  private void search(RetainedSearch search) {
+    if (broker.catalog().queue(target.ref().id()) == null || search.advance()) {
+      wanted = search.found();
+      copyBatch();
+    } else {
+      connection.events().postAfterInput(() -> search(search));
+    }
   }
 
   /** Completes when the queue of the session has the first batch, which is mostly the only one. */
@@ -130,7 +147,7 @@ final class RetainedFeed {
     int messages = 0;
     while (!wanted.isEmpty()
         && runs.size() < BATCH_READS
-        && messages < BATCH_MESSAGES
+        && messages < batchMessages
         && bytes < BATCH_BYTES) {
       TreeMap<Long, Integer> run = new TreeMap<>();
       int largest = 0;
@@ -142,7 +159,7 @@ final class RetainedFeed {
         span = (int) (run.lastKey() - run.firstKey() + 1);
       } while (!wanted.isEmpty()
           && wanted.firstKey() - run.lastKey() <= MAX_GAP
-          && span < BATCH_MESSAGES);
+          && span < batchMessages);
       // Bodies of messages that are not wanted are cut to the same size.
       PeekOptions options = new PeekOptions(run.firstKey(), false, span, largest);
       runs.add(new Run(run, broker.peek(source, options)));

@@ -10,11 +10,9 @@ import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RetainedExchange;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +35,7 @@ final class RetainedIndex {
   /** The late copy of a removal is checked soon after it. */
   private static final int MAX_REMOVALS = 10_000;
 
-  private record Entry(long position, int bytes) {}
+  record Entry(long position, int bytes) {}
 
   /** The topics after a refresh. Later refreshes may show in it. */
   static final class View {
@@ -50,45 +48,8 @@ final class RetainedIndex {
       return end;
     }
 
-    /**
-     * The sizes of messages by their positions: those that match a filter, and those with long
-     * topics that may.
-     */
-    NavigableMap<Long, Integer> find(Collection<String> filters) {
-      TreeMap<Long, Integer> found = new TreeMap<>();
-      Map<String, Filters<String>> byPrefix = new HashMap<>();
-      for (String filter : filters) {
-        if (Topics.hasWildcard(filter)) {
-          byPrefix.computeIfAbsent(prefix(filter), key -> new Filters<>()).put(filter, filter);
-        } else {
-          Entry entry = entries.get(Topics.storedName(filter));
-          if (entry != null) {
-            found.put(entry.position(), entry.bytes());
-          }
-        }
-      }
-      byPrefix.forEach((prefix, group) -> scan(prefix, group, found));
-      return found;
-    }
-
-    /** What the stored names of all matching topics begin with. The filter a/# matches a. */
-    private static String prefix(String filter) {
-      String prefix = filter.split("\\+|/?#", 2)[0];
-      return prefix.substring(0, Math.min(prefix.length(), Topics.KEPT_CHARS - 1));
-    }
-
-    private void scan(String prefix, Filters<String> filters, Map<Long, Integer> found) {
-      for (Map.Entry<String, Entry> next : entries.tailMap(prefix, true).entrySet()) {
-        String name = next.getKey();
-        Entry entry = next.getValue();
-        if (!name.startsWith(prefix)) {
-          return;
-        } else if (Topics.isShortened(name)) {
-          found.put(entry.position(), entry.bytes());
-        } else {
-          filters.forEachMatch(name, filter -> found.put(entry.position(), entry.bytes()));
-        }
-      }
+    RetainedSearch search(Collection<String> filters) {
+      return new RetainedSearch(entries, filters);
     }
   }
 

@@ -79,24 +79,16 @@ final class Subscriptions {
   @Nullable Match match(String topic, boolean isOwn) {
     List<Subscription> found = new ArrayList<>(2);
     all.forEachMatch(topic, found::add);
-    Match match = null;
+    int qos = -1;
+    boolean keepsRetain = false;
+    List<Integer> identifiers = new ArrayList<>();
     for (Subscription subscription : found) {
       if (!isOwn || !subscription.isNoLocal()) {
-        match = with(match, subscription);
+        qos = Math.max(qos, subscription.qos());
+        keepsRetain |= subscription.keepsRetain();
+        identifiers.addAll(subscription.identifiers());
       }
     }
-    return match;
-  }
-
-  private static Match with(@Nullable Match match, Subscription subscription) {
-    if (match == null) {
-      return new Match(subscription.qos(), subscription.keepsRetain(), subscription.identifiers());
-    }
-    List<Integer> all = new ArrayList<>(match.identifiers());
-    all.addAll(subscription.identifiers());
-    return new Match(
-        Math.max(match.qos(), subscription.qos()),
-        match.keepsRetain() || subscription.keepsRetain(),
-        all);
+    return qos < 0 ? null : new Match(qos, keepsRetain, identifiers);
   }
 }

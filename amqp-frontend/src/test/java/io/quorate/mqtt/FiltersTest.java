@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -49,5 +50,42 @@ class FiltersTest {
       filters.put("site/+/device" + i + "/#", i);
     }
     assertThat(filters.shapeCount()).isEqualTo(1);
+  }
+
+  private static List<String> manyShapes(Random random) {
+    return random
+        .ints(500, 0, 1 << 12)
+        .mapToObj(bits -> Integer.toBinaryString(bits).replace("0", "a/").replace("1", "+/") + "#")
+        .toList();
+  }
+
+  @Test
+  void a_long_topic_and_many_shapes_do_not_multiply() {
+    Random random = new Random(58);
+    List<String> all = manyShapes(random);
+    Filters<String> filters = new Filters<>();
+    all.forEach(filter -> filters.put(filter, filter));
+    for (int i = 0; i < 20; i++) {
+      String topic = levels(random, "a", "b".repeat(10_000), "a/".repeat(5_000));
+      assertThat(filters.forEachMatch(topic, any -> {}))
+          .isLessThan(topic.length() + 2L * String.join("", all).length());
+    }
+  }
+
+  @Test
+  void the_search_for_retained_messages_takes_turns_and_misses_none() {
+    List<String> filters = new ArrayList<>(manyShapes(new Random(58)));
+    filters.add("other/+");
+    TreeMap<String, RetainedIndex.Entry> entries = new TreeMap<>();
+    for (int i = 0; i < 600; i++) {
+      entries.put((i % 2 == 0 ? "a/".repeat(12) : "other/") + i, new RetainedIndex.Entry(i, 1));
+    }
+    RetainedSearch search = new RetainedSearch(entries, filters);
+    int turns = 1;
+    while (!search.advance()) {
+      turns++;
+    }
+    assertThat(turns).isBetween(3, 10);
+    assertThat(search.found()).hasSize(600);
   }
 }

@@ -28,6 +28,7 @@ public final class EventQueue {
 
   private final AtomicReference<@Nullable Event> newest = new AtomicReference<>();
   private final Executor connectionThread;
+  private final Executor afterInput;
   private final Runnable drain;
 
   /**
@@ -36,6 +37,14 @@ public final class EventQueue {
    * @param drain calls {@link #handleAll} and ends the burst
    */
   public EventQueue(Executor connectionThread, Runnable drain) {
+    this(connectionThread, connectionThread, drain);
+  }
+
+  /**
+   * @param afterInput runs a task once the thread has looked at its sockets
+   */
+  EventQueue(Executor connectionThread, Executor afterInput, Runnable drain) {
+    this.afterInput = afterInput;
     this.connectionThread = connectionThread;
     this.drain = drain;
   }
@@ -60,6 +69,11 @@ public final class EventQueue {
             task.run();
           }
         });
+  }
+
+  /** Continues long work. A thread reads no socket while its tasks keep posting further tasks. */
+  public void postAfterInput(Runnable task) {
+    afterInput.execute(() -> post(task));
   }
 
   /** Passes the result of a future to {@code then} on the connection's thread. */

@@ -79,7 +79,9 @@ final class Router {
     if (hasExchange(message.exchange())) {
       message.validate();
       requireSender(access, user, message);
-      queues = current.route(vhost, message.routingExchange(), message.routingKeys(), message);
+      queues =
+          current.route(
+              vhost, message.routingExchange(), message.routingKeys(), new BoundedRouting(message));
     }
     if (isRefreshed) {
       refreshedNanos = nanoClock.getAsLong();
@@ -158,7 +160,7 @@ final class Router {
                   vhost,
                   message.routingExchange(),
                   message.routingKeys(),
-                  message));
+                  new BoundedRouting(message)));
     }
     return readsNumbers || PublishHeaders.isOfTransit(options) ? options : options.withoutNumber();
   }

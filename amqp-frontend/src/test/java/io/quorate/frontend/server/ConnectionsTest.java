@@ -20,9 +20,12 @@ import io.quorate.frontend.core.AmqpSettings;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,6 +55,34 @@ class ConnectionsTest {
       assertThatThrownBy(() -> closed.get(4, TimeUnit.SECONDS))
           .isInstanceOf(java.util.concurrent.TimeoutException.class);
       assertThat(connection.createChannel().queueDeclare().getQueue()).isNotEmpty();
+    }
+  }
+
+  @Test
+  void a_message_whose_keys_and_bindings_multiply_is_refused_whole() throws Exception {
+    try (Connection connection = broker.factory().newConnection()) {
+      Channel channel = connection.createChannel();
+      String queue = channel.queueDeclare().getQueue();
+      channel.exchangeDeclare("multiplying", "fanout");
+      channel.queueBind(queue, "multiplying", "");
+      for (String template : List.of("a{key}", "b{key}")) {
+        channel.exchangeBind("multiplying", "multiplying", "", Map.of("x-forward-key", template));
+      }
+      channel.confirmSelect();
+      channel.basicPublish("multiplying", "k", null, new byte[0]);
+      channel.waitForConfirmsOrDie();
+      List<String> keys = IntStream.range(0, 5_000).mapToObj(Integer::toString).toList();
+
+      channel.basicPublish(
+          "multiplying",
+          "k",
+          new AMQP.BasicProperties.Builder().headers(Map.of("CC", keys)).build(),
+          new byte[0]);
+
+      assertThatThrownBy(channel::waitForConfirms).hasMessageContaining("too many routing keys");
+      Channel next = connection.createChannel();
+      assertThat(next.messageCount(queue)).isEqualTo(1);
+      next.exchangeDelete("multiplying");
     }
   }
 

@@ -42,4 +42,9 @@ final class RouteProbe implements RoutedMessage {
   public void onForwarded(ExchangeDefinition to) {
     passed.add(to);
   }
+
+  @Override
+  public void onSteps(long steps) {
+    message.onSteps(steps);
+  }
 }

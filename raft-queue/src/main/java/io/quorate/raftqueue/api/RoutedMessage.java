@@ -39,4 +39,7 @@ public interface RoutedMessage {
 
   /** The message goes on to a further exchange. Called while the catalog is locked. */
   default void onForwarded(ExchangeDefinition to) {}
+
+  /** Routing takes so many further steps. This may throw, which ends the routing. */
+  default void onSteps(long steps) {}
 }

@@ -19,4 +19,9 @@ sealed interface BindingIndex
 
   /** Adds the matching destinations to {@code found}; a destination can be added repeatedly. */
   void match(String routingKey, MessageView message, List<Routes> found);
+
+  /** If not, one match stands for all routing keys of a message. */
+  default boolean isKeyed() {
+    return true;
+  }
 }

@@ -88,6 +88,7 @@ final class ConsistentHashTable implements BindingIndex {
     if (all.length == 0) {
       return;
     }
+    message.onSteps(weights.size());
     long hash = subject.hash(routingKey, message);
     Routes winner = null;
     double highest = Double.NEGATIVE_INFINITY;

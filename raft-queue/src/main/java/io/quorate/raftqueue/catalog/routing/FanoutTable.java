@@ -23,4 +23,9 @@ final class FanoutTable implements BindingIndex {
       found.add(all.routes());
     }
   }
+
+  @Override
+  public boolean isKeyed() {
+    return false;
+  }
 }

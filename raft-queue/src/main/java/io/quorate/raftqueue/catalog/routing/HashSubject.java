@@ -52,11 +52,16 @@ interface HashSubject {
    */
   static HashSubject of(Map<String, Object> arguments) {
     if (arguments.get(HEADER) instanceof String header) {
-      return (key, message) -> Hashing.of(message.headers().get(header));
+      return (key, message) -> counted(message.headers().get(header), message);
     }
     if (arguments.get(PROPERTY) instanceof String property) {
-      return (key, message) -> Hashing.of(message.property(property));
+      return (key, message) -> counted(message.property(property), message);
     }
     return (key, message) -> Hashing.of(message.publishedKey(key));
+  }
+
+  private static long counted(@Nullable Object value, MessageView message) {
+    message.onSteps(TableValues.memory(value) / Long.BYTES);
+    return Hashing.of(value);
   }
 }

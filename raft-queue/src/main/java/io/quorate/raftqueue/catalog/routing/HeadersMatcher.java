@@ -58,6 +58,10 @@ public final class HeadersMatcher {
     return new HeadersMatcher(mode.startsWith("all"), List.copyOf(fields));
   }
 
+  int fieldCount() {
+    return fields.size();
+  }
+
   boolean matches(Map<String, Object> headers) {
     for (Field field : fields) {
       if (matches(field, headers) != all) {
@@ -81,6 +85,7 @@ public final class HeadersMatcher {
   private static boolean isEncoded(@Nullable Object text, @Nullable Object bytes) {
     return text instanceof String string
         && bytes instanceof byte[] encoded
+        && string.length() <= encoded.length // a long header is not encoded for each binding
         && Arrays.equals(string.getBytes(StandardCharsets.UTF_8), encoded);
   }
 }

@@ -35,9 +35,15 @@ final class HeadersTable implements BindingIndex {
   @Override
   public void match(String routingKey, MessageView message, List<Routes> found) {
     for (Group group : groups.values()) {
+      message.onSteps(1L + group.matcher.fieldCount());
       if (group.matcher.matches(message.headers())) {
         found.add(group.destinations.routes());
       }
     }
+  }
+
+  @Override
+  public boolean isKeyed() {
+    return false;
   }
 }

@@ -51,4 +51,8 @@ final class MessageView {
   void onForwarded(ExchangeNode to) {
     message.onForwarded(to.definition());
   }
+
+  void onSteps(long steps) {
+    message.onSteps(steps);
+  }
 }

@@ -8,9 +8,11 @@ import io.quorate.raftqueue.api.RoutedMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -213,11 +215,13 @@ public final class RoutingTable {
         found.clear();
         match(stop.exchange(), stop.routingKeys(), view, found);
       }
-      for (Routes routes : found) {
+      for (Routes routes : stop.routingKeys().size() == 1 ? found : distinct(found)) {
+        view.onSteps(
+            routes.queues().size() + (long) routes.exchanges().size() * stop.routingKeys().size());
         reached.addAll(routes.queues());
         for (Forward next : routes.exchanges()) {
           if (next.template() == null || seen.size() < MAX_STOPS) {
-            visit(new Stop(next.exchange(), next.keys(stop.routingKeys())), seen, pending);
+            visit(new Stop(next.exchange(), next.keys(stop.routingKeys(), view)), seen, pending);
           }
         }
       }
@@ -227,6 +231,12 @@ public final class RoutingTable {
       }
     }
     return List.copyOf(reached);
+  }
+
+  /** Many keys of a message can match the same bindings. */
+  private static List<Routes> distinct(List<Routes> found) {
+    Set<Routes> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    return found.stream().filter(seen::add).toList();
   }
 
   private static void visit(Stop next, Set<Stop> seen, Deque<Stop> pending) {
@@ -243,7 +253,8 @@ public final class RoutingTable {
 
   private void match(
       ExchangeNode node, List<String> routingKeys, MessageView view, List<Routes> found) {
-    for (String routingKey : routingKeys) {
+    for (String routingKey : node.index().isKeyed() ? routingKeys : routingKeys.subList(0, 1)) {
+      view.onSteps(1 + routingKey.length() / Long.BYTES);
       match(node, routingKey, view, found);
     }
   }

@@ -7,6 +7,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +77,11 @@ final class TopicTrie implements BindingIndex {
     }
 
     boolean isEmpty() {
-      return destinations == null && children == null && star == null && hash == null;
+      return destinations == null && isLeaf();
+    }
+
+    boolean isLeaf() {
+      return children == null && star == null && hash == null;
     }
   }
 
@@ -87,8 +92,6 @@ final class TopicTrie implements BindingIndex {
 
     /** The active hash nodes under hash nodes. They remain active. */
     private @Nullable Set<Node> nestedHashes;
-
-    int visited;
 
     void enter(Node node) {
       next.add(node);
@@ -122,14 +125,28 @@ final class TopicTrie implements BindingIndex {
       swap();
     }
 
+    /** A hash that ends its patterns matches whatever follows, so it needs no further visits. */
+    void retireLastHashes(List<Routes> found) {
+      for (Node node : active) {
+        if (node.isHash && node.isLeaf() && node.destinations != null) {
+          found.add(node.destinations.routes());
+        } else {
+          next.add(node);
+        }
+      }
+      swap();
+    }
+
     void swap() {
       List<Node> done = active;
       active = next;
       done.clear();
       next = done;
-      visited += active.size();
     }
   }
+
+  /** A topic of MQTT can have thousands of words. */
+  private static final int WORDS_OF_A_STRETCH = 32;
 
   private static final String[] NO_WORDS = {};
 
@@ -168,18 +185,23 @@ final class TopicTrie implements BindingIndex {
 
   @Override
   public void match(String routingKey, MessageView message, List<Routes> found) {
-    match(routingKey, found);
+    match(routingKey, found, message::onSteps);
   }
 
-  /** Returns the number of visited nodes: the cost of the match. */
-  int match(String routingKey, List<Routes> found) {
+  /**
+   * @param onVisited gets the number of visited nodes after each word: the cost of the match
+   */
+  void match(String routingKey, List<Routes> found, IntConsumer onVisited) {
     Walk walk = new Walk();
     walk.enter(root);
     walk.swap();
-    for (String word : words(routingKey)) {
-      walk.step(word);
-      if (walk.active.isEmpty()) {
-        return walk.visited;
+    onVisited.accept(walk.active.size());
+    String[] words = words(routingKey);
+    for (int i = 0; i < words.length && !walk.active.isEmpty(); i++) {
+      walk.step(words[i]);
+      onVisited.accept(walk.active.size());
+      if ((i + 1) % WORDS_OF_A_STRETCH == 0) {
+        walk.retireLastHashes(found);
       }
     }
     for (Node node : walk.active) {
@@ -187,7 +209,6 @@ final class TopicTrie implements BindingIndex {
         found.add(node.destinations.routes());
       }
     }
-    return walk.visited;
   }
 
   boolean isEmpty() {

@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RoutedMessage;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RoutingTableTest {
@@ -63,6 +67,42 @@ class RoutingTableTest {
     }
     assertThat(route("c", "k"))
         .containsExactlyInAnyOrder(one.definition().ref(), two.definition().ref());
+  }
+
+  private long steps(String exchange, List<String> keys, int queues) {
+    AtomicLong steps = new AtomicLong();
+    RoutedMessage counting =
+        new RoutedMessage() {
+          @Override
+          public Map<String, Object> headers() {
+            return Map.of();
+          }
+
+          @Override
+          public void onSteps(long more) {
+            steps.addAndGet(more);
+          }
+        };
+    assertThat(table.route(exchange, keys, counting)).hasSize(queues);
+    return steps.get();
+  }
+
+  @Test
+  void keysAndQueuesDoNotMultiply() {
+    Random random = new Random(58);
+    for (int i = 0; i < 12; i++) {
+      ExchangeNode exchange =
+          exchange("e" + i, List.of("fanout", "headers", "topic").get(i % 3), null);
+      int queues = 1 + random.nextInt(300);
+      for (int id = 0; id < queues; id++) {
+        exchange.bind("#", Arguments.of(Map.of("x-id", id)), queue(id));
+      }
+      exchange.bind("#", Arguments.NONE, exchange);
+      List<String> keys =
+          IntStream.rangeClosed(0, random.nextInt(300)).mapToObj(Integer::toString).toList();
+      assertThat(steps("e" + i, keys, queues))
+          .isBetween((long) queues, 6L * (queues + keys.size()));
+    }
   }
 
   private static Arguments forwardKey(String template) {

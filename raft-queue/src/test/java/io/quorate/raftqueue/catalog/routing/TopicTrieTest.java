@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -78,7 +80,7 @@ class TopicTrieTest {
     }
     trie.add("#.temperature", Arguments.NONE, queue(100_000));
     List<Routes> found = new ArrayList<>();
-    int visited = trie.match("city7.sensor42007.temperature", found);
+    int visited = visits(trie, "city7.sensor42007.temperature", found);
     assertThat(found).hasSize(2);
     assertThat(visited).isLessThanOrEqualTo(10);
   }
@@ -89,9 +91,25 @@ class TopicTrieTest {
     String pattern = "#.a.".repeat(20) + "z";
     trie.add(pattern, Arguments.NONE, queue(1));
     List<Routes> found = new ArrayList<>();
-    int visited = trie.match("a.".repeat(126) + "a", found);
+    int visited = visits(trie, "a.".repeat(126) + "a", found);
     assertThat(found).isEmpty();
     assertThat(visited).isLessThanOrEqualTo(42 * 128);
+  }
+
+  @Test
+  void aLongTopicAndTheFiltersOfMqttDoNotMultiply() {
+    TopicTrie trie = new TopicTrie();
+    Random random = new Random(58);
+    for (int i = 0; i < 500; i++) {
+      trie.add(
+          Integer.toBinaryString(random.nextInt(4_096)).replace("0", "a.").replace("1", "*.") + "#",
+          Arguments.NONE,
+          queue(i));
+    }
+    trie.add("#.z", Arguments.NONE, queue(500));
+    String key = "a.".repeat(30_000) + "z";
+    assertThat(match(trie, key)).hasSize(501);
+    assertThat(visits(trie, key, new ArrayList<>())).isLessThan(30_000 + 500 * 50);
   }
 
   @Provide
@@ -131,7 +149,7 @@ class TopicTrieTest {
 
   private static Set<Long> match(TopicTrie trie, String key) {
     List<Routes> found = new ArrayList<>();
-    trie.match(key, found);
+    visits(trie, key, found);
     List<Long> ids =
         found.stream().flatMap(routes -> routes.queues().stream()).map(QueueRef::id).toList();
     assertThat(ids).as("each node is reached once").doesNotHaveDuplicates();
@@ -142,5 +160,11 @@ class TopicTrieTest {
     return new QueueDestination(
         new QueueDefinition(
             new QueueRef(id, 0), "/", "q" + id, true, false, false, null, Map.of()));
+  }
+
+  private static int visits(TopicTrie trie, String key, List<Routes> found) {
+    AtomicInteger visited = new AtomicInteger();
+    trie.match(key, found, visited::addAndGet);
+    return visited.get();
   }
 }
