@@ -118,7 +118,8 @@ final class NodeAssembly implements AutoCloseable {
   static NodeAssembly start(
       Configuration settings, boolean isAdministeredOnDemand, CompletableFuture<ExitCode> stop)
       throws StartException {
-    NodeAssembly node = new NodeAssembly(settings, isAdministeredOnDemand, stop);
+    NodeAssembly node =
+        new NodeAssembly(ConnectionLimits.fit(settings), isAdministeredOnDemand, stop);
     boolean started = false;
     try {
       node.startParts();

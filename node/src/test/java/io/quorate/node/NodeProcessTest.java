@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.rabbitmq.client.AuthenticationFailureException;
+import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.admin.cli.Quorate;
@@ -19,12 +20,16 @@ import java.io.RandomAccessFile;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -152,6 +157,74 @@ class NodeProcessTest {
     StringBuilder output = new StringBuilder();
     readUntil(node.inputReader(), "log or audit events may be lost", output);
     assertThat(output).contains("full.log");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void moreClientsThanFileHandlesAreRefusedAndStorageGoesOn() throws Exception {
+    List<String> ports = Stream.generate(NodeProcessTest::freePort).limit(4).toList();
+    Process node =
+        start(
+            List.of("sh", "-c", "ulimit -n 1024 && exec \"$@\"", "sh"),
+            "--data-dir",
+            directory.toString(),
+            "--raft-port",
+            freePort(),
+            "--amqp-port",
+            ports.get(0),
+            "--admin-port",
+            ports.get(1),
+            "--api-port",
+            ports.get(2),
+            "--http-port",
+            ports.get(3));
+    StringBuilder output = new StringBuilder();
+    readUntil(node.inputReader(), " is ready: ", output);
+    assertThat(output).contains("may open 1024 files", "amqp.max-connections = ");
+    new Thread(new FutureTask<>(() -> rest(node.inputReader()))).start(); // or the log blocks
+    List<Socket> crowd = new ArrayList<>();
+    try (Connection connection = connect(ports.get(0), "guest", "guest")) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("events", true, false, false, Map.of("x-queue-type", "stream"));
+      while (logsIn(ports.get(0), crowd)) {
+        assertThat(crowd.size()).isLessThan(600);
+      }
+      assertThat(crowd.size()).isGreaterThan(30);
+      for (int i = 0; i < 600; i++) {
+        crowd.add(new Socket("127.0.0.1", Integer.parseInt(ports.get(1 + i % 3))));
+      }
+      NodeTest.callApi(Integer.parseInt(ports.get(2)), "PUT", "vhosts/shop", "{}");
+
+      channel.basicPublish("", "events", null, new byte[1]);
+
+      NodeTest.awaitAsserted(
+          () -> {
+            try (Stream<Path> files = Files.walk(directory.resolve("cluster/streams"))) {
+              return assertThat(files).anyMatch(Files::isRegularFile);
+            } catch (NoSuchFileException e) {
+              throw new AssertionError("no segment is written yet", e);
+            }
+          });
+      assertThat(Path.of("/proc/" + node.pid() + "/fd").toFile().list()).hasSizeLessThan(850);
+      assertThat(channel.messageCount("events")).isEqualTo(1);
+    } finally {
+      for (Socket socket : crowd) {
+        socket.close();
+      }
+    }
+  }
+
+  private static boolean logsIn(String port, List<Socket> crowd) throws IOException {
+    Socket socket = new Socket("127.0.0.1", Integer.parseInt(port));
+    crowd.add(socket);
+    try {
+      socket
+          .getOutputStream()
+          .write("CONNECT\nlogin:guest\npasscode:guest\n\n\0".getBytes(StandardCharsets.UTF_8));
+      return socket.getInputStream().read() == 'C';
+    } catch (SocketException reset) {
+      return false;
+    }
   }
 
   @Test

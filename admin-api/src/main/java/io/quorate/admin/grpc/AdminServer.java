@@ -12,6 +12,7 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.quorate.admin.BoundedServerChannel;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.tls.ServerTls;

@@ -14,7 +14,6 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
-import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -27,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -153,7 +153,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   }
 
   private CompletableFuture<Reply> leaders(Call call) {
-    NamePattern names = NamePattern.of(call.path("pattern"));
+    Predicate<String> names = Listing.search(call.path("pattern"));
     Set<Integer> leaderless =
         services.status().groups().stream()
             .filter(group -> group.leader() == null)
@@ -162,7 +162,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
     List<JsonObject> queues =
         services.queuesVisibleTo(call.user()).stream()
             .filter(queue -> queue.ref().replicated() && leaderless.contains(queue.ref().shard()))
-            .filter(queue -> call.matches("vhost", queue.vhost()) && names.isFoundIn(queue.name()))
+            .filter(queue -> call.matches("vhost", queue.vhost()) && names.test(queue.name()))
             .map(
                 queue ->
                     Json.object(

@@ -1,19 +1,22 @@
 package io.quorate.admin.http;
 
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ServerChannel;
+import io.quorate.admin.BoundedServerChannel;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.ClientAuth;
-import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.impl.transports.NioTransport;
+import io.vertx.core.impl.transports.TransportInternal;
 import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TrustOptions;
 import io.vertx.ext.web.Router;
 import java.io.IOException;
-import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -34,19 +37,33 @@ final class WebServer implements AutoCloseable {
   private static final int IDLE_SECONDS = 60;
   private static final int CLOSE_SECONDS = 5;
 
+  /** Vert.x itself reports a connection only after its handshake of TLS. */
+  private final class BoundedTransport extends NioTransport {
+    @Override
+    public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean isDomainSocket) {
+      return () -> new BoundedServerChannel(connectionLimit);
+    }
+  }
+
+  /** Of the port that is being opened. */
+  private volatile int connectionLimit;
+
   private final Vertx vertx =
-      Vertx.vertx(
-          new VertxOptions()
-              .setEventLoopPoolSize(1)
-              .setWorkerPoolSize(1)
-              .setInternalBlockingPoolSize(1)
-              // else it reports a process that was paused, with a stack trace
-              .setMaxEventLoopExecuteTime(Long.MAX_VALUE)
-              .setMaxWorkerExecuteTime(Long.MAX_VALUE)
-              .setFileSystemOptions(
-                  new FileSystemOptions()
-                      .setFileCachingEnabled(false)
-                      .setClassPathResolvingEnabled(false)));
+      Vertx.builder()
+          .withTransport(new TransportInternal("nio", true, null, new BoundedTransport()))
+          .with(
+              new VertxOptions()
+                  .setEventLoopPoolSize(1)
+                  .setWorkerPoolSize(1)
+                  .setInternalBlockingPoolSize(1)
+                  // else it reports a process that was paused, with a stack trace
+                  .setMaxEventLoopExecuteTime(Long.MAX_VALUE)
+                  .setMaxWorkerExecuteTime(Long.MAX_VALUE)
+                  .setFileSystemOptions(
+                      new FileSystemOptions()
+                          .setFileCachingEnabled(false)
+                          .setClassPathResolvingEnabled(false)))
+          .build();
 
   Vertx vertx() {
     return vertx;
@@ -63,19 +80,8 @@ final class WebServer implements AutoCloseable {
    */
   int listen(String host, int port, @Nullable ServerTls tls, int maxConnections, Router router)
       throws IOException {
-    Set<HttpConnection> connections = new LinkedHashSet<>(); // used by the event loop only
-    HttpServer server =
-        vertx
-            .createHttpServer(options(tls))
-            .requestHandler(router)
-            .connectionHandler(
-                connection -> {
-                  connections.add(connection);
-                  connection.closeHandler(closed -> connections.remove(connection));
-                  if (connections.size() > maxConnections) {
-                    connections.iterator().next().close();
-                  }
-                });
+    connectionLimit = maxConnections;
+    HttpServer server = vertx.createHttpServer(options(tls)).requestHandler(router);
     try {
       return server
           .listen(port, host)

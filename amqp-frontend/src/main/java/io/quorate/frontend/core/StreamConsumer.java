@@ -33,6 +33,9 @@ final class StreamConsumer implements ConsumerHandle {
   /** What counts as one more of them. */
   private static final int UNPACKED_BYTES_OF_A_RECORD = 1 << 10;
 
+  /** So do these, since a selector may search the properties many times. */
+  private static final int PROPERTY_BYTES_OF_A_RECORD = 128;
+
   // A slow consumer holds what it has read, so the size of a read follows its credit.
   private static final int MIN_READ_BYTES = 64 << 10;
   private static final int MAX_READ_BYTES = 1 << 20;
@@ -203,12 +206,20 @@ final class StreamConsumer implements ConsumerHandle {
   void requestTurn() {
     if (!isTurnRequested) {
       isTurnRequested = true;
-      events.post(
-          () -> {
-            isTurnRequested = false;
-            deliver();
-          });
+      events.post(this::onTurn);
     }
+  }
+
+  private void yieldTurn() {
+    if (!isTurnRequested) {
+      isTurnRequested = true;
+      events.postAfterInput(this::onTurn);
+    }
+  }
+
+  private void onTurn() {
+    isTurnRequested = false;
+    deliver();
   }
 
   private boolean hasRoom() {
@@ -279,11 +290,12 @@ final class StreamConsumer implements ConsumerHandle {
       }
       boolean isRedelivered = record.offset() < progress.next();
       if (progress.reach(record.offset())) {
-        offer(record, message, isRedelivered, deliveries);
+        offer(record.offset(), message, isRedelivered, deliveries);
+        left -= message.getProperties().size() / PROPERTY_BYTES_OF_A_RECORD;
       }
       left -= 1 + record.unpackedBytes() / UNPACKED_BYTES_OF_A_RECORD;
       if (left <= 0) {
-        requestTurn();
+        yieldTurn();
         break;
       }
     }
@@ -291,10 +303,10 @@ final class StreamConsumer implements ConsumerHandle {
   }
 
   private void offer(
-      StreamRecords record, Message message, boolean isRedelivered, List<Delivery> deliveries) {
+      long offset, Message message, boolean isRedelivered, List<Delivery> deliveries) {
     Delivery delivery =
         Delivery.newBuilder()
-            .setPosition(record.offset())
+            .setPosition(offset)
             .setRedelivered(isRedelivered)
             .setMessage(message)
             .build();

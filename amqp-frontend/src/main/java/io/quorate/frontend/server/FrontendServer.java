@@ -3,6 +3,8 @@ package io.quorate.frontend.server;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -205,14 +207,17 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
                 ChannelOption.RECVBUF_ALLOCATOR, new ReadSizes(context.broker().memory().input()))
             .childOption(ChannelOption.SO_KEEPALIVE, true)
             .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
+            .handler(new Admission())
             .childHandler(
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    if (accept(channel)) {
-                      watch.add(channel);
-                      proxies.start(channel, () -> serve(channel, setting, tls, keys));
+                    if (stopping || unavailable != null) { // since it was admitted
+                      channel.close();
+                      return;
                     }
+                    watch.add(channel);
+                    proxies.start(channel, () -> serve(channel, setting, tls, keys));
                   }
                 });
     var bound = bootstrap.bind(host, port).awaitUninterruptibly();
@@ -245,16 +250,23 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
     channel.pipeline().addLast(new SocketHandler(context, mqtt, pendingLogins, keys, isForStomp));
   }
 
-  /** Whether there is room for another connection; if not, it is closed. */
-  private boolean accept(Channel channel) {
-    String refusal = findRefusal();
-    if (refusal != null) {
-      log.warn("connection {} refused: {}", channel.remoteAddress(), refusal);
-      channel.close();
-      return false;
+  /**
+   * Decides on the thread that accepts: sockets that waited for a busy event loop would take file
+   * handles without being counted.
+   */
+  private final class Admission extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext listener, Object accepted) {
+      Channel channel = (Channel) accepted;
+      String refusal = findRefusal();
+      if (refusal == null) {
+        connections.add(channel);
+        listener.fireChannelRead(channel);
+      } else {
+        log.warn("connection {} refused: {}", channel.remoteAddress(), refusal);
+        channel.unsafe().closeForcibly(); // it has no event loop yet
+      }
     }
-    connections.add(channel);
-    return true;
   }
 
   private @Nullable String findRefusal() {

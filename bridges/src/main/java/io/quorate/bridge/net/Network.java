@@ -1,6 +1,7 @@
 package io.quorate.bridge.net;
 
 import io.quorate.bridge.BridgeSettings;
+import io.quorate.raftqueue.api.system.FileHandles;
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.api.tls.ClientTls;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -33,11 +34,17 @@ public final class Network implements AutoCloseable {
 
   private final AllowList allowed;
   private final String files;
+  private final HttpSockets webhookSockets =
+      new HttpSockets(FileHandles.forWebhooks(FileHandles.limitOfProcess()));
   private @Nullable Vertx vertx;
 
   public Network(SettingValues settings) {
     this.allowed = new AllowList(settings.get(BridgeSettings.ALLOW));
     this.files = settings.get(BridgeSettings.FILES);
+  }
+
+  public HttpSockets webhookSockets() {
+    return webhookSockets;
   }
 
   /**

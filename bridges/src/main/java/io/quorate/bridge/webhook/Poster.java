@@ -2,6 +2,7 @@ package io.quorate.bridge.webhook;
 
 import io.quorate.bridge.Context;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.net.HttpSockets;
 import io.quorate.bridge.net.Network;
 import io.quorate.bridge.webhook.Answer.Kind;
 import io.quorate.raftqueue.api.Release;
@@ -11,6 +12,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
@@ -24,7 +26,9 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** The HTTP client of one webhook. It follows no redirect and uses no proxy. Thread-safe. */
@@ -38,6 +42,7 @@ final class Poster {
   private final Webhook webhook;
   private final Signer signer;
   private final HttpClient client;
+  private final Set<CompletableFuture<Answer>> running = ConcurrentHashMap.newKeySet();
 
   /** Fails if the address is not allowed, or a file cannot be read. */
   static CompletableFuture<Poster> open(Network network, Webhook webhook) {
@@ -70,9 +75,15 @@ final class Poster {
             .httpClientBuilder()
             .with(options)
             .with(new PoolOptions().setHttp1MaxSize(Webhook.MAX_WINDOW))
-            // A request reports its failure, and that of an idle connection is no error.
-            .withConnectHandler(connection -> connection.exceptionHandler(e -> {}))
+            .withConnectHandler(connection -> onConnected(connection, network.webhookSockets()))
             .build();
+  }
+
+  private static void onConnected(HttpConnection connection, HttpSockets sockets) {
+    sockets.onOpened();
+    connection.closeHandler(closed -> sockets.onClosed());
+    // A request reports its failure, and that of an idle connection is no error.
+    connection.exceptionHandler(e -> {});
   }
 
   private static Signer signer(Network network, Webhook webhook) throws IOException {
@@ -90,7 +101,13 @@ final class Poster {
 
   /** Never fails. */
   CompletableFuture<Answer> send(Post post) {
+    return network.webhookSockets().run(this, () -> sendNow(post));
+  }
+
+  private CompletableFuture<Answer> sendNow(Post post) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
+    running.add(answer);
+    answer.thenRun(() -> running.remove(answer));
     vertx
         .executeBlocking(() -> options(network.resolve(webhook.uri()), post), false)
         .compose(client::request)
@@ -140,6 +157,9 @@ final class Poster {
               request.connection().close();
               answer.complete(known.get());
             });
+    if (!network.webhookSockets().canKeepOpen()) {
+      request.putHeader("Connection", "close");
+    }
     request.exceptionHandler(e -> {}); // the future reports it
     request
         .send(Buffer.buffer(post.body().toByteArray()))
@@ -156,6 +176,10 @@ final class Poster {
   }
 
   void close() {
+    network.webhookSockets().forget(this);
     client.close();
+    // Their turns must pass on, whatever the closed client still reports.
+    running.forEach(
+        answer -> answer.complete(Answer.of(Kind.UNAVAILABLE, "the webhook has stopped")));
   }
 }

@@ -72,6 +72,14 @@ public final class Configuration {
     return settings;
   }
 
+  /** This configuration with some other numbers. */
+  public Configuration with(Map<Setting<Integer>, Integer> numbers, String source) {
+    Map<Setting<?>, Value> changed = new HashMap<>(values);
+    numbers.forEach(
+        (setting, number) -> changed.put(setting, new Value(number.toString(), number, source)));
+    return new Configuration(Map.copyOf(changed), otherFiles, warnings);
+  }
+
   /** Whether a file, a variable or a flag sets it. */
   public boolean isSet(Setting<?> setting) {
     return values.containsKey(setting);

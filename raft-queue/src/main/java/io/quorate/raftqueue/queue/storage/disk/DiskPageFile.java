@@ -51,8 +51,12 @@ final class DiskPageFile implements Pages.PageFile {
 
   // ---- I/O thread
 
-  private final Object opening = new Object();
+  /** Held while {@link #channel} is read from or taken away. */
+  private final Object reading = new Object();
+
+  /** Null once the file is complete and on disk. Then each read opens it. */
   private volatile @Nullable FileChannel channel;
+
   private volatile long end;
 
   /** Whether the file was missing in the snapshot. Later snapshots still name it. */
@@ -60,6 +64,9 @@ final class DiskPageFile implements Pages.PageFile {
 
   /** Everything before this offset is on disk; guarded by this. */
   private long forced;
+
+  /** Why {@link #closeHandle} could not force the file; guarded by this. */
+  private @Nullable IOException forceFailure;
 
   private DiskPageFile(Path path, Force force) {
     this.path = path;
@@ -139,7 +146,7 @@ final class DiskPageFile implements Pages.PageFile {
    */
   long write(byte[] records, int length) throws IOException {
     long start = end;
-    FileChannel out = open();
+    FileChannel out = handle();
     int done = 0;
     while (done < length) {
       ByteBuffer slice = ByteBuffer.wrap(records, done, Math.min(SLICE, length - done));
@@ -150,7 +157,18 @@ final class DiskPageFile implements Pages.PageFile {
   }
 
   byte[] read(Extent extent) throws IOException {
-    FileChannel in = open();
+    synchronized (reading) {
+      FileChannel current = channel;
+      if (current != null) {
+        return read(current, extent);
+      }
+    }
+    try (FileChannel in = FileChannel.open(path, StandardOpenOption.READ)) {
+      return read(in, extent);
+    }
+  }
+
+  private static byte[] read(FileChannel in, Extent extent) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(extent.length());
     while (buffer.position() < extent.length()) {
       buffer.limit(Math.min(extent.length(), buffer.position() + SLICE));
@@ -161,18 +179,29 @@ final class DiskPageFile implements Pages.PageFile {
     return buffer.array();
   }
 
-  private FileChannel open() throws IOException {
+  private FileChannel handle() throws ClosedChannelException {
     FileChannel current = channel;
-    if (current != null) {
-      return current;
+    if (current == null) {
+      throw new ClosedChannelException();
     }
-    synchronized (opening) {
-      current = channel;
-      if (current == null) {
-        current = FileChannel.open(path, StandardOpenOption.READ);
-        channel = current;
+    return current;
+  }
+
+  /**
+   * Gives back the handle of a complete file. It forces the file first, since a later handle may
+   * not learn that a write has failed.
+   */
+  synchronized void closeHandle() {
+    try (FileChannel current = handle()) {
+      synchronized (reading) {
+        channel = null;
       }
-      return current;
+      if (end > forced) {
+        force.force(current);
+        forced = end;
+      }
+    } catch (IOException e) {
+      forceFailure = e;
     }
   }
 
@@ -195,7 +224,10 @@ final class DiskPageFile implements Pages.PageFile {
     long written = end;
     if (written > forced) {
       try {
-        force.force(open());
+        if (forceFailure != null) {
+          throw forceFailure;
+        }
+        force.force(handle());
       } catch (ClosedChannelException e) {
         throw e; // the pages were closed
       } catch (IOException e) {

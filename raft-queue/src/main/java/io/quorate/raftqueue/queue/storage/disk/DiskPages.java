@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.storage.disk;
 
 import io.quorate.log.v1.PageRecord;
+import io.quorate.raftqueue.api.system.FileHandles;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import io.quorate.raftqueue.queue.storage.Pages.PageFile;
@@ -76,7 +77,14 @@ public final class DiskPages implements Pages {
    * @param owner the thread that owns the state; runs the callbacks
    */
   public DiskPages(Path directory, @Nullable Path snapshotFiles, Executor io, Executor owner) {
-    this(directory, snapshotFiles, io, owner, MAX_FILE_BYTES, DiskPageFile.Force.REAL);
+    this(
+        directory,
+        snapshotFiles,
+        io,
+        owner,
+        MAX_FILE_BYTES,
+        FileHandles.forPageFiles(FileHandles.limitOfProcess()),
+        DiskPageFile.Force.REAL);
   }
 
   DiskPages(
@@ -85,8 +93,9 @@ public final class DiskPages implements Pages {
       Executor io,
       Executor owner,
       int maxFileBytes,
+      int maxOpenFiles,
       DiskPageFile.Force force) {
-    this.disk = new PageDirectory(directory, snapshotFiles, maxFileBytes, force);
+    this.disk = new PageDirectory(directory, snapshotFiles, maxFileBytes, maxOpenFiles, force);
     this.io = io;
     this.owner = owner;
   }

@@ -8,7 +8,9 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,6 +39,11 @@ final class PageDirectory {
   private final @Nullable Path snapshotFiles;
   private final int maxFileBytes;
   private final DiskPageFile.Force force;
+  private final int maxOpenFiles;
+
+  /** The oldest first. */
+  private final Deque<DiskPageFile> openFiles = new ArrayDeque<>();
+
   private byte[] buffer = new byte[0];
   private @Nullable DiskPageFile current;
   private long lastNumber;
@@ -50,7 +57,12 @@ final class PageDirectory {
    * @param maxFileBytes a file with this size is full
    */
   PageDirectory(
-      Path directory, @Nullable Path snapshotFiles, int maxFileBytes, DiskPageFile.Force force) {
+      Path directory,
+      @Nullable Path snapshotFiles,
+      int maxFileBytes,
+      int maxOpenFiles,
+      DiskPageFile.Force force) {
+    this.maxOpenFiles = maxOpenFiles;
     this.directory = directory;
     this.snapshotFiles = snapshotFiles;
     this.maxFileBytes = maxFileBytes;
@@ -125,6 +137,10 @@ final class PageDirectory {
       Files.createDirectories(directory);
       file = DiskPageFile.create(directory.resolve("%08d.page".formatted(++lastNumber)), force);
       current = file;
+      openFiles.add(file);
+      if (openFiles.size() > maxOpenFiles) {
+        openFiles.remove().closeHandle();
+      }
     }
     return file;
   }
@@ -200,6 +216,7 @@ final class PageDirectory {
 
   synchronized void delete(DiskPageFile file) {
     end(file);
+    openFiles.remove(file);
     try {
       file.delete();
     } catch (IOException e) {

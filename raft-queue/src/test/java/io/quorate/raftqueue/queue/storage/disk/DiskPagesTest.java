@@ -25,6 +25,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,12 +37,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Page files on a real disk. I/O is done at once. */
 class DiskPagesTest {
 
   private static final int FILE_BYTES = 64 << 10;
+  private static final int OPEN_FILES = 2;
   private static final int BODY = 1_000;
 
   /** Messages in a chunk. */
@@ -66,7 +70,8 @@ class DiskPagesTest {
   }
 
   private DiskPages store(Path directory, @Nullable Path source) {
-    return new DiskPages(directory, source, Runnable::run, Runnable::run, FILE_BYTES, this::force);
+    return new DiskPages(
+        directory, source, Runnable::run, Runnable::run, FILE_BYTES, OPEN_FILES, this::force);
   }
 
   private void force(FileChannel channel) throws IOException {
@@ -626,5 +631,46 @@ class DiskPagesTest {
     assertThat(state.queue(1).messages().get(257)).isNull();
     assertThat(state.queue(1).messages().get(2_000)).isNotNull();
     assertThat(state.queue(2).messages().get(5)).isNotNull();
+  }
+
+  private void pageIntoFiles(int count) {
+    for (int i = 0; i < count * CHUNK; i++) {
+      publish(i, 1L);
+      if ((i + 1) % CHUNK == 0) {
+        pageEverything();
+      }
+    }
+  }
+
+  private long openPageFiles() throws IOException {
+    long count = 0;
+    for (Path handle : files(Path.of("/proc/self/fd"))) {
+      try {
+        count += Files.readSymbolicLink(handle).startsWith(folder.toRealPath()) ? 1 : 0;
+      } catch (NoSuchFileException e) {
+        // It was closed meanwhile.
+      }
+    }
+    return count;
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aLongBacklogTakesNoMoreHandles() throws IOException {
+    pageIntoFiles(5);
+    for (int i = 0; i < 5 * CHUNK; i += 50) {
+      assertThat(read(1, i + 1)).isEqualTo(body(i));
+    }
+    assertThat(files(pages)).hasSizeGreaterThanOrEqualTo(5);
+    assertThat(openPageFiles()).isEqualTo(OPEN_FILES);
+  }
+
+  @Test
+  void aFileThatWasClosedUnforcedFailsTheNextSnapshot() {
+    diskFails = true;
+    pageIntoFiles(OPEN_FILES + 1);
+    diskFails = false;
+    assertThatThrownBy(() -> snapshot(ShardSnapshot.capture(state, 1), folder.resolve("attached")))
+        .isInstanceOf(Pages.NotForcedException.class);
   }
 }

@@ -1,0 +1,74 @@
+package io.quorate.admin;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Bounds the sockets of a port, also those in a handshake of TLS: a further one closes the oldest.
+ * Its state belongs to the event loop that accepts.
+ */
+public final class BoundedServerChannel extends NioServerSocketChannel {
+  /** So many may take their time to close, for example to finish a call. */
+  private static final int MAX_CLOSING = 4;
+
+  private final int maxConnections;
+  private final Set<Channel> connections = new LinkedHashSet<>();
+  private final Set<Channel> closing = new LinkedHashSet<>();
+
+  public BoundedServerChannel(int maxConnections) {
+    this.maxConnections = maxConnections;
+    pipeline()
+        .addLast(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object accepted) {
+                context.fireChannelRead(accepted); // gives it an event loop
+                onAccepted((Channel) accepted);
+              }
+            });
+  }
+
+  private void onAccepted(Channel connection) {
+    if (!connection.isOpen()) {
+      return;
+    }
+    connections.add(connection);
+    connection
+        .closeFuture()
+        .addListener(
+            closed -> {
+              try {
+                eventLoop().execute(() -> onClosed(connection));
+              } catch (RejectedExecutionException e) {
+                // The server has stopped.
+              }
+            });
+    if (connections.size() > maxConnections) {
+      closeOldest();
+    }
+  }
+
+  private void closeOldest() {
+    Channel oldest = connections.iterator().next();
+    connections.remove(oldest);
+    closing.add(oldest);
+    if (closing.size() <= MAX_CLOSING) {
+      oldest.eventLoop().execute(oldest::close); // after its handlers are in place
+    } else {
+      config().setAutoRead(false); // the thread of the connections may be behind
+      oldest.eventLoop().execute(() -> oldest.unsafe().close(oldest.newPromise()));
+    }
+  }
+
+  private void onClosed(Channel connection) {
+    connections.remove(connection);
+    if (closing.remove(connection) && closing.size() <= MAX_CLOSING) {
+      config().setAutoRead(true);
+    }
+  }
+}
