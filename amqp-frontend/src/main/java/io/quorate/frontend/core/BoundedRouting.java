@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RoutedMessage;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,14 +16,17 @@ final class BoundedRouting implements RoutedMessage {
   private static final long MAX_STEPS = 10_000_000;
 
   private final RoutedMessage message;
+  private final LongConsumer counter;
   private long steps;
 
-  BoundedRouting(RoutedMessage message) {
+  BoundedRouting(RoutedMessage message, LongConsumer counter) {
+    this.counter = counter;
     this.message = message;
   }
 
   @Override
   public void onSteps(long more) {
+    counter.accept(more);
     steps += more;
     if (steps > MAX_STEPS) {
       throw Refusals.refusal(

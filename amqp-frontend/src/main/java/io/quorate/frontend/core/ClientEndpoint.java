@@ -133,7 +133,8 @@ public final class ClientEndpoint {
     this.socket = socket;
     this.peer = peer;
     this.protocol = protocol;
-    this.events = new EventQueue(socket, this::onEvents);
+    this.events =
+        new EventQueue(socket, task -> socket.scheduleBeyondClose(0, task), this::onEvents);
     this.flowControl =
         new InboundFlowControl(
             context,

@@ -49,6 +49,8 @@ public final class InboundFlowControl {
   /** Of a message, beside one step for each of its queues. */
   private static final int MESSAGE_STEPS = 3;
 
+  private static final int ROUTING_STEPS_OF_A_STEP = 64;
+
   private final FrontendContext context;
   private final ClientSocket socket;
   private final EventQueue events;
@@ -301,6 +303,13 @@ public final class InboundFlowControl {
   /** As {@link #charge(Message, List)}, for the messages of a transaction. */
   public void charge(Commit commit) {
     commit.messages().forEach(publish -> charge(publish.message(), publish.queues()));
+  }
+
+  /** Routing can be costly although it finds few queues, or none. */
+  void chargeRouting(long routingSteps) {
+    if (routingSteps >= ROUTING_STEPS_OF_A_STEP) {
+      charge((int) (routingSteps / ROUTING_STEPS_OF_A_STEP), null);
+    }
   }
 
   private void afterOthers() {

@@ -87,8 +87,12 @@ public final class Publishing {
 
   /** See {@link Router#route}. */
   public @Nullable List<QueueRef> route(Publication message, boolean isRefreshed) {
-    return router.route(
-        endpoint.gate().catalog(), user.access(), user.name(), message, isRefreshed);
+    try {
+      return router.route(
+          endpoint.gate().catalog(), user.access(), user.name(), message, isRefreshed);
+    } finally {
+      flowControl.chargeRouting(router.takeSteps());
+    }
   }
 
   /** Completes when {@link #route} can be certain. */

@@ -33,6 +33,7 @@ final class Router {
   private final boolean delaysEverywhere;
   private final boolean readsNumbers;
   private final boolean readsCancellations;
+  private long steps;
   private boolean wasRefreshed;
   private long refreshedNanos;
 
@@ -81,7 +82,10 @@ final class Router {
       requireSender(access, user, message);
       queues =
           current.route(
-              vhost, message.routingExchange(), message.routingKeys(), new BoundedRouting(message));
+              vhost,
+              message.routingExchange(),
+              message.routingKeys(),
+              new BoundedRouting(message, more -> steps += more));
     }
     if (isRefreshed) {
       refreshedNanos = nanoClock.getAsLong();
@@ -160,7 +164,7 @@ final class Router {
                   vhost,
                   message.routingExchange(),
                   message.routingKeys(),
-                  new BoundedRouting(message)));
+                  new BoundedRouting(message, more -> steps += more)));
     }
     return readsNumbers || PublishHeaders.isOfTransit(options) ? options : options.withoutNumber();
   }
@@ -185,5 +189,12 @@ final class Router {
   /** This node may not know a new queue or binding yet: the catalog is refreshed now and then. */
   private boolean isEmptyRouteCertain() {
     return wasRefreshed && nanoClock.getAsLong() - refreshedNanos < EMPTY_ROUTE_NANOS;
+  }
+
+  /** The steps of routing since the last call. */
+  long takeSteps() {
+    long taken = steps;
+    steps = 0;
+    return taken;
   }
 }
