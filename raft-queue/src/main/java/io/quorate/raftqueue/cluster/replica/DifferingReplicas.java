@@ -57,7 +57,7 @@ final class DifferingReplicas {
   void load(boolean isRecovery) throws IOException {
     for (Path file : DurableFiles.list(directory)) {
       Matcher name = NAME.matcher(file.getFileName().toString());
-      if (name.matches() && name.group(2).equals("state")) {
+      if (name.matches() && "state".equals(name.group(2))) {
         int group = groupOf(name);
         Step step = read(file);
         steps.put(group, step);
