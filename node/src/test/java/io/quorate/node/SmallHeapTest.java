@@ -1,9 +1,7 @@
 package io.quorate.node;
 
-import java.nio.file.Files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -14,8 +12,8 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
@@ -40,7 +38,8 @@ class SmallHeapTest {
   private static final int API_PORT = FreePort.reserve();
   private static Process node;
 
-  @BeforeAll @Timeout(120)
+  @BeforeAll
+  @Timeout(120)
   static void start(@TempDir Path directory) throws Exception {
     Path log = directory.resolve("log");
     node =
@@ -68,7 +67,10 @@ class SmallHeapTest {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    while (!Files.readString(log).contains(" is ready: ")) { assertThat(node.isAlive()).as("%s", Files.readString(log)).isTrue(); Thread.sleep(100); }
+    while (!Files.readString(log).contains(" is ready: ")) {
+      assertThat(node.isAlive()).as("%s", Files.readString(log)).isTrue();
+      Thread.sleep(100);
+    }
   }
 
   @AfterAll
@@ -103,7 +105,9 @@ class SmallHeapTest {
   @Test
   void definitionsAreImportedInTurnOrRefused() throws Exception {
     assertThat(post(definitions(40))).contains(" 413 ");
-    byte[] file = definitions(8);
+    assertThat(post(("{\"users\": [" + "{},".repeat(2_000_000) + "{}]}").getBytes(UTF_8)))
+        .contains(" 400 ");
+    byte[] file = definitions(7);
     assertThat(atOnce(8, () -> post(file))).allMatch(status -> status.contains(" 200 "));
   }
 

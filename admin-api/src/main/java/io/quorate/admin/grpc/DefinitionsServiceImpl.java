@@ -15,6 +15,7 @@ import io.quorate.admin.v1.ExportDefinitionsResponse;
 import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
+import io.quorate.raftqueue.api.MemoryBudget;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.StringReader;
@@ -42,6 +43,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
 
   private final Definitions definitions;
   private final long maxBytes;
+  private final MemoryBudget memory;
   private final Executor executor;
 
   /** Whether a file is being received or imported: each takes memory. */
@@ -51,6 +53,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
     this.definitions = services.definitions();
     this.maxBytes = CallMemory.maxDefinitionsBytes(services);
     this.executor = services.executor();
+    this.memory = services.broker().memory();
   }
 
   @Override
@@ -166,7 +169,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
               .thenCompose(
                   text ->
                       ofCaller.importFrom(
-                          new StringReader(text),
+                          new StringReader(CallMemory.requireFewDefinitions(text, memory)),
                           new Definitions.Options(
                               last.hasVhost() ? last.getVhost() : null,
                               last.getPlan(),

@@ -5,6 +5,7 @@ import static io.quorate.admin.service.Right.ADMINISTRATOR;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Services;
 import java.io.IOException;
 import java.io.StringReader;
@@ -124,7 +125,8 @@ record DefinitionsResource(Services services) implements Routes.Resource {
         .definitions()
         .by(call.user())
         .importFrom(
-            new StringReader(call.text()),
+            new StringReader(
+                CallMemory.requireFewDefinitions(call.text(), services.broker().memory())),
             new Definitions.Options(vhost, isPlan, call.flag("skip_refused")))
         .thenApply(report -> isPlan ? Reply.ok(describe(report)) : applied(report));
   }

@@ -95,8 +95,8 @@ public final class AdminSettings {
           "admin.definitions-bytes",
           ValueTypes.bytes(1 << 10, 1 << 30),
           "64MiB",
-          "Maximum size of a definitions file. A node also refuses a file that is larger than a"
-              + " sixteenth of its heap.");
+          "Maximum size of a definitions file. A node also refuses a file that is larger than"
+              + " 1/32 of its heap.");
 
   // Not in the reference: only tests change these.
 

@@ -2,6 +2,7 @@ package io.quorate.admin.service;
 
 import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 public final class CallMemory {
   /** The bytes, the text and the decoded objects of a request exist at the same time. */
   private static final int COPIES_OF_A_REQUEST = 8;
+
+  // estimates of the heap for an item of a section, and for a value in it
+  private static final int DEFINITION_BYTES = 600;
+  private static final int VALUE_BYTES = 80;
 
   /** A client is stalled if it moves less than this part of its bytes between two looks. */
   private static final int SHARE = 16;
@@ -33,16 +38,46 @@ public final class CallMemory {
     this.reply = budget.output().newAccount();
   }
 
-  /** The largest file of definitions. Its copies take half of the heap at most. */
+  /** The largest file of definitions. That of a full catalog is about as large. */
   public static long maxDefinitionsBytes(Services services) {
     return Math.min(
         services.settings().get(AdminSettings.DEFINITIONS_BYTES),
-        services.broker().memory().input().limitBytes() / 2);
+        services.broker().memory().input().limitBytes() / 4);
   }
 
   public static String whyTooLarge(long maxBytes) {
-    return "the file is too large: expected at most %d bytes (admin.definitions-bytes, and at most a sixteenth of the heap)"
+    return "the file is too large: expected at most %d bytes (admin.definitions-bytes, and at most 1/32 of the heap)"
         .formatted(maxBytes);
+  }
+
+  /** Refuses a file whose definitions would take a third of the heap although its text is short. */
+  public static String requireFewDefinitions(String json, MemoryBudget budget) {
+    long bytes = 0;
+    int depth = 0;
+    boolean isInString = false;
+    boolean isEscaped = false;
+    for (int i = 0; i < json.length(); i++) {
+      char next = json.charAt(i);
+      if (isInString) {
+        isInString = isEscaped || next != '"';
+        isEscaped = !isEscaped && next == '\\';
+      } else if (next == '"') {
+        isInString = true;
+      } else if (next == ',') {
+        bytes += depth == 2 ? DEFINITION_BYTES : VALUE_BYTES;
+      } else if (next == '{' || next == '[') {
+        depth++;
+        bytes += VALUE_BYTES;
+      } else if (next == '}' || next == ']') {
+        depth--;
+      }
+    }
+    if (bytes * 3 / 8 > budget.input().limitBytes()) {
+      throw new RefusedException(
+          RefusedException.Reason.COMMAND_INVALID,
+          "the file has too many definitions for the heap of this node: import it in parts, or increase QUORATE_HEAP");
+    }
+    return json;
   }
 
   /** Completes on any thread when so many more bytes of the request may be read. */
