@@ -78,7 +78,7 @@ final class Runner implements AutoCloseable {
     this.memory =
         Math.min(
             frontend.settings().get(BridgeSettings.MEMORY),
-            frontend.broker().memory().input().limitBytes());
+            frontend.broker().memory().output().limitBytes());
     this.metrics = new BridgeMetrics(registry);
     EventLoop loop = thread.next();
     this.progress = new LoopProgress(loop);

@@ -42,7 +42,7 @@ public final class CallMemory {
   public static long maxDefinitionsBytes(Services services) {
     return Math.min(
         services.settings().get(AdminSettings.DEFINITIONS_BYTES),
-        services.broker().memory().input().limitBytes() / 4);
+        services.broker().memory().output().limitBytes() / 4);
   }
 
   public static String whyTooLarge(long maxBytes) {
@@ -72,7 +72,7 @@ public final class CallMemory {
         depth--;
       }
     }
-    if (bytes * 3 / 8 > budget.input().limitBytes()) {
+    if (bytes * 3 / 8 > budget.output().limitBytes()) {
       throw new RefusedException(
           RefusedException.Reason.COMMAND_INVALID,
           "the file has too many definitions for the heap of this node: import it in parts, or increase QUORATE_HEAP");

@@ -34,7 +34,7 @@ public final class CatalogBroker {
                     case "catalog" -> catalog;
                     case "refreshCatalog" -> CompletableFuture.completedFuture(null);
                     case "changeCatalog" -> change((CatalogChange) arguments[0]);
-                    case "defaultQueueType" ->
+                    case "defaultQueueType", "memory" ->
                         InvocationHandler.invokeDefault(proxy, method, arguments);
                     case "placeQueue" -> 0;
                     case "localShard" -> -2;

@@ -17,4 +17,11 @@ public record MemoryBudget(MemoryPool input, MemoryPool output) {
   public MemoryBudget(long inputBytes, long outputBytes) {
     this(new MemoryPool(inputBytes), new MemoryPool(outputBytes));
   }
+
+  /**
+   * A replica also holds what the other nodes have read, so the nodes of a cluster share the input.
+   */
+  public void shareAmong(int nodes) {
+    input.divideBy(Math.max(1, nodes));
+  }
 }

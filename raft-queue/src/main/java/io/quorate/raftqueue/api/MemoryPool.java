@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: the reservations of all other accounts are within the limit.
  */
 public final class MemoryPool {
-  private final long limitBytes;
+  private final long wholeBytes;
+  private volatile long limitBytes;
   private final TreeSet<Account> line = new TreeSet<>(Comparator.comparingLong(one -> one.turn));
   private long usedBytes;
   private long stalledBytes;
@@ -29,7 +30,18 @@ public final class MemoryPool {
   private volatile boolean isUsedUp;
 
   public MemoryPool(long limitBytes) {
+    this.wholeBytes = limitBytes;
     this.limitBytes = limitBytes;
+  }
+
+  /**
+   * Sets the limit to a part of the first one. It is to be called regularly, because it does
+   * nothing while more than either limit is in use: no account would be the overdrawn one.
+   */
+  public synchronized void divideBy(int parts) {
+    if (!isUsedUp && usedBytes <= wholeBytes / parts) {
+      limitBytes = wholeBytes / parts;
+    }
   }
 
   public long limitBytes() {

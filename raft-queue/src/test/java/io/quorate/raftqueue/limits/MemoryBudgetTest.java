@@ -2,6 +2,8 @@ package io.quorate.raftqueue.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.MemoryPool;
 import org.junit.jupiter.api.Test;
 
 class MemoryBudgetTest {
@@ -19,5 +21,17 @@ class MemoryBudgetTest {
   private static long limitMib(long heap, long direct, long machine) {
     return LimitSettings.memoryBudget(heap * MIB, direct * MIB, machine * MIB).output().limitBytes()
         / MIB;
+  }
+
+  @Test
+  void nodesShareTheInputAsSoonAsItsReservationsFit() {
+    MemoryBudget budget = new MemoryBudget(900, 900);
+    MemoryPool.Account account = budget.input().newAccount();
+    account.reserve(500, false, () -> {});
+    budget.shareAmong(3);
+    assertThat(budget.input().limitBytes()).isEqualTo(900);
+    account.clear();
+    budget.shareAmong(3);
+    assertThat(budget.input().limitBytes()).isEqualTo(300);
   }
 }
