@@ -340,8 +340,8 @@ public final class ClientEndpoint {
 
   /** After each read from the socket: decides whether the node has memory for another one. */
   public void updateInputMemory() {
-    // A frame at the gate has left its decoder and is no message yet, and must keep its memory.
-    if (!gate.isHolding() || !isReceiving()) {
+    // A frame that waits for the broker has left its decoder, and must keep its memory.
+    if (awaited == 0 || !isReceiving()) {
       flowControl.updateMemory();
     }
   }
