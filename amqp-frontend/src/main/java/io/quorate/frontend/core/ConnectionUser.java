@@ -37,6 +37,8 @@ public final class ConnectionUser {
   /** The login with a token, whose rights count instead of those in the catalog. */
   private @Nullable Login token;
 
+  private long watchedExpiryMs = Long.MAX_VALUE;
+
   /** For a user of a directory, the user of the catalog whose rights and limits it has. */
   private @Nullable String role;
 
@@ -81,14 +83,30 @@ public final class ConnectionUser {
     if (login.isToken()) {
       token = login;
       accessVersion = -1;
-      socket.schedule(
-          Math.max(0, login.expiresMs() - System.currentTimeMillis()),
-          () -> {
-            if (login.equals(token)) {
-              onExpired.run();
-            }
-          });
+      watchExpiry(login.expiresMs());
     }
+  }
+
+  /** A later token shares the timer of an earlier one, so that renewals do not pile up timers. */
+  private void watchExpiry(long expiresMs) {
+    if (expiresMs >= watchedExpiryMs) {
+      return;
+    }
+    watchedExpiryMs = expiresMs;
+    socket.schedule(
+        Math.max(0, expiresMs - System.currentTimeMillis()),
+        () -> {
+          Login current = token;
+          if (current == null || watchedExpiryMs != expiresMs) {
+            return;
+          }
+          watchedExpiryMs = Long.MAX_VALUE;
+          if (current.expiresMs() <= expiresMs) {
+            onExpired.run();
+          } else {
+            watchExpiry(current.expiresMs());
+          }
+        });
   }
 
   /**

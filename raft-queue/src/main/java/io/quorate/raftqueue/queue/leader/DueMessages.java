@@ -18,7 +18,7 @@ final class DueMessages {
 
   private record Due(long atMs, long chunk) {}
 
-  private static final int MIN_SIZE = 1_000;
+  private static final int MIN_SIZE = 16;
 
   private final Column column;
   private final PriorityQueue<Due> heap = new PriorityQueue<>(Comparator.comparingLong(Due::atMs));
