@@ -102,7 +102,13 @@ final class Subscriber {
    */
   CompletableFuture<Runnable> register() {
     CompletableFuture<ConsumerHandle> handle =
-        connection.traffic().registerReader(stream, () -> later(() -> connection.drop(stream)));
+        connection
+            .context()
+            .startConsumer(
+                () ->
+                    connection
+                        .traffic()
+                        .registerReader(stream, () -> later(() -> connection.drop(stream))));
     leave = () -> handle.thenCompose(ConsumerHandle::cancel);
     return handle.thenCombine(
         connection.streams().resolve(stream.ref(), start),
@@ -122,7 +128,10 @@ final class Subscriber {
             : SuperStreams.partitionNumber(
                 connection.context().broker().catalog(), superStream, stream);
     CompletableFuture<GroupMember> joined =
-        connection.streams().join(stream.ref(), name, partition, new Turns());
+        connection
+            .context()
+            .startConsumer(
+                () -> connection.streams().join(stream.ref(), name, partition, new Turns()));
     member = joined;
     leave = () -> joined.thenCompose(GroupMember::leave);
     return joined.thenApply(accepted -> this::accept);

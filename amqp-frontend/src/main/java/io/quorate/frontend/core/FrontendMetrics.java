@@ -187,6 +187,10 @@ public final class FrontendMetrics {
     consumers.incrementAndGet();
   }
 
+  int consumerCount() {
+    return consumers.get();
+  }
+
   public void consumerEnded() {
     consumers.decrementAndGet();
   }

@@ -132,11 +132,14 @@ public class Subscription {
           onQueueDeleted.run();
         };
     Broker broker = context.broker();
-    return queue.isStream()
-        ? new StreamConsumer(broker, events, queue, options, streamOptions, counted, onDeleted)
-            .within(memory)
-            .start()
-        : broker.consume(queue.ref(), options, memory.listener(counted, onDeleted));
+    return context.startConsumer(
+        () ->
+            queue.isStream()
+                ? new StreamConsumer(
+                        broker, events, queue, options, streamOptions, counted, onDeleted)
+                    .within(memory)
+                    .start()
+                : broker.consume(queue.ref(), options, memory.listener(counted, onDeleted)));
   }
 
   private void hold(long bytes) {

@@ -94,4 +94,18 @@ class BoundedBurstsTest {
     assertThat(received).isEqualTo(deliveries(0, 801));
     assertThat(run("stats n1")).containsExactly("stats: 0 ready, 801 unacked, 1 consumers");
   }
+
+  @Test
+  void atTheLimitOfUnackedMessagesEachConsumerStillGetsTen() {
+    script.addAll(List.of("bounds unacked=16", "consume n1 c1 credit=0"));
+    publish(40, "");
+    assertThat(run("grant c1 1000")).isEqualTo(deliveries(0, 16));
+    assertThat(run("ack c1 m0"))
+        .filteredOn(event -> event.contains("receives"))
+        .isEqualTo(deliveries(16, 17));
+    assertThat(run("consume n1 c2 credit=1000"))
+        .filteredOn(event -> event.startsWith("c2 receives"))
+        .hasSize(10);
+    assertThat(run("ack c2 m17")).contains("c2 receives m27");
+  }
 }

@@ -82,7 +82,8 @@ record Features(
             pick(random, 2, 8, 8, Bounds.DEFAULT.letterSpan()),
             // not drawn, so that the seeds keep their other features
             seed % 4 == 3 ? 1 + (int) (seed / 4 % 8) : Bounds.DEFAULT.burstSteps(),
-            seed % 2 == 0 ? 1 + (int) (seed / 2 % 5) * 5 : Bounds.DEFAULT.idleMs()),
+            seed % 2 == 0 ? 1 + (int) (seed / 2 % 5) * 5 : Bounds.DEFAULT.idleMs(),
+            Bounds.DEFAULT.unacked()),
         pick(random, 0, 3_000),
         pick(random, 0, 0, 2_000),
         random.nextInt(12) > 0,

@@ -167,7 +167,8 @@ final class ShardScript {
                   (int) number(words, "operation-bytes", Bounds.DEFAULT.operationBytes()),
                   (int) number(words, "letter-span", Bounds.DEFAULT.letterSpan()),
                   (int) number(words, "burst-steps", Bounds.DEFAULT.burstSteps()),
-                  Bounds.DEFAULT.idleMs()));
+                  Bounds.DEFAULT.idleMs(),
+                  number(words, "unacked", Bounds.DEFAULT.unacked())));
       case "slow-letters" -> shard.areLettersSlow = true;
       case "answer-letter" -> shard.answerLetter();
       case "leave-remnant" -> shard.leaveRemnant();

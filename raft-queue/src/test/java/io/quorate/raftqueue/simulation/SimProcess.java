@@ -158,7 +158,12 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   public Bounds bounds() {
     Bounds drawn = sim.features().bounds();
     return sim.isMutated(Mutation.OVERSIZED_PROPOSED)
-        ? new Bounds(Integer.MAX_VALUE, drawn.letterSpan(), drawn.burstSteps(), drawn.idleMs())
+        ? new Bounds(
+            Integer.MAX_VALUE,
+            drawn.letterSpan(),
+            drawn.burstSteps(),
+            drawn.idleMs(),
+            drawn.unacked())
         : drawn;
   }
 

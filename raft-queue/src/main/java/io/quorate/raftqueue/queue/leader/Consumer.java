@@ -92,6 +92,7 @@ final class Consumer {
         && credit > 0
         && inFlightBytes < windowBytes
         && frontend.connected
+        && frontend.unackedLimit.allowsMoreFor(this)
         && frontend.hasRoomFor(queueId(), isCaughtUp());
   }
 
@@ -99,5 +100,11 @@ final class Consumer {
   boolean isCaughtUp() {
     // One without a window never reports what it has handled.
     return inFlightBytes < MemoryBudget.SMALL_BYTES || windowBytes == Long.MAX_VALUE;
+  }
+
+  /** It has one unacknowledged message less. */
+  void onReleased() {
+    unacked--;
+    frontend.unackedLimit.onRemoved(this);
   }
 }

@@ -40,6 +40,9 @@ final class FrontendSession {
   private final FrontendRoute route;
   private final SessionConsumers consumers = new SessionConsumers();
 
+  /** That of the whole shard. */
+  final UnackedLimit unackedLimit;
+
   /** Operations from the first on that waits for this node's catalog. */
   final ArrayDeque<Operation> blocked = new ArrayDeque<>();
 
@@ -83,7 +86,13 @@ final class FrontendSession {
   /** The queues of these deliveries. */
   private final Set<Long> waitingQueues = new LinkedHashSet<>();
 
-  FrontendSession(LeaderContext context, long attachment, Session session, FrontendRoute route) {
+  FrontendSession(
+      LeaderContext context,
+      long attachment,
+      Session session,
+      FrontendRoute route,
+      UnackedLimit unackedLimit) {
+    this.unackedLimit = unackedLimit;
     this.context = context;
     this.attachment = attachment;
     this.session = session;

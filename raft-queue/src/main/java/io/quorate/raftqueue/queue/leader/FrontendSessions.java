@@ -114,7 +114,7 @@ final class FrontendSessions {
       end(before);
       before = null;
     }
-    FrontendSession fresh = new FrontendSession(context, id, session, route);
+    FrontendSession fresh = new FrontendSession(context, id, session, route, queues.unackedLimit);
     fresh
         .consumers()
         .watch(queue -> users.computeIfAbsent(queue, none -> new ArrayList<>(1)).add(fresh));

@@ -29,10 +29,16 @@ public interface LeaderContext {
    *     targets can remember which numbers they have taken
    * @param burstSteps queues and messages after which deliveries go on in the next burst
    * @param idleMs for how long a queue that nobody uses keeps its leader, at least
+   * @param unacked see {@link UnackedLimit}; each message takes about 400 bytes
    */
-  record Bounds(int operationBytes, int letterSpan, int burstSteps, int idleMs) {
+  record Bounds(int operationBytes, int letterSpan, int burstSteps, int idleMs, long unacked) {
     public static final Bounds DEFAULT =
-        new Bounds(MessageSize.MAX_OPERATION_BYTES, 2 * Producers.MAX_RANGES, 4_096, 15_000);
+        new Bounds(
+            MessageSize.MAX_OPERATION_BYTES,
+            2 * Producers.MAX_RANGES,
+            4_096,
+            15_000,
+            Runtime.getRuntime().maxMemory() / 2_048);
 
     /** How many queues a burst looks at, beside those that deliver. */
     int burstQueues() {

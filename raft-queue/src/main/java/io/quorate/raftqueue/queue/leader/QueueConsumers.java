@@ -17,9 +17,16 @@ final class QueueConsumers {
   /** Where the search for the next consumer begins. */
   private int turn;
 
+  /** Without it, each new consumer would cost a search through all others. */
+  private boolean hadExclusive;
+
   void add(Consumer consumer) {
-    consumers.add(consumer);
-    consumers.sort(Comparator.comparingLong(Consumer::priority).reversed());
+    int index = consumers.size();
+    while (index > 0 && consumers.get(index - 1).priority() < consumer.priority()) {
+      index--;
+    }
+    consumers.add(index, consumer);
+    hadExclusive |= consumer.isExclusive();
   }
 
   /** Before the others of its priority. */
@@ -54,17 +61,18 @@ final class QueueConsumers {
   }
 
   boolean anyExclusive() {
-    return consumers.stream().anyMatch(c -> c.isActive() && c.isExclusive());
+    return hadExclusive && consumers.stream().anyMatch(c -> c.isActive() && c.isExclusive());
   }
 
   /** Whether a consumer of another node and this one exclude each other. */
   boolean exclude(Consumer newcomer) {
-    return consumers.stream()
-        .anyMatch(
-            c ->
-                c.isActive()
-                    && c.frontend().node() != newcomer.frontend().node()
-                    && (c.isExclusive() || newcomer.isExclusive()));
+    return (hadExclusive || newcomer.isExclusive())
+        && consumers.stream()
+            .anyMatch(
+                c ->
+                    c.isActive()
+                        && c.frontend().node() != newcomer.frontend().node()
+                        && (c.isExclusive() || newcomer.isExclusive()));
   }
 
   /** Since when a consumer with messages has not acked one; {@code now} without such a consumer. */

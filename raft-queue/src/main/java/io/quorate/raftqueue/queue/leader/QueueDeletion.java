@@ -249,7 +249,7 @@ final class QueueDeletion {
     if (hadConsumer() || proposed != Proposed.NONE) {
       leaders.mayBeAbandoned(queue);
     }
-    if (queue.consumers().count() == 0 && definitions.isAutoDelete(queue.id())) {
+    if (definitions.isAutoDelete(queue.id()) && queue.consumers().count() == 0) {
       long removal = ++removals;
       context.schedule(
           () -> {

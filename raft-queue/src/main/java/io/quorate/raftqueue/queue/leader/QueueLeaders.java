@@ -41,6 +41,7 @@ final class QueueLeaders {
   final MovingQueues moving = new MovingQueues();
   final CostMeter costs;
   final DeliveryTurns turns;
+  final UnackedLimit unackedLimit;
   final DeadLetters.Budget letterBudget = new DeadLetters.Budget();
 
   /** Queues with consumers of an earlier leadership that the log may not record. */
@@ -71,6 +72,7 @@ final class QueueLeaders {
     this.peeks = new Peeks(context);
     this.costs = new CostMeter(context);
     this.turns = new DeliveryTurns(context, this);
+    this.unackedLimit = new UnackedLimit(() -> context.bounds().unacked(), this::touchIfAwake);
     this.beganNanos = context.nanoTime();
     context.state().outboxes().forEach(outbox -> outbox(outbox.id()));
   }
@@ -265,6 +267,7 @@ final class QueueLeaders {
       queue.cancelTimers();
     }
     memos.remove(id);
+    unackedLimit.forget(id);
     unrecorded.remove(queue);
     abandoned.remove(queue);
   }
@@ -394,5 +397,12 @@ final class QueueLeaders {
   void touchAll() {
     outboxes.values().forEach(turns::touch);
     queues.values().forEach(QueueLeader::touch);
+  }
+
+  private void touchIfAwake(long id) {
+    QueueLeader queue = queues.get(id);
+    if (queue != null) {
+      queue.touch();
+    }
   }
 }

@@ -140,12 +140,13 @@ final class UnackedMessages {
   void add(long position, Unacked message) {
     Unacked before = messages.put(position, message);
     if (before != null) {
-      before.consumer().unacked--;
+      before.consumer().onReleased();
       bytes -= before.bytes();
       before.reserve(-1);
     }
     bytes += message.bytes();
     message.reserve(1);
+    message.consumer().frontend().unackedLimit.onAdded();
     if (message.consumer().unacked++ == 0) {
       message.consumer().idleSinceNanos = message.sinceNanos();
     }
@@ -177,7 +178,7 @@ final class UnackedMessages {
     }
     Unacked removed = messages.remove(position);
     if (removed != null) {
-      removed.consumer().unacked--;
+      removed.consumer().onReleased();
       bytes -= removed.bytes();
       removed.reserve(-1);
     }

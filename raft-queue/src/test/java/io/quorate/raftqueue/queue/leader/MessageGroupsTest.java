@@ -44,7 +44,12 @@ class MessageGroupsTest {
                   throw new AssertionError(method);
                 });
     FrontendSession frontend =
-        new FrontendSession(context, 1, Session.getDefaultInstance(), message -> {});
+        new FrontendSession(
+            context,
+            1,
+            Session.getDefaultInstance(),
+            message -> {},
+            new UnackedLimit(() -> Long.MAX_VALUE, queueId -> {}));
     return new Consumer(frontend, ConsumerState.newBuilder().setCredit(credit).build());
   }
 
