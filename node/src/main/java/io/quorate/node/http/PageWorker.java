@@ -1,10 +1,12 @@
 package io.quorate.node.http;
 
-import io.quorate.raftqueue.thread.DaemonThreads;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -15,7 +17,15 @@ import org.jspecify.annotations.Nullable;
  * server has to say so instead of getting stuck too. For the server's thread.
  */
 public final class PageWorker implements AutoCloseable {
-  private final ExecutorService thread = DaemonThreads.onDemand("http-pages", 1);
+  private final ExecutorService thread =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          1,
+          TimeUnit.MINUTES,
+          new LinkedBlockingQueue<>(),
+          new DefaultThreadFactory("http-pages", true),
+          new ThreadPoolExecutor.DiscardPolicy());
   private final Duration patience;
   private final Supplier<@Nullable Page> substitute;
   private @Nullable Future<Page> abandoned;
