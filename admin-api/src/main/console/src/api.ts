@@ -219,6 +219,7 @@ export interface ClusterHealth {
   health: string
   problems: string[]
   notices?: string[]
+  named_problems?: { kind: string; text: string; failure: boolean }[]
   nodes_to_lose: number
   nodes: { id: number; name: string; reachable: boolean; state: string; version: string }[]
   groups: { id: number; leader?: number; term: number; commit_index: number; replicas: { node: number; reachable: boolean; behind?: number }[] }[]

@@ -5,8 +5,8 @@ import { bytes, count, duration, plural } from './format'
 import { Dialog, Form, Problem, Section, Table } from './parts'
 
 /** Problems that are only information. Behind a load balancer, a node of an earlier release may reply without them. */
-export function Notices({ cluster }: { cluster: ClusterHealth | undefined }) {
-  return <>{cluster?.notices?.map((notice) => <p class="quiet" key={notice}>Notice: {notice}</p>)}</>
+export function Notices({ cluster, except = [] }: { cluster: ClusterHealth | undefined; except?: string[] }) {
+  return <>{cluster?.notices?.filter((notice) => !except.includes(notice)).map((notice) => <p class="quiet" key={notice}>Notice: {notice}</p>)}</>
 }
 
 interface Node {

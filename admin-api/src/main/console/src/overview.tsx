@@ -27,11 +27,21 @@ interface Concern {
   link: string
 }
 
+/** Notices that leave the cluster healthy but need a person, by kind. */
+const PLACES: Record<string, Omit<Concern, 'text'>> = {
+  bridge_failed: { href: link('bridges'), link: 'Bridge' },
+  stream_consumer_stuck: { href: link('queues'), link: 'Stream' },
+}
+
+const urgentNotices = (cluster: ClusterHealth | undefined) => (cluster?.named_problems ?? []).filter((one) => one.kind in PLACES)
+const capitalize = (text: string) => text[0].toUpperCase() + text.slice(1)
+
 /** What a person should look at, the worst first. */
 function concerns(cluster: ClusterHealth | undefined, queues: Queue[] | undefined): Concern[] {
-  const problems = (cluster?.problems ?? []).map((problem) => ({ text: problem[0].toUpperCase() + problem.slice(1), href: link('cluster'), link: 'Cluster' }))
+  const problems = (cluster?.problems ?? []).map((problem) => ({ text: capitalize(problem), href: link('cluster'), link: 'Cluster' }))
   const stuck = (queues ?? []).map((queue) => ({ text: queue.problem, href: link('queues', queue.vhost, queue.name), link: nameOf(queue) }))
-  return [...problems, ...stuck]
+  const notices = urgentNotices(cluster).map((one) => ({ text: capitalize(one.text), ...PLACES[one.kind] }))
+  return [...problems, ...notices, ...stuck]
 }
 
 export function Overview({ me }: { me: Me }) {
@@ -54,7 +64,7 @@ export function Overview({ me }: { me: Me }) {
         <FindQueue />
       </header>
       {cluster.value && <p class={'health ' + cluster.value.health} role="status">{sentence(cluster.value)}</p>}
-      <Notices cluster={cluster.value} />
+      <Notices cluster={cluster.value} except={urgentNotices(cluster.value).map((one) => one.text)} />
       <Problem error={totals.error ?? cluster.error ?? troubled.error} />
       {totals.value && (
         <dl class="figures">
