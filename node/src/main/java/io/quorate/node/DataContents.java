@@ -48,6 +48,7 @@ final class DataContents {
           "cluster/backup",
           "cluster/restore",
           "cluster/restored",
+          "cluster/runs",
           "cluster/streams",
           "cluster/raft",
           "cluster/raft/" + RatisConfig.MIGRATED_FILE,

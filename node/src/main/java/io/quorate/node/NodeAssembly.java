@@ -15,7 +15,6 @@ import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.transform.Transformation;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.node.config.Configuration;
-import io.quorate.node.config.NodeAddress;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.http.HttpServer;
 import io.quorate.node.http.PageWorker;
@@ -31,7 +30,7 @@ import io.quorate.node.metrics.QueueMetrics;
 import io.quorate.node.metrics.RabbitMqMetrics;
 import io.quorate.node.metrics.ShardMetrics;
 import io.quorate.raftqueue.api.CatalogDiffersException;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.IdentityException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.RemovedException;
@@ -42,7 +41,7 @@ import io.quorate.raftqueue.cluster.backup.BackupRestore;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.health.Watchdog;
-import io.quorate.raftqueue.cluster.membership.ClusterJoin;
+import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.settings.Setting;
@@ -79,7 +78,6 @@ final class NodeAssembly implements AutoCloseable {
 
   private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration PAGE_PATIENCE = Duration.ofSeconds(2);
-  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
 
   /** A started part. */
   private record Part(String name, AutoCloseable stop) {}
@@ -87,6 +85,10 @@ final class NodeAssembly implements AutoCloseable {
   private final Configuration settings;
   private final boolean isAdministeredOnDemand;
   private final CompletableFuture<ExitCode> stop;
+
+  /** Completes when the cluster member needs a new start, with a later incarnation. */
+  private final CompletableFuture<ExitCode> outdated = new CompletableFuture<>();
+
   private final Deque<Part> parts = new ArrayDeque<>();
   private final Health health = new Health();
   private int amqpPort;
@@ -118,6 +120,20 @@ final class NodeAssembly implements AutoCloseable {
   static NodeAssembly start(
       Configuration settings, boolean isAdministeredOnDemand, CompletableFuture<ExitCode> stop)
       throws StartException {
+    while (true) {
+      NodeAssembly node = startOnce(settings, isAdministeredOnDemand, stop);
+      if (stop.isDone() || !node.outdated.isDone()) {
+        node.outdated.thenAccept(stop::complete);
+        return node;
+      }
+      LOG.info("this node starts again");
+      node.close();
+    }
+  }
+
+  private static NodeAssembly startOnce(
+      Configuration settings, boolean isAdministeredOnDemand, CompletableFuture<ExitCode> stop)
+      throws StartException {
     NodeAssembly node =
         new NodeAssembly(ConnectionLimits.fit(settings), isAdministeredOnDemand, stop);
     boolean started = false;
@@ -147,6 +163,7 @@ final class NodeAssembly implements AutoCloseable {
     started("data directory", data);
     PortsFile.delete(settings);
     ClusterMember.checkRelease(clusterData(data));
+    AddressCheck.run(settings, data.node(), Members.read(clusterData(data)));
     boolean allowsPlain = AmqpSettings.allowsPlain(settings.settings());
     new PortCheck()
         .add(raftSetting(), settings.raftHost(), settings.thisNode().raftPort())
@@ -167,10 +184,14 @@ final class NodeAssembly implements AutoCloseable {
         .run();
 
     ServerTls tls = NodeKeys.open(settings);
+    RestoreSign sign = showRestore();
     if (data.node() == 0) {
-      data.setNode(settings.joins() ? join(data) : settings.get(NodeSettings.NODE_ID));
+      data.setNode(new FirstStart(settings, data).findNumber(stop));
     }
     int node = data.node();
+    if (node == 0) {
+      return;
+    }
     NodeMetrics metrics = new NodeMetrics(Release.THIS.version(), node, health::isReady);
     started("metrics", metrics);
     startHttp(node, host, tls, metrics);
@@ -181,6 +202,9 @@ final class NodeAssembly implements AutoCloseable {
       BackupRestore.run(cluster);
     } catch (IOException e) {
       throw new StartException(ExitCode.DATA_DIRECTORY, String.valueOf(e.getMessage()));
+    }
+    if (sign != null) {
+      sign.close();
     }
     MessageTracer tracer = startTracer(node, metrics);
     DeathHeaders deaths = new DeathHeaders(MonitoringSettings.arrivalTimes(settings.settings()));
@@ -214,7 +238,8 @@ final class NodeAssembly implements AutoCloseable {
       administration.start();
     }
 
-    if (new ClusterReadiness(member, bridges, health, settings).await(stop)) {
+    if (new ClusterReadiness(member, bridges, health, settings)
+        .await(stop.applyToEither(outdated, code -> code))) {
       administration.onUsersKnown();
       FrontendServer amqp =
           FrontendServer.start(
@@ -303,20 +328,14 @@ final class NodeAssembly implements AutoCloseable {
     return settings.get(NodeSettings.TLS_CERTIFICATE).isEmpty() ? 0 : settings.get(setting);
   }
 
-  /** Joins a running cluster. Returns the number of this node. */
-  private int join(DataDirectory data) throws StartException, IOException {
-    NodeAddress address = settings.thisNode();
-    try {
-      return new ClusterJoin(
-              settings.get(NodeSettings.CLUSTER_NAME),
-              data.id(),
-              address.id(),
-              address.host(),
-              address.raftPort())
-          .run(settings.settings(), clusterData(data), JOIN_TIMEOUT);
-    } catch (RefusedException e) {
-      throw new StartException(ExitCode.CONFIGURATION, "cannot join: " + e.getMessage());
+  /** Returns null unless this node restores a backup for several nodes. */
+  private @Nullable RestoreSign showRestore() throws IOException {
+    if (settings.get(ClusterSettings.RESTORE).isEmpty() || settings.clusterNodes().size() == 1) {
+      return null;
     }
+    RestoreSign sign = new RestoreSign(settings.raftHost(), settings.thisNode().raftPort());
+    started("sign of the restore", sign);
+    return sign;
   }
 
   private static Path clusterData(DataDirectory data) {
@@ -397,6 +416,12 @@ final class NodeAssembly implements AutoCloseable {
     if (failure instanceof RemovedException) {
       LOG.warn("{}; this node stops", failure.getMessage());
       stop.complete(ExitCode.STOPPED);
+    } else if (failure instanceof IdentityException refused && refused.isCuredByRestart()) {
+      LOG.warn("{}", failure.getMessage());
+      outdated.complete(ExitCode.FAILED);
+    } else if (failure instanceof IdentityException) {
+      LOG.error("{}", failure.getMessage());
+      stop.complete(ExitCode.CONFIGURATION); // after which systemd does not start it again
     } else if (failure instanceof ReleaseException) {
       LOG.error("{}", failure.getMessage());
       stop.complete(ExitCode.RELEASE);

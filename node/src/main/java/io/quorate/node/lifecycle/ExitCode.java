@@ -4,7 +4,7 @@ package io.quorate.node.lifecycle;
 public enum ExitCode {
   STOPPED(0, "clean stop (SIGTERM, SIGINT)"),
   FAILED(1, "unexpected error; see the log"),
-  CONFIGURATION(2, "unknown or invalid setting or flag"),
+  CONFIGURATION(2, "unknown or invalid setting or flag, or the cluster refuses this node"),
   /** The exit code of the JVM with {@code -XX:+ExitOnOutOfMemoryError}. */
   OUT_OF_MEMORY(3, "out of heap memory; increase QUORATE_HEAP"),
   DATA_DIRECTORY(4, "the data directory is in use, not writable, or belongs to another node"),

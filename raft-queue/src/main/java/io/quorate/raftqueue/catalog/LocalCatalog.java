@@ -278,6 +278,11 @@ public final class LocalCatalog implements Catalog {
     return state.membership();
   }
 
+  /** Returns the latest incarnation that a node has announced; 0 if it never has. */
+  public long incarnation(int node) {
+    return read(current -> current.incarnations().getOrDefault(node, 0L));
+  }
+
   @Override
   public @Nullable VhostDefinition vhost(String name) {
     Vhost vhost = state.vhosts().get(name);

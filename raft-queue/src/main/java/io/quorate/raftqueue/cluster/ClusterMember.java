@@ -112,6 +112,7 @@ public final class ClusterMember implements AutoCloseable {
   final ClusterClock clock = new ClusterClock(System::currentTimeMillis, System::nanoTime);
   final NodeLinks links;
   private final LinkIdentity identity;
+  final NodeIdentity nodeIdentity;
   private final LinkListener linkEvents = new LinkDispatcher(this);
   final LinkServer linkServer;
   final Router router;
@@ -195,6 +196,7 @@ public final class ClusterMember implements AutoCloseable {
     ClusterMember member = new ClusterMember(config, registry, deadLetters, usableBytes);
     try {
       member.start.run(registry);
+      member.nodeIdentity.start();
     } catch (IOException | RuntimeException e) {
       member.close();
       throw e;
@@ -220,7 +222,8 @@ public final class ClusterMember implements AutoCloseable {
     this.level = StoredLevel.read(given.dataDir(), Release.THIS); // before anything is written
     this.lost = new LostNodes(given, groups.keySet());
     // After a loss, another node has what this one misses.
-    this.config = lost.exist() ? given.with(ClusterSettings.JOIN, "true") : given;
+    this.config =
+        lost.exist() || Members.hasJoined(given) ? given.with(ClusterSettings.JOIN, "true") : given;
     this.key = key(config);
     this.incarnation = Incarnation.next(config.dataDir());
     this.flowControl = new PublisherFlowControl(config.settings());
@@ -238,6 +241,7 @@ public final class ClusterMember implements AutoCloseable {
     catalog.onQueueRedefined(catalogEvents::onQueueRedefined);
     catalog.setDefaultQueueType(ClusterSettings.defaultQueueType(config.settings()));
     this.members = new Members(config, catalog);
+    this.nodeIdentity = new NodeIdentity(this, key);
     this.usage = new PeerUsage(links, members, rpc);
     this.standbyLag = new StandbyLag(config.nodeId(), members, groups, leaders, rpc);
     this.propagation =
@@ -304,7 +308,7 @@ public final class ClusterMember implements AutoCloseable {
     problems.add(router);
     this.raft =
         RatisNode.create(
-            LocalGroups.ratisConfig(config, members, key),
+            LocalGroups.ratisConfig(config, members, key).withGuard(nodeIdentity.guard),
             List.of(linkServer.service()),
             Map.of(LinkServer.MAGIC, linkServer::accept, Relay.MAGIC, router.relay()::accept));
     this.localGroups = new LocalGroups(config, raft, groups, replicas, meters, this::fail);
@@ -559,6 +563,7 @@ public final class ClusterMember implements AutoCloseable {
     linkServer.close();
     streams.close();
     raft.close();
+    nodeIdentity.close();
     leaders.close();
     replicas.stop();
     background.shutdownNow();

@@ -40,6 +40,11 @@ final class Incarnation {
     return next;
   }
 
+  /** Makes the next number later than one that the cluster knows, and than its sessions. */
+  static void skipPast(Path dataDir, long known) throws IOException {
+    DurableFiles.write(dataDir.resolve(FILE), Long.toString(known));
+  }
+
   private static long read(Path file) throws IOException {
     String text = Files.readString(file, StandardCharsets.US_ASCII).trim();
     try {

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.membership.MembershipTask;
 import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.link.InboundLink;
+import io.quorate.raftqueue.link.LinkGuard;
 import io.quorate.raftqueue.link.LinkListener;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -161,6 +162,11 @@ final class LinkDispatcher implements LinkListener {
   }
 
   @Override
+  public LinkGuard guard() {
+    return member.nodeIdentity.guard;
+  }
+
+  @Override
   public String clusterId() {
     return member.members.current().clusterId();
   }
@@ -196,6 +202,7 @@ final class LinkDispatcher implements LinkListener {
       }
     }
     member.standbyLag.report(ping);
+    member.nodeIdentity.report(ping);
     member.usage.report(ping);
     member.comparison.report(ping);
     member.maintenance.queueBalancer.report(ping);
@@ -209,6 +216,7 @@ final class LinkDispatcher implements LinkListener {
     member.flowControl.setAlarms(
         node, member.members.isStandby(node) ? NodeAlarms.NONE : NodeAlarms.fromPing(ping));
     member.standbyLag.read(node, ping);
+    member.nodeIdentity.read(node, ping);
     member.usage.read(ping);
     member.maintenance.queueBalancer.read(node, ping);
     member.diskSpace.read(node, ping);

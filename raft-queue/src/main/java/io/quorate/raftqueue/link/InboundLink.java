@@ -4,6 +4,7 @@ import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.Hello;
 import io.quorate.link.v1.Ping;
+import io.quorate.link.v1.ProcessRefusal;
 import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.queue.leader.FrontendRoute;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +72,11 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
     Hello hello = peer;
     String otherCluster =
         hello == null ? null : LinkIdentity.findOtherCluster(hello, server.listener());
-    return otherCluster != null ? otherCluster : monitor.findFailure(queue);
+    if (otherCluster != null) {
+      return otherCluster;
+    }
+    ProcessRefusal refusal = hello == null ? null : server.listener().guard().check(hello, false);
+    return refusal != null ? refusal.getReason() : monitor.findFailure(queue);
   }
 
   /** Returns the bytes of the queued outbound messages. */
@@ -135,8 +140,17 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
 
   private void acceptHello(Hello hello) {
     String mismatch = server.identity().findMismatch(hello, 0, server.listener());
-    FromNode reply =
-        FromNode.newBuilder().setHello(server.identity().hello(server.listener())).build();
+    Hello.Builder own = server.identity().hello(server.listener()).toBuilder();
+    if (mismatch == null) {
+      LinkGuard guard = server.listener().guard();
+      guard.introduce(own, hello.getNode());
+      ProcessRefusal refusal = guard.check(hello, false);
+      if (refusal != null) {
+        own.setRefusal(refusal);
+        mismatch = refusal.getReason();
+      }
+    }
+    FromNode reply = FromNode.newBuilder().setHello(own).build();
     if (mismatch != null) {
       server.logRejection(hello.getNode(), mismatch);
       queue.closeWith(reply);

@@ -5,6 +5,8 @@ import io.quorate.link.v1.JoinRequest;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.link.route.NodeTls;
+import java.net.ConnectException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -38,10 +40,23 @@ public final class JoinClient {
     } catch (StatusRuntimeException e) {
       boolean isFinal = e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION;
       throw new RefusedException(
-          isFinal ? Reason.PRECONDITION_FAILED : Reason.UNAVAILABLE,
-          String.valueOf(e.getStatus().getDescription()));
+          isFinal ? Reason.PRECONDITION_FAILED : Reason.UNAVAILABLE, explain(e, key));
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  private static String explain(StatusRuntimeException failure, @Nullable ClusterKey key) {
+    String wrongKey = NodeTls.findWrongKey(failure);
+    if (wrongKey != null) {
+      return wrongKey;
+    }
+    if (failure.getCause() instanceof ConnectException) {
+      return "nothing listens there. That node must run, with bind.host and with cluster.address or cluster.nodes";
+    }
+    String text = String.valueOf(failure.getStatus().getDescription());
+    return key == null && text.contains("closed")
+        ? text + ". If that node has a cluster.key, this one needs it too"
+        : text;
   }
 }

@@ -63,4 +63,8 @@ public interface LinkListener {
    * @param ageNanos how long ago it read its clock, at most
    */
   void clockRead(int node, long clockMs, long ageNanos);
+
+  default LinkGuard guard() {
+    return LinkGuard.NONE;
+  }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.raftqueue.link.route.NodeTls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
@@ -11,6 +12,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.SimpleChannelInboundHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.WriteBufferWaterMark;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +50,9 @@ final class LinkStream<R extends MessageLite> extends SimpleChannelInboundHandle
 
     /** Bytes have arrived, which may be a small piece of a message. */
     void progressed();
+
+    /** The connection is about to end because of an error. */
+    default void failed(Throwable cause) {}
 
     /** The connection has ended. Called once. */
     void ended();
@@ -125,9 +130,18 @@ final class LinkStream<R extends MessageLite> extends SimpleChannelInboundHandle
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    if (!(cause instanceof IOException)) {
+    listener.failed(cause);
+    if (!(cause instanceof IOException) && NodeTls.findWrongKey(cause) == null) {
       LOG.warn("link with {} failed: {}", context.channel().remoteAddress(), cause.toString());
     }
     context.close();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
+      listener.failed(handshake.cause());
+    }
+    context.fireUserEventTriggered(event);
   }
 }

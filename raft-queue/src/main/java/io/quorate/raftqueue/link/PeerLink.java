@@ -3,6 +3,7 @@ package io.quorate.raftqueue.link;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.Hello;
 import io.quorate.link.v1.Ping;
+import io.quorate.link.v1.ProcessRefusal;
 import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
@@ -62,7 +63,7 @@ public final class PeerLink implements AutoCloseable {
   private final SettingValues settings;
   private final String host;
   private final int port;
-  private final @Nullable SslContext tls;
+  private final @Nullable ClusterKey key;
   private final EventLoopGroup threads;
 
   /** Whether this link only tests the direct route. The listener hears nothing of it. */
@@ -82,7 +83,9 @@ public final class PeerLink implements AutoCloseable {
   private Route route;
   private int backoffMs = RECONNECT_MS;
   private boolean reconnecting;
-  private @Nullable String loggedMismatch;
+
+  /** Why the last connection was refused, by either side. */
+  private volatile @Nullable String refusal;
 
   private volatile boolean closed;
 
@@ -94,22 +97,14 @@ public final class PeerLink implements AutoCloseable {
       LinkIdentity identity,
       LinkListener listener,
       SettingValues settings) {
-    this(
-        node,
-        host,
-        port,
-        key == null ? null : NodeTls.client(key),
-        identity,
-        listener,
-        settings,
-        false);
+    this(node, host, port, key, identity, listener, settings, false);
   }
 
   private PeerLink(
       int node,
       String host,
       int port,
-      @Nullable SslContext tls,
+      @Nullable ClusterKey key,
       LinkIdentity identity,
       LinkListener listener,
       SettingValues settings,
@@ -121,7 +116,10 @@ public final class PeerLink implements AutoCloseable {
     this.host = host;
     this.port = port;
     this.route = Route.direct(host, port);
-    this.tls = tls;
+    this.key = key;
+    if (key != null) {
+      NodeTls.client(key); // takes long the first time, which must not count as silence
+    }
     this.isProbe = isProbe;
     this.threads = new NioEventLoopGroup(1, DaemonThreads.named("quorate-link-" + node));
     this.sender = threads.next();
@@ -129,7 +127,7 @@ public final class PeerLink implements AutoCloseable {
 
   /** Starts a second link to the node, which stays direct and only has pings. */
   PeerLink startProbe() {
-    PeerLink probe = new PeerLink(node, host, port, tls, identity, listener, settings, true);
+    PeerLink probe = new PeerLink(node, host, port, key, identity, listener, settings, true);
     probe.start();
     return probe;
   }
@@ -158,12 +156,7 @@ public final class PeerLink implements AutoCloseable {
     execute(
         () -> {
           route = next;
-          backoffMs = RECONNECT_MS;
-          Stream current = stream;
-          if (current != null) {
-            current.fail("its route has changed");
-          }
-          connect();
+          replaceStream("its route has changed");
         });
   }
 
@@ -185,6 +178,42 @@ public final class PeerLink implements AutoCloseable {
   @Nullable Pong lastPong() {
     Stream current = stream;
     return current == null ? null : current.lastPong;
+  }
+
+  /** Returns how the other node has introduced itself; null if the link is not up. */
+  public @Nullable Hello hello() {
+    return peer;
+  }
+
+  /** Returns whether the process of that hello has answered a ping that was sent after a moment. */
+  public boolean hasAnsweredSince(Hello process, long nanos) {
+    Pong pong = lastPong();
+    return pong != null && pong.askedNanos() - nanos > 0 && process.equals(peer);
+  }
+
+  /** Returns why the link is refused, by either side; null if it is up or nobody answers. */
+  public @Nullable String refusal() {
+    return refusal;
+  }
+
+  /** Ends the pause before the next attempt to connect. */
+  public void connectNow() {
+    execute(this::connect);
+  }
+
+  /** Closes the connection, and opens a new one at once. */
+  public void reconnect(String reason) {
+    execute(() -> replaceStream(reason));
+  }
+
+  private void replaceStream(String reason) {
+    reconnecting = false; // a pause that has begun may be long
+    backoffMs = RECONNECT_MS;
+    Stream current = stream;
+    if (current != null) {
+      current.fail(reason);
+    }
+    connect();
   }
 
   public boolean isUp() {
@@ -239,8 +268,12 @@ public final class PeerLink implements AutoCloseable {
     return current == null ? 0 : current.queue.queuedBytes();
   }
 
-  private void connect() {
+  private void connectAfterPause() {
     reconnecting = false;
+    connect();
+  }
+
+  private void connect() {
     if (closed || stream != null) {
       return;
     }
@@ -260,6 +293,7 @@ public final class PeerLink implements AutoCloseable {
             .setToNode(node)
             .setConnection(CONNECTIONS.incrementAndGet())
             .setIsProbe(isProbe);
+    listener.guard().introduce(hello, node);
     opened.send(ToNode.newBuilder().setHello(hello).build());
     opened.connect();
   }
@@ -267,7 +301,7 @@ public final class PeerLink implements AutoCloseable {
   private void scheduleReconnect() {
     if (!closed && !reconnecting) {
       reconnecting = true;
-      sender.schedule(this::connect, backoffMs, TimeUnit.MILLISECONDS);
+      sender.schedule(this::connectAfterPause, backoffMs, TimeUnit.MILLISECONDS);
       backoffMs = Math.min(backoffMs * 2, RECONNECT_MAX_MS);
     }
   }
@@ -290,11 +324,12 @@ public final class PeerLink implements AutoCloseable {
 
   private void streamOpened(Stream current, Hello hello) {
     String mismatch = identity.findMismatch(hello, node, listener);
+    if (mismatch == null) {
+      ProcessRefusal refused = listener.guard().check(hello, true);
+      mismatch = refused == null ? null : refused.getReason();
+    }
     if (mismatch != null) {
-      if (!mismatch.equals(loggedMismatch)) {
-        loggedMismatch = mismatch;
-        LOG.warn("link to node {} at {} closed: {}", node, address(), mismatch);
-      }
+      noteRefusal(mismatch);
       current.fail(mismatch);
     } else if (hello.getLevel() > 0 && !Release.THIS.supports(hello.getLevel())) {
       listener.releaseRefused(
@@ -309,13 +344,20 @@ public final class PeerLink implements AutoCloseable {
       current.monitor.recordReceived();
       current.identified = true;
       peer = hello;
-      loggedMismatch = null;
+      refusal = null;
       up = true;
       backoffMs = RECONNECT_MS;
       if (!isProbe) {
         LOG.info("link to node {} is up", node);
         listener.outboundOpened(this);
       }
+    }
+  }
+
+  private void noteRefusal(String reason) {
+    if (!reason.equals(refusal)) {
+      refusal = reason;
+      LOG.warn("link to node {} at {} closed: {}", node, address(), reason);
     }
   }
 
@@ -391,6 +433,7 @@ public final class PeerLink implements AutoCloseable {
       connecting.addListener(
           connected -> {
             if (!connected.isSuccess()) {
+              refusal = null;
               streamEnded(this, String.valueOf(connected.cause().getMessage()));
             }
           });
@@ -417,6 +460,7 @@ public final class PeerLink implements AutoCloseable {
       }
       lastPong = new Pong(sent, pong);
       if (!isProbe) {
+        listener.guard().ponged(node, pong);
         listener.pinged(node, pong);
         listener.clockRead(node, pong.getClockMs(), System.nanoTime() - sent);
       }
@@ -469,6 +513,14 @@ public final class PeerLink implements AutoCloseable {
       queue.close();
       streamEnded(this, "closed by the other node");
     }
+
+    @Override
+    public void failed(Throwable cause) {
+      String wrongKey = NodeTls.findWrongKey(cause);
+      if (wrongKey != null) {
+        noteRefusal(wrongKey);
+      }
+    }
   }
 
   /** Prepares a connection. */
@@ -481,6 +533,7 @@ public final class PeerLink implements AutoCloseable {
 
     @Override
     protected void initChannel(Channel channel) {
+      SslContext tls = key == null ? null : NodeTls.client(key);
       stream.way.enter(channel, tls);
       if (tls != null) {
         channel.pipeline().addLast(tls.newHandler(channel.alloc()));

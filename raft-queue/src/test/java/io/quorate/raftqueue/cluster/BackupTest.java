@@ -13,7 +13,6 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.State;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
@@ -134,7 +133,9 @@ class BackupTest {
       Membership membership = cluster.member(restored).catalog().membership();
       assertThat(membership.clusterId()).isNotEmpty().isNotEqualTo(originalId);
       assertThat(membership.members()).containsExactly(restored);
-      assertThat(membership.nodes().get(1).state()).isEqualTo(State.REMOVED);
+      assertThat(membership.nodes())
+          .as("the others of cluster.nodes may join")
+          .containsOnlyKeys(restored);
       publish(cluster.broker(restored), NUMBERED, "twice", numbered);
       awaitConfirms();
 

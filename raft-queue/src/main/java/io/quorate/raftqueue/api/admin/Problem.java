@@ -23,6 +23,9 @@ public record Problem(
   public enum Kind {
     NODE_UNREACHABLE,
     NODE_RELAYED,
+    NODE_REFUSED,
+    NODE_MISSING,
+    KEY_CHANGING,
     DISK_HANGS,
     EVENT_LOOP_STALLS,
     NODE_PAUSES,

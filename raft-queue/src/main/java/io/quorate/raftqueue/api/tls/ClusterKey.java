@@ -7,13 +7,20 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -23,19 +30,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The key that the nodes of a cluster share: it encrypts what they send to each other, and shows
  * that they belong together. A PEM file has a private key and certificates. A node presents the
- * first certificate and accepts exactly those of the file, whatever their names and dates. So a key
- * is replaced without a stop: add the new certificate on all nodes, then put it first with its key,
- * then remove the old one. Thread-safe.
+ * first certificate and accepts exactly those of the file, whatever their names and dates. A
+ * running node replaces its key in three steps: {@link #accept}, {@link #present} and {@link
+ * #restrictTo}. Thread-safe.
  */
 public final class ClusterKey {
 
   private record Content(PrivateKey key, List<X509Certificate> certificates) {}
 
   /** Null until a random key is used for the first time. */
-  private @Nullable Content content;
+  private final AtomicReference<@Nullable Content> content;
+
+  /** The accepted certificates that other nodes have presented. */
+  private final Set<X509Certificate> met = ConcurrentHashMap.newKeySet();
+
+  private final List<Runnable> revocationListeners = new CopyOnWriteArrayList<>();
 
   private ClusterKey(@Nullable Content content) {
-    this.content = content;
+    this.content = new AtomicReference<>(content);
   }
 
   /**
@@ -56,14 +68,14 @@ public final class ClusterKey {
   }
 
   private synchronized Content content() {
-    Content known = content;
+    Content known = content.get();
     if (known == null) {
       try {
         known = check(KeyFile.parse(create(), "a new key", KeyFile.Password.NONE), "a new key");
       } catch (IOException e) {
         throw new IllegalStateException(e);
       }
-      content = known;
+      content.set(known);
     }
     return known;
   }
@@ -110,14 +122,72 @@ public final class ClusterKey {
    * Does not ask for names: the certificate as a whole shows that a node belongs to the cluster.
    */
   public X509ExtendedTrustManager trustManager() {
-    List<X509Certificate> accepted = content().certificates;
+    // The manager must not refer to this key, by which TLS contexts are cached weakly.
+    Content first = content();
+    AtomicReference<@Nullable Content> current = content;
+    Set<X509Certificate> presented = met;
     return new PeerTrustManager(
         (chain, type) -> {
+          List<X509Certificate> accepted =
+              Objects.requireNonNullElse(current.get(), first).certificates;
           if (chain == null || chain.length == 0 || !accepted.contains(chain[0])) {
             throw new CertificateException("the other node has another cluster key");
           }
+          presented.add(chain[0]);
         },
         () -> new X509Certificate[0]);
+  }
+
+  // ---- replacement
+
+  /** Also accepts the certificates of another key from now on. */
+  public synchronized void accept(ClusterKey next) {
+    content.set(join(content(), next.content()));
+  }
+
+  /** Presents another key in new connections, and still accepts the earlier certificates. */
+  public synchronized void present(ClusterKey next) {
+    content.set(join(next.content(), content()));
+  }
+
+  private static Content join(Content own, Content other) {
+    return new Content(
+        own.key,
+        Stream.concat(own.certificates.stream(), other.certificates.stream()).distinct().toList());
+  }
+
+  /** Becomes the same as another key. If that revokes a certificate, all connections are closed. */
+  public void restrictTo(ClusterKey next) {
+    boolean revokes = !next.certificates().containsAll(certificates());
+    content.set(next.content());
+    met.retainAll(next.certificates());
+    if (revokes) {
+      revocationListeners.forEach(Runnable::run);
+    }
+  }
+
+  /** Returns whether another node has presented a key since this one accepts it. */
+  public boolean hasMet(ClusterKey other) {
+    return met.contains(other.certificates().get(0));
+  }
+
+  /** Adds what closes connections when a certificate is no longer accepted. It must not block. */
+  public void onRevocation(Runnable closeConnections) {
+    revocationListeners.add(closeConnections);
+  }
+
+  /** Returns a short name for each of the {@link #certificates}. The names are no secret. */
+  public List<String> fingerprints() {
+    return certificates().stream().map(ClusterKey::fingerprint).toList();
+  }
+
+  private static String fingerprint(X509Certificate certificate) {
+    try {
+      return HexFormat.of()
+          .formatHex(MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded()), 0, 8);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java has no SHA-256", e);
+    }
   }
 
   // ---- a new key

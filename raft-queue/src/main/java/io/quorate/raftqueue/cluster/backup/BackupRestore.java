@@ -32,6 +32,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -200,7 +202,19 @@ public final class BackupRestore {
     if (group.getGroup() == RaftGroup.CATALOG) {
       Set<Integer> groups = new HashSet<>();
       manifest.getGroupsList().forEach(saved -> groups.add(saved.getGroup()));
-      index = CatalogReplica.amendSnapshot(state, saved -> takeOver(saved, groups));
+      Set<Integer> expected = new HashSet<>();
+      index =
+          CatalogReplica.amendSnapshot(
+              state,
+              saved -> {
+                saved.present().forEach(node -> expected.add(node.id()));
+                return takeOver(saved, groups);
+              });
+      expected.retainAll(config.founders().nodes().keySet());
+      expected.remove(config.nodeId());
+      if (!expected.isEmpty()) {
+        index = CatalogReplica.amendSnapshot(state, taken -> freeNumbers(taken, expected));
+      }
     } else {
       amendQueues(state);
     }
@@ -312,5 +326,22 @@ public final class BackupRestore {
             next.shards(),
             next.founding(),
             ClusterId.random()));
+  }
+
+  /**
+   * Lets the other nodes of {@code cluster.nodes} join with their numbers. Their removal has
+   * deleted their non-durable queues, and the new id of the cluster keeps their old data out.
+   */
+  private static PutMembership freeNumbers(Membership current, Set<Integer> numbers) {
+    SortedMap<Integer, Membership.Node> nodes = new TreeMap<>(current.nodes());
+    nodes.keySet().removeAll(numbers);
+    return new PutMembership(
+        new Membership(
+            current.version() + 1,
+            current.level(),
+            nodes,
+            current.shards(),
+            current.founding(),
+            current.clusterId()));
   }
 }

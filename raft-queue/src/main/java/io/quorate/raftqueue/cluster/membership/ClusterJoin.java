@@ -50,8 +50,7 @@ public record ClusterJoin(String cluster, String directory, int node, String hos
    * @throws IOException if a file cannot be read or written
    */
   public int run(SettingValues settings, Path dataDir, Duration limit) throws IOException {
-    String keyFile = settings.get(ClusterSettings.KEY);
-    ClusterKey key = keyFile.isEmpty() ? null : ClusterKey.read(Path.of(keyFile));
+    ClusterKey key = key(settings);
     String seeds = settings.get(ClusterSettings.JOIN);
     boolean isStandby = Boolean.parseBoolean(settings.get(ClusterSettings.STANDBY));
     JoinRequest request =
@@ -98,6 +97,27 @@ public record ClusterJoin(String cluster, String directory, int node, String hos
                 .formatted(limit.toSeconds(), String.join("; ", refusals.values())));
       }
       pause();
+    }
+  }
+
+  private static @Nullable ClusterKey key(SettingValues settings) throws IOException {
+    String file = settings.get(ClusterSettings.KEY);
+    return file.isEmpty() ? null : ClusterKey.read(Path.of(file));
+  }
+
+  /**
+   * Asks a node for the members of its cluster, and changes nothing.
+   *
+   * @return version 0 if it has not founded one yet; null if it does not tell, like release 0.2.0
+   */
+  public static @Nullable Membership askMembers(
+      String cluster, String address, SettingValues settings) throws IOException {
+    JoinRequest question = JoinRequest.newBuilder().setCluster(cluster).setOnlyAsks(true).build();
+    try {
+      return CatalogCodec.decode(ask(address, key(settings), question).getMembership());
+    } catch (RefusedException e) {
+      LOG.debug("{} does not name the members of its cluster: {}", address, e.getMessage());
+      return null;
     }
   }
 

@@ -45,6 +45,9 @@ public final class NodeAdmission {
   /** Makes another node a member. See {@link io.quorate.raftqueue.link.LinkListener#join}. */
   public CompletableFuture<JoinReply> join(JoinRequest request) {
     Membership current = members.current();
+    if (request.getOnlyAsks()) {
+      return CompletableFuture.completedFuture(reply(0, current));
+    }
     Membership.Node known =
         current.nodes().values().stream()
             .filter(node -> node.directory().equals(request.getDirectory()))
@@ -73,7 +76,7 @@ public final class NodeAdmission {
               "node %d was removed: expected an empty data directory".formatted(known.id()))
           : CompletableFuture.completedFuture(reply(known.id(), current));
     }
-    int number = request.getNode() == 0 ? current.nodes().lastKey() + 1 : request.getNode();
+    int number = request.getNode() == 0 ? members.nextNumber() : request.getNode();
     if (current.nodes().containsKey(number)) {
       return RefusedException.future(
           Reason.PRECONDITION_FAILED,

@@ -47,11 +47,23 @@ public final class Members {
     return group == RaftGroup.CATALOG ? "catalog" : "shard " + group;
   }
 
-  private static Membership read(Path dataDir) throws IOException {
+  /** Returns the last membership that a data directory has; version 0 if it has none. */
+  public static Membership read(Path dataDir) throws IOException {
     Path file = dataDir.resolve(FILE);
     return Files.exists(file)
         ? CatalogCodec.decode(TextFormat.parse(Files.readString(file), StoredMembership.class))
         : Membership.NONE;
+  }
+
+  /** Returns whether a node became a member by joining, whatever its settings say now. */
+  public static boolean hasJoined(ClusterConfig config) throws IOException {
+    Membership.Node self = read(config.dataDir()).nodes().get(config.nodeId());
+    return self != null && !self.directory().isEmpty();
+  }
+
+  /** Returns the number for a node that joins. Those of {@code cluster.nodes} are kept free. */
+  public int nextNumber() {
+    return Math.max(current().nodes().lastKey(), founders.nodes().lastKey()) + 1;
   }
 
   /** Writes the file of the last membership, durably. */

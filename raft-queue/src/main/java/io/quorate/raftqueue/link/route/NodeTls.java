@@ -1,17 +1,23 @@
 package io.quorate.raftqueue.link.route;
 
 import io.quorate.raftqueue.api.tls.ClusterKey;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.WeakHashMap;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.jspecify.annotations.Nullable;
 
 /**
  * TLS for all connections between nodes. It is BoringSSL where the library loads, and Java's own
@@ -21,19 +27,50 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 public final class NodeTls {
   private static final int P256_BITS = 256;
 
-  private static final Map<ClusterKey, SslContext> CLIENTS = new WeakHashMap<>();
+  private static final Map<ClusterKey, Cached> CLIENTS = new WeakHashMap<>();
+  private static final Map<ClusterKey, Cached> SERVERS = new WeakHashMap<>();
+
+  private record Cached(List<X509Certificate> certificates, SslContext context) {}
 
   private NodeTls() {}
 
   /** Returns the context for connections that this node opens. */
-  public static synchronized SslContext client(ClusterKey key) {
-    return CLIENTS.computeIfAbsent(
-        key, own -> build(SslContextBuilder.forClient().keyManager(own.keyManager()), own));
+  public static SslContext client(ClusterKey key) {
+    return cached(CLIENTS, key, () -> SslContextBuilder.forClient().keyManager(key.keyManager()));
   }
 
   /** Returns a context for connections that this node accepts. */
   public static SslContext server(ClusterKey key) {
-    return build(SslContextBuilder.forServer(key.keyManager()).clientAuth(ClientAuth.REQUIRE), key);
+    return cached(
+        SERVERS,
+        key,
+        () -> SslContextBuilder.forServer(key.keyManager()).clientAuth(ClientAuth.REQUIRE));
+  }
+
+  /** A changed key gets a new context, because a resumed session shows no certificate. */
+  private static synchronized SslContext cached(
+      Map<ClusterKey, Cached> cache, ClusterKey key, Supplier<SslContextBuilder> builder) {
+    List<X509Certificate> certificates = key.certificates();
+    Cached known = cache.get(key);
+    if (known == null || !known.certificates.equals(certificates)) {
+      known = new Cached(certificates, build(builder.get(), key));
+      cache.put(key, known);
+    }
+    return known.context;
+  }
+
+  /** Returns how the keys of two nodes differ if that has ended a connection, else null. */
+  public static @Nullable String findWrongKey(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
+      if (cause instanceof NotSslRecordException) {
+        return "wrong cluster key: the other node has none. Expected the same cluster.key on all nodes";
+      }
+      if (cause instanceof CertificateException || text.contains("certificate_unknown")) {
+        return "wrong cluster key: the other node has another one. Expected the same cluster.key on all nodes";
+      }
+    }
+    return null;
   }
 
   private static SslContext build(SslContextBuilder builder, ClusterKey key) {

@@ -60,6 +60,11 @@ public final class Route {
     return new Route(host, port, node);
   }
 
+  /** Returns the same way, without the connections of this route. */
+  public Route renewed() {
+    return new Route(host, port, target);
+  }
+
   public boolean isRelayed() {
     return target != 0;
   }

@@ -36,6 +36,13 @@ final class PeerAddresses {
     }
   }
 
+  /** Closes all connections to other nodes. Their users open new ones. */
+  synchronized void reconnect() {
+    List<Route> earlier = List.copyOf(routes.values());
+    routes.replaceAll((id, route) -> route.renewed());
+    earlier.forEach(Route::abandon);
+  }
+
   private RaftPeer get(RaftPeerId peer) {
     return Objects.requireNonNull(peers.get(peer), () -> peer + " has no address, see addPeer");
   }

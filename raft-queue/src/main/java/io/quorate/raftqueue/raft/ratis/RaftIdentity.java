@@ -1,7 +1,9 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.ClusterId;
+import io.quorate.raftqueue.raft.RequestGuard;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -23,32 +25,58 @@ final class RaftIdentity {
   /** A field that Ratis does not define in the header of a request. Release 0.1.0 ignores it. */
   private static final int CLUSTER_ID_FIELD = 1000;
 
+  /** Another such field, for the {@link RequestGuard}. */
+  private static final int STAMP_FIELD = 1001;
+
+  private final RequestGuard guard;
   private final ByteString self;
   private final Supplier<String> clusterId;
 
   RaftIdentity(RatisConfig config) {
     this.self = RatisGroup.peerId(config.node()).toByteString();
     this.clusterId = config.clusterId();
+    this.guard = config.guard();
   }
 
-  /** Returns the header of a request of this node, with the id of the cluster. */
+  /** Returns the header of a request of this node, with the id of the cluster and the stamp. */
   RaftRpcRequestProto withClusterId(RaftRpcRequestProto header) {
     UnknownFieldSet.Field id =
         UnknownFieldSet.Field.newBuilder()
             .addLengthDelimited(ByteString.copyFromUtf8(clusterId.get()))
             .build();
+    UnknownFieldSet.Field stamp =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(ByteString.copyFrom(guard.stamp(node(header.getReplyId()))))
+            .build();
     return header.toBuilder()
-        .setUnknownFields(UnknownFieldSet.newBuilder().addField(CLUSTER_ID_FIELD, id).build())
+        .setUnknownFields(
+            UnknownFieldSet.newBuilder()
+                .addField(CLUSTER_ID_FIELD, id)
+                .addField(STAMP_FIELD, stamp)
+                .build())
         .build();
   }
 
-  /** Returns why a request is not meant for this node, or null if it is. */
+  /** Returns why a request is not meant for this node or its sender is refused, else null. */
   @Nullable String findWrongReceiver(RaftRpcRequestProto header) {
-    List<ByteString> ids =
-        header.getUnknownFields().getField(CLUSTER_ID_FIELD).getLengthDelimitedList();
     String otherCluster =
-        ClusterId.findMismatch(clusterId.get(), ids.isEmpty() ? "" : ids.get(0).toStringUtf8());
-    return otherCluster != null ? otherCluster : findWrongNode(header.getReplyId(), self);
+        ClusterId.findMismatch(clusterId.get(), field(header, CLUSTER_ID_FIELD).toStringUtf8());
+    String wrong = otherCluster != null ? otherCluster : findWrongNode(header.getReplyId(), self);
+    return wrong != null
+        ? wrong
+        : guard.findRefusal(
+            node(header.getRequestorId()), field(header, STAMP_FIELD).toByteArray());
+  }
+
+  private static ByteString field(RaftRpcRequestProto header, int number) {
+    List<ByteString> values = header.getUnknownFields().getField(number).getLengthDelimitedList();
+    return values.isEmpty() ? ByteString.EMPTY : values.get(0);
+  }
+
+  private static int node(ByteString id) {
+    return id.isEmpty()
+        ? 0
+        : Objects.requireNonNullElse(RatisGroup.nodeOf(RaftPeerId.valueOf(id)), 0);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.raft.RequestGuard;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +29,8 @@ public record RatisConfig(
     List<Peer> peers,
     Path dataDirectory,
     @Nullable ClusterKey key,
-    Limits limits) {
+    Limits limits,
+    RequestGuard guard) {
 
   /** A file beside the groups of a node whose data came from the build of commit 28e447d. */
   public static final String MIGRATED_FILE = "migrated";
@@ -39,6 +41,24 @@ public record RatisConfig(
     if (bindHost.isEmpty()) {
       bindHost = self.host();
     }
+  }
+
+  /** Creates a configuration that admits every process of the other nodes. */
+  public RatisConfig(
+      String cluster,
+      Supplier<String> clusterId,
+      int node,
+      String bindHost,
+      List<Peer> peers,
+      Path dataDirectory,
+      @Nullable ClusterKey key,
+      Limits limits) {
+    this(cluster, clusterId, node, bindHost, peers, dataDirectory, key, limits, RequestGuard.NONE);
+  }
+
+  public RatisConfig withGuard(RequestGuard other) {
+    return new RatisConfig(
+        cluster, clusterId, node, bindHost, peers, dataDirectory, key, limits, other);
   }
 
   private static Peer find(List<Peer> peers, int node) {

@@ -110,6 +110,9 @@ public final class RatisNode implements RaftNode {
 
     AppendReceiver receiver = new AppendReceiver(registry, identity);
     ClusterKey key = config.key();
+    if (key != null) {
+      key.onRevocation(addresses::reconnect);
+    }
     StreamNegotiator streams =
         new StreamNegotiator(receiver, RatisProperties.MAX_MESSAGE_BYTES, key, protocols);
     if (config.isMigrated()) {

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.NotProposedException;
+import io.quorate.raftqueue.raft.RequestGuard;
 import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -138,6 +140,33 @@ class RaftIdentityTest {
       VoteChannels channels = channels(cluster, second.port());
       channels.close();
       assertCallsFail(channels, header(2), "this node is stopping");
+    }
+  }
+
+  @Test
+  void theGuardSeesEachKindOfRequestWithItsStamp() throws Exception {
+    RequestGuard guard =
+        new RequestGuard() {
+          @Override
+          public byte[] stamp(int receiver) {
+            return new byte[] {(byte) receiver};
+          }
+
+          @Override
+          public String findRefusal(int sender, byte[] stamp) {
+            return "refused " + sender + " with " + Arrays.toString(stamp);
+          }
+        };
+    PeerAddresses addresses = new PeerAddresses();
+    try (TestCluster cluster = new TestCluster(directory, 3);
+        RatisNode node = RatisNode.create(cluster.config(2).withGuard(guard), List.of(), Map.of());
+        VoteChannels channels =
+            new VoteChannels(
+                addresses, new RaftIdentity(cluster.config(1).withGuard(guard)), null)) {
+      node.start();
+      addresses.put(2, HOST, cluster.port(2));
+      assertStreamsFail(cluster, header(2), "refused 1 with []");
+      assertCallsFail(channels, header(2), "refused 1 with [2]");
     }
   }
 

@@ -2,8 +2,10 @@ package io.quorate.raftqueue.raft.ratis.stream;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
@@ -22,7 +24,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
   private static final int MAGIC_BYTES = 8;
 
-  private final @Nullable SslContext tls;
+  private final Function<Channel, @Nullable SslContext> tls;
   private final ChannelHandler grpc;
   private final Map<String, Supplier<ChannelHandler>> streams;
 
@@ -44,12 +46,12 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   private @Nullable ByteBuf received;
 
   /**
-   * @param tls null for unencrypted connections
+   * @param tls returns null for unencrypted connections
    * @param grpc handler of a gRPC connection
    * @param streams creates the handlers of other connections, by their first 8 bytes
    */
   ProtocolDetector(
-      @Nullable SslContext tls,
+      Function<Channel, @Nullable SslContext> tls,
       ChannelHandler grpc,
       Map<String, Supplier<ChannelHandler>> streams) {
     this.tls = tls;
@@ -60,8 +62,9 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   /** One TLS handshake serves both protocols: their first bytes are encrypted too. */
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    if (tls != null) {
-      context.pipeline().addBefore(context.name(), null, tls.newHandler(context.alloc()));
+    SslContext encryption = tls.apply(context.channel());
+    if (encryption != null) {
+      context.pipeline().addBefore(context.name(), null, encryption.newHandler(context.alloc()));
     }
   }
 

@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.NodeTls;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,13 +13,14 @@ import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.group.ChannelGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.group.DefaultChannelGroup;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.GlobalEventExecutor;
-import org.apache.ratis.util.MemoizedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +33,10 @@ public final class StreamNegotiator
   private final InternalProtocolNegotiator.ProtocolNegotiator grpc =
       InternalProtocolNegotiators.serverPlaintext();
 
-  /** Made for the first connection, since a node without others never gets one. */
-  private final @Nullable Supplier<SslContext> tls;
+  private final @Nullable ClusterKey key;
+
+  /** The connections of all protocols that have TLS. */
+  private final Set<Channel> encrypted = ConcurrentHashMap.newKeySet();
 
   private final Map<String, Supplier<ChannelHandler>> protocols;
   private final ChannelGroup streams = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -56,7 +60,28 @@ public final class StreamNegotiator
         () -> new FollowerStream(service, maxFrameBytes, snapshotExecutor, streams);
     this.protocols.put(StreamProtocol.MAGIC, follower);
     this.protocols.put(StreamProtocol.MAGIC_2, follower);
-    this.tls = key == null ? null : MemoizedSupplier.valueOf(() -> NodeTls.server(key));
+    this.key = key;
+    if (key != null) {
+      key.onRevocation(() -> encrypted.forEach(StreamNegotiator::abort));
+    }
+  }
+
+  /** Closes past the handlers, since gRPC would let running calls go on. */
+  private static void abort(Channel channel) {
+    ChannelHandlerContext first = channel.pipeline().firstContext();
+    if (first != null) {
+      first.close();
+    }
+  }
+
+  /** Lists the connection before it reads the key, so that no revocation misses it. */
+  private @Nullable SslContext tlsFor(Channel channel) {
+    if (key == null) {
+      return null;
+    }
+    encrypted.add(channel);
+    channel.closeFuture().addListener(closed -> encrypted.remove(channel));
+    return NodeTls.server(key);
   }
 
   /** From now on closes the streams that a leader of release 0.1.0 or earlier opens. */
@@ -72,8 +97,7 @@ public final class StreamNegotiator
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
-    return new ProtocolDetector(
-        tls == null ? null : tls.get(), grpc.newHandler(grpcHandler), protocols);
+    return new ProtocolDetector(this::tlsFor, grpc.newHandler(grpcHandler), protocols);
   }
 
   /** Closes all streams. */

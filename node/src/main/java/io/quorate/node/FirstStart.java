@@ -1,0 +1,132 @@
+package io.quorate.node;
+
+import io.quorate.node.config.Configuration;
+import io.quorate.node.config.NodeAddress;
+import io.quorate.node.config.NodeSettings;
+import io.quorate.node.lifecycle.DataDirectory;
+import io.quorate.node.lifecycle.ExitCode;
+import io.quorate.node.lifecycle.StartException;
+import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.membership.ClusterJoin;
+import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.DaemonThreads;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives a new data directory its node. A node of {@code cluster.nodes} first asks the others: if
+ * they run a cluster without it, as after a restore, it joins that cluster instead of founding a
+ * second one. Used by one thread.
+ */
+final class FirstStart {
+  private static final Logger LOG = LoggerFactory.getLogger("Node");
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
+  private static final int CONNECT_TIMEOUT_MS = 1_500;
+  private static final int RETRY_MS = 500;
+
+  /**
+   * @param members of the cluster that the node runs; null while it restores a backup
+   */
+  private record Answer(NodeAddress node, @Nullable Membership members) {}
+
+  private final Configuration settings;
+  private final DataDirectory data;
+  private final NodeAddress self;
+
+  FirstStart(Configuration settings, DataDirectory data) {
+    this.settings = settings;
+    this.data = data;
+    this.self = settings.thisNode();
+  }
+
+  /** Returns the number of the node, or 0 if it must stop before it has one. */
+  int findNumber(CompletableFuture<ExitCode> stop) throws StartException, IOException {
+    if (settings.joins()) {
+      return join(settings.settings());
+    }
+    Answer answer = askOthers();
+    if (answer == null) {
+      return self.id();
+    }
+    if (!settings.get(ClusterSettings.RESTORE).isEmpty()) {
+      throw new StartException(
+          ExitCode.CONFIGURATION,
+          "cluster.restore would found a second cluster, since node %s %s. To become a member there, start this node without the setting. To restore here, first stop the other nodes and empty their data directories"
+              .formatted(
+                  answer.node(),
+                  answer.members() == null ? "restores a backup too" : "already runs one"));
+    }
+    if (answer.members() == null) {
+      LOG.info("waiting: node {} restores a backup", answer.node());
+    }
+    while (!stop.isDone()) {
+      Membership members = answer == null ? null : answer.members();
+      if (answer != null && members != null) {
+        Membership.Node known = members.nodes().get(self.id());
+        return known == null || known.directory().equals(data.id())
+            ? join(settings.settings().with(ClusterSettings.JOIN, address(answer.node())))
+            : self.id();
+      }
+      stop.copy().completeOnTimeout(ExitCode.STOPPED, RETRY_MS, TimeUnit.MILLISECONDS).join();
+      answer = askOthers();
+    }
+    return 0;
+  }
+
+  /** Returns the first answer of a node that runs or restores a cluster; null if none does. */
+  private @Nullable Answer askOthers() {
+    CompletableFuture<Answer> first = new CompletableFuture<>();
+    CompletableFuture<?>[] questions =
+        settings.clusterNodes().stream()
+            .filter(node -> node.id() != self.id())
+            .map(
+                node ->
+                    CompletableFuture.runAsync(
+                        () -> ask(node, first),
+                        task -> DaemonThreads.of(task, "quorate-first-start").start()))
+            .toArray(CompletableFuture<?>[]::new);
+    CompletableFuture.anyOf(first, CompletableFuture.allOf(questions)).join();
+    return first.isDone() ? first.join() : null;
+  }
+
+  private void ask(NodeAddress node, CompletableFuture<Answer> first) {
+    try (Socket connection = new Socket()) {
+      connection.connect(new InetSocketAddress(node.host(), node.raftPort()), CONNECT_TIMEOUT_MS);
+      Membership members =
+          ClusterJoin.askMembers(
+              settings.get(NodeSettings.CLUSTER_NAME), address(node), settings.settings());
+      if (members == null ? RestoreSign.isAt(connection) : members.version() > 0) {
+        first.complete(new Answer(node, members));
+      }
+    } catch (IOException e) {
+      LOG.debug("node {} does not run: {}", node, e.toString());
+    }
+  }
+
+  private static String address(NodeAddress node) {
+    return node.host() + ":" + node.raftPort();
+  }
+
+  private int join(SettingValues values) throws StartException, IOException {
+    try {
+      return new ClusterJoin(
+              settings.get(NodeSettings.CLUSTER_NAME),
+              data.id(),
+              self.id(),
+              self.host(),
+              self.raftPort())
+          .run(values, data.path().resolve(DataContents.CLUSTER), JOIN_TIMEOUT);
+    } catch (RefusedException e) {
+      throw new StartException(ExitCode.CONFIGURATION, "cannot join: " + e.getMessage());
+    }
+  }
+}

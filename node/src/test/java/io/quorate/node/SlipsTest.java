@@ -1,0 +1,332 @@
+package io.quorate.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.MessageProperties;
+import io.quorate.link.v1.JoinRequest;
+import io.quorate.node.config.Configuration;
+import io.quorate.node.lifecycle.ExitCode;
+import io.quorate.node.lifecycle.StartException;
+import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.link.JoinClient;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** An operator makes mistakes with three servers, each of which has a key file of its own. */
+@Tag("nodes")
+class SlipsTest {
+  private static final List<String> QUEUES = List.of("a", "b", "c");
+  private static final List<Integer> ALL = List.of(1, 2, 3);
+
+  private record Server(CompletableFuture<NodeAssembly> started, CompletableFuture<ExitCode> stop) {
+    NodeAssembly node() throws Exception {
+      return started.get(60, TimeUnit.SECONDS);
+    }
+
+    void close() {
+      stop.complete(ExitCode.STOPPED);
+      started.thenAccept(NodeAssembly::close).exceptionally(refused -> null).join();
+    }
+  }
+
+  @TempDir Path directory;
+  private final List<Integer> ports = ALL.stream().map(node -> FreePort.reserve()).toList();
+  private final String key = ClusterKey.create();
+  private final List<Server> servers = new ArrayList<>();
+  private final Queue<String> lines = new ConcurrentLinkedQueue<>();
+  private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+  private final AppenderBase<ILoggingEvent> log =
+      new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+          lines.add(event.getFormattedMessage());
+        }
+      };
+
+  @BeforeEach
+  void prepare() throws IOException {
+    for (int node : ALL) {
+      Files.writeString(keyFile(node), key);
+    }
+    log.start();
+    root.addAppender(log);
+  }
+
+  @AfterEach
+  void stopAll() {
+    root.detachAppender(log);
+    servers.parallelStream().forEach(Server::close);
+  }
+
+  @Test
+  void wrongProcessesAreRefusedAndTheRealNodesGoOn() throws Exception {
+    List<Server> real = startAll();
+    publish(real.get(0));
+
+    assertRefused(start(1, "forgotten", "bind.host", "127.0.0.3"), "node.id 1 is in use");
+    publish(real.get(0));
+
+    real.get(2).close();
+    copy("3", "copy");
+    Server third = start(3, "3");
+    publish(third);
+
+    String incarnation = Files.readString(directory.resolve("3/cluster/incarnation"));
+    for (String witness : List.of("1", "2")) {
+      await(
+          () ->
+              Files.readString(directory.resolve(witness + "/cluster/runs")).contains(incarnation));
+    }
+    assertRefused(start(3, "copy", "bind.host", "127.0.0.3"), "node.id 3 is in use");
+    publish(third);
+
+    third.close();
+    assertRefused(start(3, "copy"), "the data directory of node 3 is an older copy");
+
+    // A run whose clock is a day ahead, and then an empty disk with the right time.
+    Files.writeString(
+        directory.resolve("3/cluster/incarnation"),
+        Long.toString(System.currentTimeMillis() + TimeUnit.DAYS.toMillis(1)));
+    third = start(3, "3");
+    publish(third);
+    third.close();
+    assertThat(publish(start(3, "empty"))).isEqualTo(6L * QUEUES.size());
+    awaitLine("the clock was set back");
+    assertThat(real.subList(0, 2)).noneMatch(server -> server.stop.isDone());
+  }
+
+  @Test
+  void threeServersAreRestoredWithTheirSettings() throws Exception {
+    List<Server> lost = startAll();
+    publish(lost.get(0));
+    String backup = directory.resolve("backup").toString();
+    new CommandCalls(lost.get(0).node()).succeed("cluster backup " + backup);
+    lost.get(0).close();
+    assertThatThrownBy(start(1, "new1", "cluster.restore", backup)::node)
+        .hasMessageContaining("already runs one");
+    lost.parallelStream().forEach(Server::close);
+
+    List<Server> others;
+    RestoreSign slowRestore = new RestoreSign("127.0.0.1", ports.get(0));
+    try (slowRestore) {
+      others = List.of(start(2, "new2"), start(3, "new3"));
+      assertThatThrownBy(
+              start(2, "twice", "cluster.restore", backup, "bind.host", "127.0.0.3")::node)
+          .hasMessageContaining("restores a backup too");
+      await(() -> lines.stream().filter(line -> line.endsWith("restores a backup")).count() == 2);
+    }
+    start(1, "new1", "cluster.restore", backup);
+    assertThat(publish(others.get(0))).isEqualTo(2L * QUEUES.size());
+    assertThat(publish(others.get(1))).isEqualTo(3L * QUEUES.size());
+    others.get(0).close();
+    assertThat(publish(start(2, "new2"))).isEqualTo(4L * QUEUES.size());
+  }
+
+  @Test
+  void theKeyIsReplacedUnderLoadAndTheOldOneOpensNothing() throws Exception {
+    List<Server> real = startAll();
+    long confirmed = publish(real.get(0));
+    ClusterKey old = ClusterKey.read(keyFile(1));
+    SSLSocketFactory oldSessions = old.context().getSocketFactory();
+    try (Connection client = connect(real.get(1));
+        SSLSocket open = connect(oldSessions)) {
+      open.startHandshake();
+      CompletableFuture<Boolean> isClosed =
+          CompletableFuture.supplyAsync(() -> awaitClose(open), task -> new Thread(task).start());
+      String next = ClusterKey.create();
+      Channel channel = client.createChannel();
+      channel.confirmSelect();
+      Files.writeString(keyFile(1), next);
+      awaitLine("accepts the old one until nodes [2, 3]");
+      assertThat(isClosed).isNotDone();
+      Files.writeString(keyFile(2), next);
+      Files.writeString(keyFile(3), next);
+      long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+      while (lines.stream().filter(line -> line.startsWith("the cluster key is replaced")).count()
+          < ALL.size()) {
+        assertThat(System.nanoTime() - end).as("waited too long").isNegative();
+        publish(channel);
+        confirmed += QUEUES.size();
+      }
+      publish(channel);
+      assertThat(publish(real.get(2))).isEqualTo(confirmed + 2L * QUEUES.size());
+      assertThat(isClosed.get()).isTrue();
+    }
+    // This caller trusts the new key, so only the node can refuse.
+    old.accept(ClusterKey.read(keyFile(1)));
+    try (SSLSocket again = connect(oldSessions)) {
+      assertThat(awaitClose(again)).isTrue();
+    }
+
+    real.get(2).close();
+    Files.writeString(keyFile(3), key);
+    start(3, "3");
+    ApiCalls api =
+        new ApiCalls(
+            "http://127.0.0.1:%d/api/".formatted(real.get(0).node().apiPort()), "guest:guest");
+    await(
+        () ->
+            api.succeed("GET", "quorate/v1/cluster", "")
+                .contains("no link to node 3: wrong cluster key"));
+    awaitLine("127.0.0.1:%d closed: wrong cluster key".formatted(ports.get(0)));
+    assertThatThrownBy(
+            () ->
+                JoinClient.join(
+                    "127.0.0.1",
+                    ports.get(0),
+                    ClusterKey.random(),
+                    JoinRequest.getDefaultInstance()))
+        .hasMessageContaining("wrong cluster key");
+    assertThatThrownBy(
+            () ->
+                JoinClient.join("127.0.0.1", ports.get(0), null, JoinRequest.getDefaultInstance()))
+        .hasMessageContaining("cluster.key");
+    publish(real.get(0));
+  }
+
+  private static boolean awaitClose(SSLSocket socket) {
+    try {
+      socket.setSoTimeout(60_000);
+      return socket.getInputStream().read() < 0;
+    } catch (IOException e) {
+      return !(e instanceof SocketTimeoutException);
+    }
+  }
+
+  private Path keyFile(int node) {
+    return directory.resolve(node + ".pem");
+  }
+
+  private List<Server> startAll() throws Exception {
+    List<Server> all = List.of(start(1, "1"), start(2, "2"), start(3, "3"));
+    for (Server server : all) {
+      server.node();
+    }
+    await(() -> lines.stream().filter(line -> line.endsWith(" is up")).count() >= 6);
+    return all;
+  }
+
+  /**
+   * @param changes names and values of further settings, in turn
+   */
+  private Server start(int node, String data, String... changes) throws Exception {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("node.id", "" + node);
+    settings.put(
+        "cluster.nodes",
+        ALL.stream()
+            .map(id -> id + "@127.0.0.1:" + ports.get(id - 1))
+            .collect(Collectors.joining(",")));
+    settings.put("cluster.key", keyFile(node).toString());
+    settings.put("data.dir", directory.resolve(data).toString());
+    for (int i = 0; i < changes.length; i += 2) {
+      settings.put(changes[i], changes[i + 1]);
+    }
+    Configuration configuration = QuorateBroker.configurations(directory, 1, settings).get(0);
+    Server server = new Server(new CompletableFuture<>(), new CompletableFuture<>());
+    servers.add(server);
+    new Thread(
+            () -> {
+              try {
+                server.started.complete(NodeAssembly.start(configuration, true, server.stop));
+              } catch (StartException | RuntimeException e) {
+                server.started.completeExceptionally(e);
+              }
+            })
+        .start();
+    return server;
+  }
+
+  private void assertRefused(Server server, String cause) throws Exception {
+    assertThat(server.stop.get(60, TimeUnit.SECONDS)).isEqualTo(ExitCode.CONFIGURATION);
+    assertThat(server.node().amqpPort()).isZero();
+    assertThat(lines).anyMatch(line -> line.startsWith(cause));
+    server.close();
+  }
+
+  private SSLSocket connect(SSLSocketFactory factory) throws IOException {
+    return (SSLSocket) factory.createSocket(InetAddress.getLoopbackAddress(), ports.get(0));
+  }
+
+  private static Connection connect(Server server) throws Exception {
+    ConnectionFactory factory = new ConnectionFactory();
+    factory.setPort(server.node().amqpPort());
+    factory.setAutomaticRecoveryEnabled(false);
+    return factory.newConnection();
+  }
+
+  /** Publishes to each queue. Returns the messages that all queues have then. */
+  private static long publish(Server server) throws Exception {
+    try (Connection connection = connect(server)) {
+      Channel channel = connection.createChannel();
+      channel.confirmSelect();
+      for (String queue : QUEUES) {
+        channel.queueDeclare(queue, true, false, false, Map.of());
+      }
+      publish(channel);
+      long messages = 0;
+      for (String queue : QUEUES) {
+        messages += channel.messageCount(queue);
+      }
+      return messages;
+    }
+  }
+
+  private static void publish(Channel channel) throws Exception {
+    for (String queue : QUEUES) {
+      channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, new byte[100]);
+    }
+    channel.waitForConfirmsOrDie(60_000);
+  }
+
+  private void copy(String from, String to) throws IOException {
+    Path source = directory.resolve(from);
+    try (Stream<Path> paths = Files.walk(source)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, directory.resolve(to).resolve(source.relativize(path)));
+      }
+    }
+  }
+
+  private void awaitLine(String part) throws Exception {
+    await(() -> lines.stream().anyMatch(line -> line.contains(part)));
+  }
+
+  private void await(Callable<Boolean> condition) throws Exception {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (!condition.call()) {
+      assertThat(System.nanoTime() - end).as(() -> String.join("\n", lines)).isNegative();
+      Thread.sleep(20);
+    }
+  }
+}

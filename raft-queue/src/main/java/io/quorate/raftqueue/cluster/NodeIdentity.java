@@ -1,0 +1,148 @@
+package io.quorate.raftqueue.cluster;
+
+import io.quorate.link.v1.Ping;
+import io.quorate.raftqueue.api.IdentityException;
+import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.membership.KeyChange;
+import io.quorate.raftqueue.cluster.membership.ProcessGuard;
+import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.PacedTask;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the periodic work of the {@link ProcessGuard} and the {@link KeyChange}, and ends a process
+ * that is refused. It has a thread of its own, because it waits for disks. Thread-safe.
+ */
+final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
+  private static final long TICK_MS = 2_000;
+  private static final long IDLE_TICK_MS = 10_000;
+  private static final long CHECK_MS = 500;
+  private static final long IDLE_CHECK_MS = 2_000;
+
+  final ProcessGuard guard;
+  private final ClusterMember member;
+  private final @Nullable KeyChange keyChange;
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("quorate-identity"));
+
+  /** The latest incarnation of this node that another node has named. */
+  private volatile long namedIncarnation;
+
+  /**
+   * @param member has its members and links
+   */
+  NodeIdentity(ClusterMember member, @Nullable ClusterKey key) throws IOException {
+    this.member = member;
+    ClusterConfig config = member.config;
+    this.guard =
+        new ProcessGuard(
+            config,
+            member.incarnation,
+            member.members::current,
+            member.links,
+            member.lost::contains,
+            this);
+    member.problems.add(guard);
+    String file = config.settings().get(ClusterSettings.KEY);
+    if (key == null || file.isEmpty()) {
+      this.keyChange = null;
+    } else {
+      this.keyChange =
+          new KeyChange(
+              config.nodeId(), Path.of(file), key, member.members::current, System::nanoTime);
+      member.problems.add(keyChange);
+      key.onRevocation(
+          () ->
+              member.links.peers().forEach(link -> link.reconnect("the cluster key is replaced")));
+    }
+  }
+
+  void start() {
+    PacedTask.schedule(thread, CHECK_MS, IDLE_CHECK_MS, "check of the identity", this::check);
+    member
+        .start
+        .announced()
+        .thenRunAsync(
+            () -> {
+              tick();
+              PacedTask.schedule(thread, TICK_MS, IDLE_TICK_MS, "history of runs", this::tick);
+            },
+            thread);
+  }
+
+  void report(Ping.Builder ping) {
+    ping.setRun(guard.run());
+    if (keyChange != null) {
+      ping.addAllKeys(keyChange.report());
+    }
+  }
+
+  void read(int node, Ping ping) {
+    if (keyChange != null) {
+      keyChange.read(node, ping.getKeysList());
+    }
+  }
+
+  private void tick() {
+    try {
+      guard.tick();
+    } catch (IOException e) {
+      LOG.debug("the tick is not stored, and so not told: {}", e.toString());
+    }
+  }
+
+  private void check() {
+    long inCatalog = member.catalog.incarnation(member.config.nodeId());
+    if ((namedIncarnation > 0 || inCatalog > member.incarnation) && !member.failed().isDone()) {
+      endOutdated(Math.max(namedIncarnation, inCatalog));
+    }
+    if (keyChange != null) {
+      keyChange.check();
+    }
+  }
+
+  /** The catalog and the shards ignore every request of an earlier incarnation. */
+  private void endOutdated(long later) {
+    try {
+      Incarnation.skipPast(member.config.dataDir(), later);
+      member.fail(
+          new IdentityException(
+              "the cluster knows a later start of node %d than this one: the clock was set back, or another process has used this node.id"
+                  .formatted(member.config.nodeId()),
+              true));
+    } catch (IOException e) {
+      member.fail(e);
+    }
+  }
+
+  @Override
+  public void onOutdated(long incarnation) {
+    namedIncarnation = incarnation;
+  }
+
+  @Override
+  public void onRefused(String reason) {
+    member.fail(new IdentityException(reason, false));
+  }
+
+  /** Waits for a tick, which must not overwrite one of the next process. */
+  @Override
+  public void close() {
+    thread.shutdownNow();
+    try {
+      thread.awaitTermination(1, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
