@@ -22,6 +22,7 @@ class ElectionTest implements Election.Replica {
   private Role role = Role.FOLLOWER;
   private List<Integer> voters = List.of(1, 2, 3);
   private boolean isGone;
+  private boolean isWriting;
   private boolean isSaturated;
   private final ElectionClock clock = new ElectionClock(() -> nowMs);
   private final Election election = new Election(2, MIN_MS, MAX_MS, clock, this);
@@ -153,6 +154,43 @@ class ElectionTest implements Election.Replica {
     assertThat(request.isOpen()).isFalse();
   }
 
+  @Test
+  void aFollowerWithALowerNumberStandsFirst() {
+    election.onAppend(3, 1, MIN_MS, false);
+    assertThat(untilItStands()).isBetween(MAX_MS + 50L, MAX_MS + 100L);
+  }
+
+  @Test
+  void aSplitVoteDoesNotWaitForAFrozenMember() {
+    role = Role.CANDIDATE;
+    Election.Request toFrozen = election.request(false, 1);
+    election.request(false, 1).onAnswer(Answer.REFUSED);
+    run(MIN_MS);
+    assertThat(toFrozen.isOpen()).isFalse();
+  }
+
+  @Test
+  void aSlowWriteOfThisNodeIsNoSilenceOfTheLeader() {
+    append(false);
+    isWriting = true;
+    run(2 * MAX_MS);
+    assertThat(election.state()).isEqualTo(State.FOLLOWING);
+  }
+
+  @Test
+  void aDistantLeaderGetsTwoRoundTripsToConnect() {
+    int roundTripMs = 200;
+    election.onAppend(3, 1, 4 * roundTripMs, false);
+    election.onVote(1, 1, true);
+    assertThat(untilItStands()).isEqualTo(MAX_MS + 2 * roundTripMs);
+  }
+
+  @Test
+  void aLeaderDoesNotStandAgainstTheTargetOfItsTransfer() {
+    election.onTransfer(3);
+    assertThat(untilItStands()).isGreaterThan(MAX_MS);
+  }
+
   private void append(boolean asksForNap) {
     election.onAppend(1, 1, MIN_MS, asksForNap);
   }
@@ -200,7 +238,7 @@ class ElectionTest implements Election.Replica {
 
   @Override
   public boolean isWriting() {
-    return false;
+    return isWriting;
   }
 
   @Override

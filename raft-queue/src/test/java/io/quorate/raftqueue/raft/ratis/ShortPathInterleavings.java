@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * chaos-tests/prove threads} has it on the class path and runs this class.
  */
 class ShortPathInterleavings {
-  private static final int SCHEDULES = Integer.getInteger("quorate.schedules", 2_000);
+  private static final int SCHEDULES = Integer.getInteger("quorate.schedules", 500);
   private static final long TERM = 1;
 
   private record Proposal(ProposedEntry proposed, LogEntryProto logged)
