@@ -27,10 +27,11 @@ public interface ReplicatedState {
 
   /**
    * Returns whether an entry counts for the {@link Checksums}. The answer depends on its bytes
-   * alone. It is false if a release without checksums may have applied the entry.
+   * alone. It is false if a release without checksums may have applied the entry. A state that
+   * counts no entry gets its snapshots back unchanged.
    */
   default boolean isChecksummed(ByteBuffer entry) {
-    return true;
+    return false;
   }
 
   /** This replica is the leader and has applied all entries of earlier terms. */

@@ -141,4 +141,9 @@ final class ListState implements ReplicatedState {
   synchronized int snapshots() {
     return snapshots;
   }
+
+  @Override
+  public boolean isChecksummed(ByteBuffer entry) {
+    return true;
+  }
 }
