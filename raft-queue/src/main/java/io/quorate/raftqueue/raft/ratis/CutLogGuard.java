@@ -4,14 +4,15 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * is beyond the logs of all of them, or beyond that of the leader. Thread-safe.
  */
 final class CutLogGuard {
-  /** In the directory of the group. Has the term and the index of the last entry in doubt. */
+  /** In the directory of the group. Has the numbers of a {@link Doubt}. */
   static final String FILE = "cut-log";
 
   private static final Logger LOG = LoggerFactory.getLogger(CutLogGuard.class);
@@ -45,7 +46,14 @@ final class CutLogGuard {
    */
   private static final RaftPeerId SURVEYOR = RatisGroup.peerId(-1);
 
+  /**
+   * The last entry in doubt, and the voters before the cut. The rest of the log may name other
+   * voters, or only this node.
+   */
+  private record Doubt(TermIndex last, List<Integer> voters) {}
+
   private final RatisGroup group;
+  private volatile List<Integer> votersBeforeCut = List.of();
   private final Map<Integer, TermIndex> answers = new ConcurrentHashMap<>();
   private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Path file;
@@ -60,22 +68,31 @@ final class CutLogGuard {
   }
 
   /** Notes an entry in doubt, before it is cut off. */
-  static void record(Path directory, TermIndex last) throws IOException {
-    TermIndex earlier = read(directory.resolve(FILE));
-    if (earlier == null || earlier.compareTo(last) < 0) {
-      DurableFiles.write(directory.resolve(FILE), last.getTerm() + " " + last.getIndex());
+  static void record(Path logDirectory, TermIndex last) throws IOException {
+    Path file = logDirectory.resolveSibling(FILE);
+    Doubt earlier = read(file);
+    Set<Integer> voters = VoteFiles.storedVoters(logDirectory);
+    TermIndex highest = last;
+    if (earlier != null) {
+      voters.addAll(earlier.voters());
+      highest = earlier.last().compareTo(last) > 0 ? earlier.last() : last;
     }
+    StringBuilder text = new StringBuilder(highest.getTerm() + " " + highest.getIndex());
+    voters.forEach(node -> text.append(' ').append(node));
+    DurableFiles.write(file, text.toString());
   }
 
-  private static @Nullable TermIndex read(Path file) throws IOException {
+  private static @Nullable Doubt read(Path file) throws IOException {
     if (!Files.exists(file)) {
       return null;
     }
     try {
-      String[] words = Files.readString(file).trim().split(" ", 2);
-      return TermIndex.valueOf(Long.parseLong(words[0]), Long.parseLong(words[1]));
+      String[] words = Files.readString(file).trim().split(" ", -1);
+      return new Doubt(
+          TermIndex.valueOf(Long.parseLong(words[0]), Long.parseLong(words[1])),
+          Stream.of(words).skip(2).map(Integer::valueOf).toList());
     } catch (NumberFormatException | IndexOutOfBoundsException e) {
-      throw new IOException("invalid file " + file + ": expected a term and an index", e);
+      throw new IOException("invalid file " + file + ": expected a term, an index and nodes", e);
     }
   }
 
@@ -85,7 +102,15 @@ final class CutLogGuard {
 
   void load(Path directory) throws IOException {
     file = directory.resolve(FILE);
-    needed = read(directory.resolve(FILE));
+    Doubt doubt = read(directory.resolve(FILE));
+    if (doubt != null) {
+      votersBeforeCut = doubt.voters();
+      needed = doubt.last();
+    }
+  }
+
+  boolean isInDoubt() {
+    return needed != null;
   }
 
   boolean admits(TermIndex candidate) {
@@ -103,7 +128,8 @@ final class CutLogGuard {
   private void survey() {
     try {
       RaftServer.Division division = group.machine().division();
-      List<Integer> others = new ArrayList<>(group.members().all());
+      Set<Integer> others = new LinkedHashSet<>(group.members().all());
+      others.addAll(votersBeforeCut);
       others.remove(RatisGroup.nodeOf(division.getId()));
       List<Integer> silent = others.stream().filter(node -> !answers.containsKey(node)).toList();
       if (silent.isEmpty()) {

@@ -105,7 +105,8 @@ final class ElectionCandidate {
         return;
       }
       // Ratis elects an only voter without any vote, even while a second one is being added.
-      if (group.members().all().size() <= 2 && group.machine().lacksLog()) {
+      if (group.members().all().size() <= 2
+          && (group.machine().lacksLog() || group.cutLog().isInDoubt())) {
         return;
       }
       if (info.getLeaderId() != null && !group.isSittingOut()) {

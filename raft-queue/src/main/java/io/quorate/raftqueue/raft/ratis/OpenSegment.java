@@ -10,12 +10,12 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
 import org.apache.ratis.util.PureJavaCrc32C;
 import org.jspecify.annotations.Nullable;
@@ -78,11 +78,40 @@ final class OpenSegment {
    */
   static void cut(Path logDirectory) throws IOException {
     for (Path file : DurableFiles.list(logDirectory)) {
-      Matcher matcher = NAME.matcher(file.getFileName().toString());
-      if (matcher.matches() && matcher.group(1) != null) {
+      if (isOpen(file)) {
         new OpenSegment(Files.readAllBytes(file)).cutFile(logDirectory, file);
       }
     }
+  }
+
+  /**
+   * Reports that the whole file is gone, if no other file reaches the {@link ForcedMark}. A crash
+   * while a new leader replaces entries looks the same, and only delays a vote.
+   *
+   * @param snapshot the last entry of the newest snapshot
+   */
+  static void reportIfMissing(Path logDirectory, TermIndex snapshot) throws IOException {
+    TermIndex forced = ForcedMark.read(logDirectory);
+    if (forced.getIndex() <= snapshot.getIndex() || forced.getTerm() < snapshot.getTerm()) {
+      return;
+    }
+    for (Path file : DurableFiles.list(logDirectory)) {
+      LogSegmentPath segment = LogSegmentPath.matchLogSegment(file);
+      if (segment != null && (isOpen(file) || lastIndex(file) >= forced.getIndex())) {
+        return;
+      }
+    }
+    CutLogGuard.record(logDirectory, forced);
+    Files.delete(logDirectory.resolve(ForcedMark.FILE));
+    LOG.warn(
+        "{}: the last file of the log is missing. The disk had reported the entries up to {} as durable",
+        logDirectory,
+        forced.getIndex());
+  }
+
+  private static boolean isOpen(Path file) {
+    Matcher matcher = NAME.matcher(file.getFileName().toString());
+    return matcher.matches() && matcher.group(1) != null;
   }
 
   /**
@@ -138,19 +167,25 @@ final class OpenSegment {
                 + ". A power cut does not explain this, and there is no other replica. Restore a backup, or truncate the file at that byte to give these entries up");
       }
       Path copy = DiscardedLog.keep(logDirectory, file);
-      Path group = Objects.requireNonNull(logDirectory.getParent());
+
       if (isDamaged) {
         CutLogGuard.record(
-            group, lastInDoubt(later.isEmpty() ? last : later.get(later.size() - 1)));
+            logDirectory, lastInDoubt(later.isEmpty() ? last : later.get(later.size() - 1)));
       }
       if (lacksForced) {
-        CutLogGuard.record(group, forced);
+        CutLogGuard.record(logDirectory, forced);
         Files.delete(logDirectory.resolve(ForcedMark.FILE));
       }
       LOG.warn("{}. The log is cut there, and {} has the whole file", damage, copy);
     }
     FileTime lastWrite = Files.getLastModifiedTime(file); // an operator may ask for it
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      ByteBuffer header = SegmentedRaftLogFormat.getHeaderBytebuffer();
+      if (last.term() != UNKNOWN && !header.equals(ByteBuffer.wrap(bytes, 0, header.remaining()))) {
+        // Ratis would take the file for an empty one, and delete it.
+        LOG.warn("{}: the header is damaged, and is written again. Check the disk", file);
+        channel.write(header, 0);
+      }
       channel.truncate(last.end());
       channel.force(true); // Ratis counts all that it reads as forced
     }

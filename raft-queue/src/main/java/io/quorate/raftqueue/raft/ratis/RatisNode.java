@@ -202,14 +202,25 @@ public final class RatisNode implements RaftNode {
     // With all nodes as members a replica that joins can vote before it is a member. The leader may
     // die when only a part of the members knows that this one was added: they need its vote.
     List<RaftPeer> voters = founders.isEmpty() ? addresses.all() : addresses.members(founders);
-    RaftClientReply reply =
-        server.groupManagement(
-            GroupManagementRequest.newAdd(
-                ClientId.randomId(),
-                server.getId(),
-                group.calls().next(),
-                org.apache.ratis.protocol.RaftGroup.valueOf(group.groupId(), voters),
-                false));
+    RaftClientReply reply;
+    try {
+      reply =
+          server.groupManagement(
+              GroupManagementRequest.newAdd(
+                  ClientId.randomId(),
+                  server.getId(),
+                  group.calls().next(),
+                  org.apache.ratis.protocol.RaftGroup.valueOf(group.groupId(), voters),
+                  false));
+    } catch (IOException e) {
+      // Ratis says only that it has failed, and leaves the damage of a log to the first cause.
+      Throwable first = e;
+      while (first.getCause() != null) {
+        first = first.getCause();
+      }
+      throw new IOException(
+          "cannot start the replica in " + directory(group) + ": " + first.getMessage(), e);
+    }
     if (!reply.isSuccess()) {
       throw new IOException(
           "cannot start group " + group.id() + ": " + RatisCalls.failureReason(reply, null));

@@ -55,6 +55,11 @@ final class ReplicaFiles {
     for (TermIndex snapshot : snapshots()) {
       StaleSegments.remove(log, snapshot);
     }
+    OpenSegment.reportIfMissing(log, newestSnapshot());
+  }
+
+  private TermIndex newestSnapshot() throws IOException {
+    return snapshots().stream().max(Comparator.naturalOrder()).orElse(TermIndex.INITIAL_VALUE);
   }
 
   /** Ratis installs a snapshot with two renames, and a crash between them leaves no snapshot. */
@@ -89,7 +94,7 @@ final class ReplicaFiles {
   /** Reads the end of the log and the members. Reads the whole log. */
   StoredReplica read() throws IOException {
     repair();
-    last = snapshots().stream().max(Comparator.naturalOrder()).orElse(TermIndex.INITIAL_VALUE);
+    last = newestSnapshot();
     Path file = log.resolve(VoteFiles.MEMBERS);
     members = Files.exists(file) ? LogEntryProto.parseFrom(Files.readAllBytes(file)) : null;
     long writtenMs = 0;
@@ -154,7 +159,7 @@ final class ReplicaFiles {
     return Objects.requireNonNull(RatisGroup.nodeOf(RaftPeerId.valueOf(peer.getId())));
   }
 
-  private static Set<Integer> nodes(List<RaftPeerProto> peers) {
+  static Set<Integer> nodes(List<RaftPeerProto> peers) {
     return peers.stream().map(ReplicaFiles::node).collect(Collectors.toSet());
   }
 

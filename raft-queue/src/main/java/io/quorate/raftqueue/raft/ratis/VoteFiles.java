@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 
 /**
  * The files in which Ratis stores the term, the vote and the members of a group. Keeps their last
@@ -59,6 +62,19 @@ final class VoteFiles {
     return Files.exists(file)
         && LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry().getPeersCount()
             > 1;
+  }
+
+  /** Returns the stored voters, old and new ones. */
+  static Set<Integer> storedVoters(Path directory) throws IOException {
+    Path file = directory.resolve(MEMBERS);
+    Set<Integer> voters = new TreeSet<>();
+    if (Files.exists(file)) {
+      RaftConfigurationProto stored =
+          LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
+      voters.addAll(ReplicaFiles.nodes(stored.getPeersList()));
+      voters.addAll(ReplicaFiles.nodes(stored.getOldPeersList()));
+    }
+    return voters;
   }
 
   private static boolean isVote(byte[] content) {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -248,6 +249,62 @@ class ScriptedLeaderTest {
     Thread.sleep(500); // If this is too short, the test misses a defect but does not fail.
 
     assertThat(replica.currentTerm()).isEqualTo(2);
+  }
+
+  /** The cluster has grown from this node. Damage takes the entry that adds the others. */
+  @Test
+  void aReplicaDoesNotLeadAloneByTheMembersBeforeACut() throws Exception {
+    append(1, 1, members(1, 6, List.of(1)), entry(1, 7), members(1, 8, THREE));
+    cluster.stop(1);
+    VoteFiles.writeMembers(files.resolve("current"), members(1, 8, THREE));
+    LogDamage.LOST_WRITE.apply(files);
+    start();
+    append(1, 1, entry(1, 7));
+    assertThat(replica.members().all()).containsExactly(1);
+    cluster.stop(1);
+    VoteFiles.writeMembers(files.resolve("current"), members(1, 6, List.of(1)));
+
+    start();
+    await(() -> replica.election().state() != Election.State.LEADERLESS);
+    Thread.sleep(700); // If this is too short, the test misses a defect but does not fail.
+
+    assertThat(replica.currentTerm()).isEqualTo(1);
+    assertThat(files.resolve(CutLogGuard.FILE)).hasContent("1 8 1 2 3");
+  }
+
+  @Test
+  void aReplicaWhoseLastFileIsMissingVotesOnlyForItsEntries() throws Exception {
+    append(2, 1, entry(2, 6), entry(2, 7));
+    cluster.stop(1);
+    Files.delete(files.resolve("current/log_inprogress_6"));
+
+    start();
+
+    assertThat(replica.machine().admitElection(vote(2, 6))).isFalse();
+    assertThat(replica.machine().admitElection(vote(2, 7))).isTrue();
+  }
+
+  @Test
+  void aDamagedHeaderCostsNoEntry() throws Exception {
+    cluster.stop(1);
+    Files.write(files.resolve("current/log_inprogress_0"), new byte[8], StandardOpenOption.WRITE);
+
+    start();
+
+    assertThat(log.getLastEntryTermIndex()).isEqualTo(TermIndex.valueOf(1, 5));
+  }
+
+  @Test
+  void aStartNamesTheDirectoryOfADamagedOlderFile() throws Exception {
+    append(2, 1, entry(2, 6));
+    cluster.stop(1);
+    Path closed = files.resolve("current/log_0-5");
+    byte[] bytes = Files.readAllBytes(closed);
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(closed, bytes);
+
+    assertThatThrownBy(this::start).hasMessageContainingAll(files.toString(), "checksum");
+    assertThat(closed).hasBinaryContent(bytes);
   }
 
   /** With one old member, this is a cluster of one node that grows to two. */
