@@ -244,6 +244,8 @@ await check('stream-messages')
 await page.getByLabel('Begin at').fill('soon')
 await page.getByText('an age such as 10m').waitFor()
 await api('DELETE', 'queues/%2F/console.log')
+await open('Overview')
+await page.locator('.concerns').getByText(/^Consumer 'ledger' of stream 'invoices' .* is stuck at offset 2: 3 messages wait$/).waitFor({ timeout: 60_000 })
 await page.goto(`${address}/#/queues/%2F/invoices`) // has five messages; "ledger" has acked two and got one more
 await page.getByRole('row', { name: 'ledger 1 3 1' }).waitFor()
 await page.getByRole('table', { name: 'Consumers' }).getByRole('cell', { name: '2', exact: true }).waitFor()
@@ -358,6 +360,23 @@ await check('access')
 await button('Delete … console-test').click()
 await button('Delete').click()
 await button('console-test').waitFor({ state: 'detached' })
+
+// ---- the counts of a queue that is down are unknown, not 0; other tests share the cluster, so only the replies say that it is down
+const isOfQueues = (url) => url.pathname === '/api/queues' || url.pathname === `/api/queues/%2F/${queue}`
+await page.route(isOfQueues, async (route) => {
+  const json = await (await route.fetch()).json()
+  for (const one of json.items ?? [json]) {
+    one.state = 'down'
+  }
+  await route.fulfill({ json })
+})
+await page.goto(`${address}/#/queues?filter=${queue}`)
+await page.getByRole('row', { name: queue }).first().getByText('unknown').nth(2).waitFor()
+await page.goto(`${address}/#/queues/%2F/${queue}`)
+for (const name of ['Ready', 'Unacknowledged', 'Consumers', 'Size']) {
+  await page.locator('.figure', { hasText: name }).getByText('unknown').waitFor()
+}
+await page.unrouteAll({ behavior: 'wait' })
 
 // ---- purging and deleting say what is lost, and only selected queues are purged
 await api('PUT', `queues/console/${queue}`, {})
