@@ -2,6 +2,7 @@ package io.quorate.node;
 
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.quorate.admin.BoundedServerChannel;
 import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.bridge.BridgeService;
@@ -373,7 +374,7 @@ final class NodeAssembly implements AutoCloseable {
                     .sslProvider(SslProvider.JDK)
                     .protocols(tls.versions())
                     .build(),
-            settings.get(NodeSettings.HTTP_MAX_CONNECTIONS),
+            () -> new BoundedServerChannel(settings.get(NodeSettings.HTTP_MAX_CONNECTIONS)),
             Map.of(
                 "/metrics", scrapes.guard(query -> metrics.page(rabbitMq, hasFormerLabels)),
                 "/metrics/per-object", scrapes.guard(query -> metrics.perObjectPage(rabbitMq)),

@@ -15,7 +15,6 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.quorate.admin.BoundedServerChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -47,7 +46,7 @@ public final class HttpServer implements AutoCloseable {
    *
    * @param port 0 is any free port
    * @param tls null without encryption
-   * @param maxConnections maximum open connections; a further one closes the oldest
+   * @param bounded makes the listening socket, which bounds the open connections
    * @param pages by path
    * @throws IOException if the port is in use or the address is not an address of this machine
    */
@@ -55,13 +54,13 @@ public final class HttpServer implements AutoCloseable {
       String host,
       int port,
       @Nullable SslContext tls,
-      int maxConnections,
+      ChannelFactory<ServerChannel> bounded,
       Map<String, PageSource> pages)
       throws IOException {
     EventLoopGroup eventLoop =
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
-    ChannelFactory<ServerChannel> bounded = () -> new BoundedServerChannel(maxConnections);
+
     Map<String, PageSource> table = new TreeMap<>(pages);
     var bound =
         new ServerBootstrap()

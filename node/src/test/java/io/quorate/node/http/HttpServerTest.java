@@ -3,6 +3,7 @@ package io.quorate.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.admin.BoundedServerChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -37,7 +38,9 @@ class HttpServerTest {
                 query -> {
                   throw new IllegalStateException("secret detail");
                 });
-    server = HttpServer.start("127.0.0.1", 0, null, MAX_CONNECTIONS, pages);
+    server =
+        HttpServer.start(
+            "127.0.0.1", 0, null, () -> new BoundedServerChannel(MAX_CONNECTIONS), pages);
   }
 
   @AfterEach
@@ -122,7 +125,10 @@ class HttpServerTest {
 
   @Test
   void aPortInUseIsReportedInOneLine() {
-    assertThatThrownBy(() -> HttpServer.start("127.0.0.1", server.port(), null, 1, Map.of()))
+    assertThatThrownBy(
+            () ->
+                HttpServer.start(
+                    "127.0.0.1", server.port(), null, () -> new BoundedServerChannel(1), Map.of()))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("cannot listen on 127.0.0.1:" + server.port());
   }
