@@ -100,7 +100,7 @@ class LinkPressureTest {
     RecordingListener events = new RecordingListener();
     PeerLink link = startLink(events, IMPATIENT);
     acceptLink(events);
-    sendUntilFull(() -> link.takesMore(() -> {}), i -> link.send(operation(i)), link::queuedBytes);
+    keepFull(link);
 
     events.await("outbound closed");
     StalledSocket<ToNode> second = acceptLink(events);
@@ -183,6 +183,13 @@ class LinkPressureTest {
           return sent;
         }
       }
+    }
+  }
+
+  /** A queue that is full once may still drain into the sockets, and then is not stalled. */
+  private static void keepFull(PeerLink link) {
+    while (link.takesMore(() -> keepFull(link))) {
+      link.send(operation(0));
     }
   }
 
