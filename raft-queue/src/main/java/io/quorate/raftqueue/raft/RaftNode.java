@@ -23,6 +23,12 @@ public interface RaftNode extends AutoCloseable {
   StoredReplica readStored(int id) throws IOException;
 
   /**
+   * Lets a replica that is not started vote although its log is incomplete, unless all its other
+   * members remain.
+   */
+  void acceptLoss(int id, StoredReplica replica, Set<Integer> lost) throws IOException;
+
+  /**
    * Makes this node the only member of a group whose majority is gone for good. All entries of its
    * replica count as committed then. Before {@link #startGroup}; atomic.
    */

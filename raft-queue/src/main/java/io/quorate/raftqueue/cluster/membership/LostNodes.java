@@ -137,6 +137,9 @@ public final class LostNodes {
     }
     raft.refuse(nodes);
     nodes.forEach(links::removePeer);
+    for (Map.Entry<Integer, StoredReplica> group : found.entrySet()) {
+      raft.acceptLoss(group.getKey(), group.getValue(), nodes);
+    }
     stored = found;
 
     Map<Integer, StoredReplica> affected = new TreeMap<>(found);

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -286,9 +287,15 @@ public final class RatisNode implements RaftNode {
 
   @Override
   public StoredReplica readStored(int id) throws IOException {
-    StoredReplica replica = files(id).read();
-    files(id).acceptLoss(); // only the recovery after cluster.lost reads a replica
-    return replica;
+    return files(id).read();
+  }
+
+  @Override
+  public void acceptLoss(int id, StoredReplica replica, Set<Integer> lost) throws IOException {
+    // A log that was cut may no longer name the others.
+    if (replica.holders().size() <= 1 || !Collections.disjoint(replica.holders(), lost)) {
+      files(id).acceptLoss();
+    }
   }
 
   @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredReplica;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,6 +63,11 @@ class LostMajorityTest {
       StoredReplica before;
       try (RatisNode node = RatisNode.create(cluster.config(last), List.of(), Map.of())) {
         before = node.readStored(TestCluster.GROUP);
+        Path guard = Files.writeString(cluster.directory(last).resolve(CutLogGuard.FILE), "9 9");
+        node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
+        assertThat(guard).as("the lost node is no member of this group").exists();
+        node.acceptLoss(TestCluster.GROUP, before, lost);
+        assertThat(guard).doesNotExist();
         assertThat(before.members()).containsExactly(Set.of(1, 2, 3));
         assertThat(before.hasMajorityWithout(lost)).isFalse();
         assertThat(before.isInEveryMajority(lost)).isFalse();
