@@ -56,14 +56,14 @@ class LostMajorityTest {
         }
       }
       leading.propose("not committed".getBytes(StandardCharsets.UTF_8), null);
-      expected.add("not committed");
+      expected.add("not committed"); Path guard = cluster.directory(last).resolve(CutLogGuard.FILE);
       cluster.stop(last);
       Set<Integer> lost = Set.copyOf(founders.stream().filter(n -> n != last).toList());
 
       StoredReplica before;
       try (RatisNode node = RatisNode.create(cluster.config(last), List.of(), Map.of())) {
         before = node.readStored(TestCluster.GROUP);
-        Path guard = Files.writeString(cluster.directory(last).resolve(CutLogGuard.FILE), "9 9");
+        Files.writeString(guard, "9 9");
         node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
         assertThat(guard).as("the lost node is no member of this group").exists();
         node.acceptLoss(TestCluster.GROUP, before, lost);
