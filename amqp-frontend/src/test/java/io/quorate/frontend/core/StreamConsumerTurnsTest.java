@@ -60,7 +60,7 @@ class StreamConsumerTurnsTest {
     ConsumerHandle handle = stub(ConsumerHandle.class, Map.of("id", 1L));
     Broker broker =
         stub(Broker.class, Map.of("streams", streams, "consume", completedFuture(handle)));
-    EventQueue events = new EventQueue(task -> {}, () -> {});
+    EventQueue events = new EventQueue(Runnable::run, () -> {});
     List<Integer> turns = new ArrayList<>();
     StreamConsumer consumer =
         new StreamConsumer(
