@@ -1,7 +1,7 @@
 package io.quorate.frontend.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -156,11 +156,29 @@ class UsedUpMemoryTest {
     try (RawStompClient deaf = RawStompClient.connect(broker.port(), "")) {
       deaf.send("SUBSCRIBE|id:1|ack:client|destination:/amq/queue/unread");
       // The kernel takes the first messages, so only a wait that lasts is due to this client.
-AtomicInteger looks = new AtomicInteger();
-until(() -> looks.updateAndGet(inARow -> budget.output().waiting() == 1 ? inARow + 1 : 0) > 20);
+      AtomicInteger looks = new AtomicInteger();
+      until(
+          () -> looks.updateAndGet(inARow -> budget.output().waiting() == 1 ? inARow + 1 : 0) > 20);
       AtomicInteger received = consume("unread");
       until(() -> received.get() == 30);
     }
+  }
+
+  @Test
+  void getWithoutMemoryIsRefusedAndDoesNotCallTheQueueEmpty() throws Exception {
+    declare("got", "quorum");
+    publish("got", LARGE, 1);
+    MemoryPool.Account others = useUp(budget.output());
+    Connection own = broker.connect();
+    try {
+      assertThatThrownBy(() -> own.createChannel().basicGet("got", true))
+          .hasStackTraceContaining("no memory for it now");
+    } finally {
+      own.abort();
+      others.clear();
+    }
+
+    assertThat(channel.basicGet("got", true).getBody()).hasSize(LARGE);
   }
 
   private static InetSocketAddress address() {
@@ -200,7 +218,11 @@ until(() -> looks.updateAndGet(inARow -> budget.output().waiting() == 1 ? inARow
     return received;
   }
 
-  private static void until(Callable<Boolean> condition) throws Exception { long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
-while (!condition.call()) { assertThat(deadline - System.nanoTime()).as("time left").isPositive(); Thread.sleep(10); }
+  private static void until(Callable<Boolean> condition) throws Exception {
+    long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
+    while (!condition.call()) {
+      assertThat(deadline - System.nanoTime()).as("time left").isPositive();
+      Thread.sleep(10);
+    }
   }
 }

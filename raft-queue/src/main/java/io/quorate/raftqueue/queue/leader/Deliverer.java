@@ -324,7 +324,13 @@ final class Deliverer {
         () -> {
           areGetsWatched = false;
           while (!gets.isEmpty() && waiting.contains(gets.element())) {
-            replyEmpty(gets.remove());
+            PendingGet get = gets.remove();
+            // A client that is told of an empty queue may delete it.
+            get.frontend()
+                .refuse(
+                    get.requestId(),
+                    Reason.UNAVAILABLE,
+                    "the queue has a message, but this node has no memory for it now; try again");
           }
           queue.touch();
         },
@@ -366,14 +372,11 @@ final class Deliverer {
   void replyEmpty() {
     PendingGet get;
     while ((get = gets.poll()) != null) {
-      replyEmpty(get);
-    }
-  }
 
-  private void replyEmpty(PendingGet get) {
-    queue.statistics().onEmptyGet();
-    get.frontend()
-        .reply(Reply.newBuilder().setId(get.requestId()).setGet(GetReply.getDefaultInstance()));
+      queue.statistics().onEmptyGet();
+      get.frontend()
+          .reply(Reply.newBuilder().setId(get.requestId()).setGet(GetReply.getDefaultInstance()));
+    }
   }
 
   // ---- the last messages of a consumer
