@@ -13,7 +13,7 @@ import java.util.List;
  *   PRE_VOTING --a majority agrees--&gt; CANDIDATE --a majority votes--&gt; LEADING
  *   STARTING, PRE_VOTING, CANDIDATE --timeout, or lost--&gt; LEADERLESS
  *   LEADERLESS, STARTING, PRE_VOTING --grants a pre-vote--&gt; SUPPORTING --timeout--&gt; LEADERLESS
- *   LEADING --steps down--&gt; LEADERLESS, or VOTING after a transfer
+ *   LEADING --steps down--&gt; LEADERLESS
  *   FOLLOWING, NAPPING, VOTED, LEADING --grants a pre-vote--&gt; SUPPORTING
  *   NAPPING --the leader is gone--&gt; FOLLOWING
  *   any --append--&gt; FOLLOWING or NAPPING
@@ -115,7 +115,7 @@ public final class Election {
 
   private State state = State.LEADERLESS;
 
-  /** The leader or candidate that the state is about; at a leader, the target of its transfer. */
+  /** The leader or candidate that the state is about. */
   private int other = NOBODY;
 
   /** When the state was entered. Each append enters its state anew. */
@@ -178,13 +178,7 @@ public final class Election {
     long now = clock.nowMs();
     switch (state) {
       case FOLLOWING, NAPPING, VOTED -> checkSilence(now);
-      case LEADING -> {
-        if (other == NOBODY) {
-          backOff();
-        } else {
-          enter(State.VOTING, other, maxMs); // the target's request may still be on its way
-        }
-      }
+      case LEADING -> backOff();
       case STARTING, VOTING, SUPPORTING -> {
         if (now >= markMs) {
           enter(State.LEADERLESS, NOBODY, 0);
@@ -230,9 +224,6 @@ public final class Election {
   }
 
   private long timeoutMs(long connectedMs) {
-    if (state == State.VOTED) {
-      return underLoad(connectedMs) + promiseMs / 2; // a new leader has to connect first
-    }
     return Math.max(promiseMs - earlyMs(), replica.isGone(other) ? minMs : underLoad(connectedMs));
   }
 
@@ -422,11 +413,6 @@ public final class Election {
   }
 
   // ---- as a leader
-
-  /** This leader is about to ask another replica to stand. */
-  public synchronized void onTransfer(int target) {
-    enter(State.LEADING, target, 0);
-  }
 
   /** A follower has granted this leader a nap, and will be silent for as long. */
   public synchronized void onNapGranted() {

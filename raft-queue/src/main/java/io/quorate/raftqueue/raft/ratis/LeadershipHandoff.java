@@ -96,8 +96,6 @@ final class LeadershipHandoff {
 
   private void start(int toNode, CompletableFuture<Void> result) {
     transfers.incrementAndGet();
-    // This replica can learn of the new term before the target's vote request, and must not stand.
-    group.election().onTransfer(toNode);
     submit(RatisGroup.peerId(toNode))
         .whenComplete(
             (reply, failure) -> {

@@ -177,20 +177,6 @@ class ElectionTest implements Election.Replica {
     assertThat(election.state()).isEqualTo(State.FOLLOWING);
   }
 
-  @Test
-  void aDistantLeaderGetsTwoRoundTripsToConnect() {
-    int roundTripMs = 200;
-    election.onAppend(3, 1, 4 * roundTripMs, false);
-    election.onVote(1, 1, true);
-    assertThat(untilItStands()).isEqualTo(MAX_MS + 2 * roundTripMs);
-  }
-
-  @Test
-  void aLeaderDoesNotStandAgainstTheTargetOfItsTransfer() {
-    election.onTransfer(3);
-    assertThat(untilItStands()).isGreaterThan(MAX_MS);
-  }
-
   private void append(boolean asksForNap) {
     election.onAppend(1, 1, MIN_MS, asksForNap);
   }

@@ -265,7 +265,6 @@ final class Leader {
         () -> {
           replica.trace("transfers to node " + to);
           transfers++;
-          replica.election.onTransfer(to);
           endEpoch();
           result.whenComplete(
               (done, failure) -> {
