@@ -8,8 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -48,6 +51,12 @@ public final class KeyChange implements Problem.Source {
   private byte[] lastContent = new byte[0];
   private ClusterKey wanted;
 
+  /** The fingerprint of this node's key when no change was under way. */
+  private String settled;
+
+  /** Keys that this process has replaced. A removed node may still have them. */
+  private final Set<String> replaced = new HashSet<>();
+
   public KeyChange(
       int self, Path file, ClusterKey key, Supplier<Membership> membership, LongSupplier nanoTime) {
     this.self = self;
@@ -56,6 +65,7 @@ public final class KeyChange implements Problem.Source {
     this.membership = membership;
     this.nanoTime = nanoTime;
     this.wanted = key;
+    this.settled = key.fingerprints().get(0);
     this.fingerprints = key.fingerprints();
   }
 
@@ -94,6 +104,10 @@ public final class KeyChange implements Problem.Source {
   /** Returns what the change waits for, or null if it is complete. */
   private @Nullable String advance() {
     List<String> next = wanted.fingerprints();
+    if (!Collections.disjoint(next, replaced)) {
+      return "node %d keeps its cluster key, since the file has a key that was replaced. Correct the file before the node restarts"
+          .formatted(self);
+    }
     key.accept(wanted);
     List<Integer> awaited = findAwaited(keys -> keys.contains(next.get(0)));
     if (awaited.isEmpty()) {
@@ -105,6 +119,10 @@ public final class KeyChange implements Problem.Source {
           .formatted(self, awaited);
     }
     key.restrictTo(wanted);
+    if (!next.contains(settled)) {
+      replaced.add(settled);
+    }
+    settled = next.get(0);
     LOG.info("the cluster key is replaced: this node accepts only what {} has now", file);
     return null;
   }

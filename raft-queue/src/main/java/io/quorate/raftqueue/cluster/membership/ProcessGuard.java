@@ -113,7 +113,10 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
     if (other.getRefusal().getIsFinal()) {
       stop(other.getRefusal().getReason());
     } else if (other.hasReceiverRun() && !other.getRefusal().getIsNumberInUse()) {
-      checkOwnDirectory(other.getNode(), other.getReceiverRun());
+      String fork = checkOwnDirectory(other.getNode(), other.getReceiverRun());
+      if (fork != null) {
+        return refusal(fork).build();
+      }
     }
     String own = ownRefusal;
     if (own != null) {
@@ -238,7 +241,10 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
               .setTicks(fields.getLong())
               .build();
       if (sender > 0 && !hasDeparted(sender)) {
-        checkOwnDirectory(sender, known);
+        String fork = checkOwnDirectory(sender, known);
+        if (fork != null) {
+          return fork;
+        }
       }
     }
     return isAdmitted(sender, id)
@@ -262,19 +268,27 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
 
   // ---- this process
 
-  private void checkOwnDirectory(int witness, NodeRun known) {
+  /**
+   * Ends this process if its data is outdated. Returns a reason if the witness is refused instead.
+   */
+  private @Nullable String checkOwnDirectory(int witness, NodeRun known) {
     List<NodeRun> runs = history.own();
     if (ownRefusal != null || RunHistory.covers(runs, known)) {
-      return;
+      return null;
+    }
+    if (RunHistory.hasServedSince(runs, known)) {
+      return "the cluster has gone on with older data of node %d than node %d remembers, so their messages differ. Keep the files of node %d, and replace that node"
+          .formatted(config.nodeId(), witness, witness);
     }
     if (RunHistory.isNew(runs)) {
       ownRefusal = "node " + config.nodeId() + " starts again with a later incarnation";
       listener.onOutdated(known.getIncarnation());
     } else {
       stop(
-          "the data directory of node %d is an older copy: node %d has seen later data of it. With this copy the cluster could lose confirmed messages. Start the node with its latest data directory, or replace it by a node with an empty one"
+          "the data directory of node %d is an older copy: node %d has seen later data of it. With this copy the cluster could lose confirmed messages. Start the node with its latest data directory, or replace it by a node with an empty one. If several nodes say this, empty none of them, and delete the file cluster/runs on all nodes"
               .formatted(config.nodeId(), witness));
     }
+    return null;
   }
 
   private void stop(String reason) {

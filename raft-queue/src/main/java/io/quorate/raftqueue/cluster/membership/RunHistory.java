@@ -78,6 +78,12 @@ final class RunHistory {
     return known.getIncarnation() < runs.get(0).getIncarnation();
   }
 
+  /** Returns whether a majority has accepted a start of a directory that came after another run. */
+  static boolean hasServedSince(List<NodeRun> runs, NodeRun known) {
+    return runs.stream()
+        .anyMatch(run -> run.getTicks() > 0 && run.getIncarnation() > known.getIncarnation());
+  }
+
   /** Returns whether a directory with these runs has never counted a tick. */
   static boolean isNew(List<NodeRun> runs) {
     return runs.get(0).getTicks() == 0;

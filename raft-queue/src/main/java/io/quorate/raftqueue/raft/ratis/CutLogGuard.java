@@ -96,6 +96,12 @@ final class CutLogGuard {
     }
   }
 
+  /** Returns the voters from before a cut that is still in doubt. */
+  static List<Integer> formerVoters(Path directory) throws IOException {
+    Doubt doubt = read(directory.resolve(FILE));
+    return doubt == null ? List.of() : doubt.voters();
+  }
+
   static boolean isSurvey(RaftRpcRequestProto header) {
     return header.getRequestorId().equals(SURVEYOR.toByteString());
   }

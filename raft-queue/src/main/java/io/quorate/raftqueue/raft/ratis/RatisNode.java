@@ -293,7 +293,9 @@ public final class RatisNode implements RaftNode {
   @Override
   public void acceptLoss(int id, StoredReplica replica, Set<Integer> lost) throws IOException {
     // A log that was cut may no longer name the others.
-    if (replica.holders().size() <= 1 || !Collections.disjoint(replica.holders(), lost)) {
+    if (replica.holders().size() <= 1
+        || !Collections.disjoint(replica.holders(), lost)
+        || !Collections.disjoint(CutLogGuard.formerVoters(directory(id)), lost)) {
       files(id).acceptLoss();
     }
   }

@@ -128,6 +128,21 @@ class KeyChangeTest {
   }
 
   @Test
+  void aStaleFileDoesNotBringAReplacedKeyBack() throws IOException {
+    start();
+    nanos += 60_000_000_000L;
+    Files.writeString(file(0), NEW);
+    Files.writeString(file(1), NEW);
+    settle(0, 1);
+
+    Files.writeString(file(0), OLD);
+    settle(0, 1);
+
+    assertThat(accepts(0, 2)).isFalse();
+    assertThat(changes.get(0).problems().toString()).contains("a key that was replaced");
+  }
+
+  @Test
   void aNodeThatWasCutOffFollowsLater() throws IOException {
     start();
     nanos += 60_000_000_000L;

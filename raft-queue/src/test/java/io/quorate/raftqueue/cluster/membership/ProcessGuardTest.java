@@ -133,6 +133,22 @@ class ProcessGuardTest {
   }
 
   @Test
+  void aLateWitnessDoesNotEndACopyThatAMajorityHasAccepted() throws IOException {
+    Run witness = new Run(2, 1);
+    Run real = new Run(1, 100);
+    real.tickFor(witness);
+    String copy = Files.readString(file());
+    real.tickFor(witness);
+    Files.writeString(file(), copy);
+    Run restored = new Run(1, 200);
+    restored.guard.tick();
+
+    assertThat(restored.admitsLink(witness, true)).isFalse();
+    assertThat(restored.admitsRaft(witness)).isFalse();
+    assertThat(restored.end).isEmpty();
+  }
+
+  @Test
   void aNodeMayGoBackToAReleaseWithoutRuns() throws IOException {
     Run witness = new Run(2, 1);
     new Run(1, 100).tickFor(witness);

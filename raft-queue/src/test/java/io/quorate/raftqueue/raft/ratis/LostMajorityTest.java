@@ -56,7 +56,8 @@ class LostMajorityTest {
         }
       }
       leading.propose("not committed".getBytes(StandardCharsets.UTF_8), null);
-      expected.add("not committed"); Path guard = cluster.directory(last).resolve(CutLogGuard.FILE);
+      expected.add("not committed");
+      Path guard = cluster.directory(last).resolve(CutLogGuard.FILE);
       cluster.stop(last);
       Set<Integer> lost = Set.copyOf(founders.stream().filter(n -> n != last).toList());
 
@@ -68,6 +69,9 @@ class LostMajorityTest {
         assertThat(guard).as("the lost node is no member of this group").exists();
         node.acceptLoss(TestCluster.GROUP, before, lost);
         assertThat(guard).doesNotExist();
+        Files.writeString(guard, "9 9 4");
+        node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
+        assertThat(guard).as("it was a voter before the cut").doesNotExist();
         assertThat(before.members()).containsExactly(Set.of(1, 2, 3));
         assertThat(before.hasMajorityWithout(lost)).isFalse();
         assertThat(before.isInEveryMajority(lost)).isFalse();
