@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.MemoryPool;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;
@@ -59,15 +59,30 @@ final class ClusterMetrics {
             .orElse(0);
   }
 
-  private void registerMemory(String direction, MemoryPool pool) {Gauge.builder("quorate.memory.budget.limit.bytes", pool, MemoryPool::limitBytes).tag("direction", direction).description("Memory for messages between clients and queues").register(registry);Gauge.builder("quorate.memory.budget.used.bytes", pool, MemoryPool::usedBytes).tag("direction", direction).description("Reserved part of the memory budget").register(registry);Gauge.builder("quorate.memory.budget.waiting", pool, MemoryPool::waiting).tag("direction", direction).description("Connections, calls and shards that wait for the memory budget").register(registry);}
+  private void registerMemory(String direction, MemoryPool pool) {
+    Gauge.builder("quorate.memory.budget.limit.bytes", pool, MemoryPool::limitBytes)
+        .tag("direction", direction)
+        .description("Memory for messages between clients and queues")
+        .register(registry);
+    Gauge.builder("quorate.memory.budget.used.bytes", pool, MemoryPool::usedBytes)
+        .tag("direction", direction)
+        .description("Reserved part of the memory budget")
+        .register(registry);
+    Gauge.builder("quorate.memory.budget.waiting", pool, MemoryPool::waiting)
+        .tag("direction", direction)
+        .description("Connections, calls and shards that wait for the memory budget")
+        .register(registry);
+  }
 
-private void registerLimits(int node, PublisherFlowControl flowControl, DiskAlarm diskAlarm) {
+  private void registerLimits(int node, PublisherFlowControl flowControl, DiskAlarm diskAlarm) {
     gauge(
         "quorate.publish.inflight.bytes",
         "Bytes of published messages that are not yet replicated",
         flowControl,
         PublisherFlowControl::inFlightBytes);
-    registerMemory("input", flowControl.memory().input()); registerMemory("output", flowControl.memory().output()); gauge("quorate.disk.free.bytes", "Free space under data.dir", diskAlarm, DiskAlarm::freeBytes);
+    registerMemory("input", flowControl.memory().input());
+    registerMemory("output", flowControl.memory().output());
+    gauge("quorate.disk.free.bytes", "Free space under data.dir", diskAlarm, DiskAlarm::freeBytes);
     for (Alarm alarm : Alarm.values()) {
       Gauge.builder(
               "quorate.alarm",
