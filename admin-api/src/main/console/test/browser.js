@@ -366,7 +366,7 @@ const isOfQueues = (url) => url.pathname === '/api/queues' || url.pathname === `
 await page.route(isOfQueues, async (route) => {
   const json = await (await route.fetch()).json()
   for (const one of json.items ?? [json]) {
-    one.state = 'down'
+    Object.assign(one, { state: 'down', messages_ready: 0 }) // as the API reports such a queue
   }
   await route.fulfill({ json })
 })
