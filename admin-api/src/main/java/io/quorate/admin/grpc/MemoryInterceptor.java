@@ -72,7 +72,8 @@ record MemoryInterceptor(Services services) implements ServerInterceptor {
     /** The size of the next part is not known, so it counts as the largest one. */
     @Override
     public void request(int parts) {
-      if (!LARGE_REQUESTS.contains(String.valueOf(getMethodDescriptor().getBareMethodName()))) {
+      if (isReceived
+          || !LARGE_REQUESTS.contains(String.valueOf(getMethodDescriptor().getBareMethodName()))) {
         super.request(parts);
         return;
       }
@@ -90,7 +91,7 @@ record MemoryInterceptor(Services services) implements ServerInterceptor {
 
     void onReceived() {
       isReceived = true;
-      memory.onReceived();
+      memory.onReceived(receivedBytes.get());
     }
 
     private void closeStalled() {

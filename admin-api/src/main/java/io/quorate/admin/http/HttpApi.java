@@ -257,7 +257,7 @@ public final class HttpApi implements AutoCloseable {
 
   private void run(RoutingContext context, Endpoint endpoint) {
     CallMemory memory = context.get(MEMORY);
-    memory.onReceived();
+    memory.onReceived(context.body().isEmpty() ? 0 : context.body().length());
     Call call;
     try {
       call = call(context, endpoint);

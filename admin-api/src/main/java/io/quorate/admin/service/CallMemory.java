@@ -99,9 +99,12 @@ public final class CallMemory {
     begin(new Watch(request, bytes, received, close));
   }
 
-  public void onReceived() {
+  /** The request is complete, so it keeps only what its real size needs. */
+  public void onReceived(long bytes) {
     watch.set(null);
     request.setStalled(false);
+    request.endTurn();
+    request.release(request.bytes() - bytes * COPIES_OF_A_REQUEST);
   }
 
   /** Counts a reply until the end of the call, and closes a client that keeps others waiting. */
