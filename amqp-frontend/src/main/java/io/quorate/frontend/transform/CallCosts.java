@@ -24,7 +24,7 @@ final class CallCosts {
   /** Comparing so many characters is one unit of work. */
   private static final int COMPARED_AT_ONCE = 16;
 
-  /** The units for compiling a regular expression, for each unit of its size. */
+  /** The units for compiling a regular expression, for each of its instructions. */
   private static final int COMPILATION = 4;
 
   /** A search in a text, which costs up to the product of both lengths. */
@@ -120,9 +120,8 @@ final class CallCosts {
         long length = sizes.getOrDefault(search.textId(), 0L);
         if (search.isRegex()) {
           requireAffordable(sought);
-          // Most of the size is the weight of operators, which cost a search no more than
-          // characters.
-          work.add(Re2Cost.size(sought) * (COMPILATION + length / 4));
+          // Only a part of the instructions is in use at a time.
+          work.add(Re2Cost.instructions(sought) * (COMPILATION + length / 4));
         } else {
           work.add(Math.max(0, length - sought.length()) * sought.length() / COMPARED_AT_ONCE);
         }

@@ -5,7 +5,9 @@ package io.quorate.frontend.transform;
  * thread-safe.
  */
 final class Work {
-  private static final long UNITS_OF_A_MESSAGE = 250_000;
+  /** Generous, because costs are those of the worst case and a failure delivers the original. */
+  private static final long UNITS_OF_A_MESSAGE = 20_000_000;
+
   private static final long UNITS_OF_A_BYTE = 100;
 
   private final long maxUnits;

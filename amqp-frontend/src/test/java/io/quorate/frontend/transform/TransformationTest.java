@@ -234,7 +234,7 @@ class TransformationTest {
   private static Content applyToLarge(String steps) throws FailedException {
     String body =
         "{\"a\":\"%s\",\"b\":\"%sb\",\"r\":\"((a{1000}){1000}){1000}\",\"l\":[%s{}]}"
-            .formatted("a".repeat(40_000), "a".repeat(20_000), "{},".repeat(2_000));
+            .formatted("a".repeat(80_000), "a".repeat(40_000), "{},".repeat(8_000));
     return Transformation.parse(steps).apply(message(body), 256 << 10);
   }
 
@@ -246,10 +246,10 @@ class TransformationTest {
             "set headers.x = body.a.contains(body.b) || true",
             "set headers.x = (true ? body.a : '').contains(true ? body['b'] : '')",
             "set headers.x = [body.a][0].contains({'k': body.b}.k)",
-            "set headers.x = body.a.matches('a{900}b')",
-            "set headers.x = (true ? body.a : '').matches('a{900}b')",
-            "set headers.x = body.a.matches('a{900}b') ? 1 : 2",
-            "set headers.x = matches(body.a, 'a{900}' + 'b')",
+            "set headers.x = body.a.matches('a{999}a{999}b')",
+            "set headers.x = (true ? body.a : '').matches('a{999}a{999}b')",
+            "set headers.x = body.a.matches('a{999}a{999}b') ? 1 : 2",
+            "set headers.x = matches(body.a, 'a{999}a{999}' + 'b')",
             "set headers.x = size(" + "body.a+".repeat(40) + "'')",
             "set headers.x = size(" + "body.l+".repeat(40) + "[])",
             "set headers.x = size(" + "bytes(body.a)+".repeat(30) + "b'')",
@@ -269,5 +269,18 @@ class TransformationTest {
         "set body.l.x.y = 1; set headers.y = body.b.matches('^(a|c)+[b-z]{1,3}$');"
             + "set headers.x = (body.a + body.b).contains('aab') && size(body.l) > 0;".repeat(14);
     assertThat(applyToLarge(steps).headers()).containsEntry("x", true).containsEntry("y", true);
+  }
+
+  @Test
+  void ordinarySearchesHaveRoomInATextOfAnySize() throws Exception {
+    Transformation steps =
+        Transformation.parse(
+            "remove body.card;"
+                + "set headers.m = body.text.matches('[a-z0-9.]{1,64}@[a-z0-9.]{1,64}');"
+                    .repeat(2));
+    for (int words : new int[] {1, 400, 50_000}) {
+      String body = "{\"card\":1,\"text\":\"%sa@b.c\"}".formatted("word ".repeat(words));
+      assertThat(steps.apply(message(body), 256 << 10).headers()).containsEntry("m", true);
+    }
   }
 }

@@ -77,6 +77,10 @@ public final class Re2Cost {
    * the limit.
    */
   public static long size(String text) {
+    return size(text, OPERATOR);
+  }
+
+  private static long size(String text, int operator) {
     if (text.length() > MAX_SIZE) {
       return text.length();
     }
@@ -94,28 +98,33 @@ public final class Re2Cost {
       } else if (min != null) {
         size +=
             token.group().length()
-                + copies(size - atomStart, Integer.parseInt(min), token.group("max"));
+                + copies(size - atomStart, Integer.parseInt(min), token.group("max"), operator);
       } else if (token.group("flags") != null || "|*+?".indexOf(first) >= 0) {
-        size += OPERATOR;
+        size += operator;
       } else if (first == '(') {
         groupStarts.push(size);
-        size += OPERATOR;
+        size += operator;
       } else if (first == ')' && !groupStarts.isEmpty()) {
         atomStart = groupStarts.pop();
-        size += OPERATOR;
+        size += operator;
       } else {
         atomStart = size;
-        size += ANCHORS.contains(token.group()) ? OPERATOR : 1;
+        size += ANCHORS.contains(token.group()) ? operator : 1;
       }
     }
     return Math.max(size, text.length());
   }
 
+  /** About the instructions of the program. A search visits each at most once for a character. */
+  public static long instructions(String text) {
+    return size(text, 1);
+  }
+
   /** What a repetition adds to its atom. */
-  private static long copies(long atom, int min, @Nullable String max) {
+  private static long copies(long atom, int min, @Nullable String max, int operator) {
     long most =
         max == null ? min : max.isEmpty() ? Math.min(MAX_COUNT, min + 1) : Integer.parseInt(max);
-    return most > MAX_COUNT ? 0 : atom * Math.max(0, most - 1) + OPERATOR * Math.max(0, most - min);
+    return most > MAX_COUNT ? 0 : atom * Math.max(0, most - 1) + operator * Math.max(0, most - min);
   }
 
   private static boolean hasEndlessLetter(String token) {
