@@ -63,7 +63,7 @@ public final class PublisherFlowControl {
         LimitSettings.memoryBudget(settings));
   }
 
-  private PublisherFlowControl(long maxInFlightBytes, LongSupplier nanoClock, MemoryBudget memory) {
+  PublisherFlowControl(long maxInFlightBytes, LongSupplier nanoClock, MemoryBudget memory) {
     this.memory = memory;
     this.maxInFlightBytes = maxInFlightBytes;
     this.nanoClock = nanoClock;
@@ -75,7 +75,14 @@ public final class PublisherFlowControl {
 
   public ShardBudget budget(int shard) {
     return budgets.computeIfAbsent(
-        shard, key -> new ShardBudget(maxInFlightBytes, inFlight, nanoClock));
+        shard, key -> new ShardBudget(this::nodeBytes, inFlight, nanoClock));
+  }
+
+  /**
+   * What is in flight holds memory for input, and a stalled shard must leave some to the others.
+   */
+  private long nodeBytes() {
+    return Math.min(maxInFlightBytes, memory.input().limitBytes());
   }
 
   /** By shard. */

@@ -24,7 +24,7 @@ public final class ShardBudget {
   /** A publisher with no more than this in flight does not wait for a turn. */
   static final long LIGHT_COST = 16 << 10;
 
-  private final long nodeBytes;
+  private final LongSupplier nodeBytes;
   private final AtomicLong nodeInFlight;
   private final LongSupplier nanoClock;
   private final ConfirmRate rate;
@@ -45,7 +45,7 @@ public final class ShardBudget {
    * @param nodeBytes for all shards together
    * @param nodeInFlight of all shards together
    */
-  ShardBudget(long nodeBytes, AtomicLong nodeInFlight, LongSupplier nanoClock) {
+  ShardBudget(LongSupplier nodeBytes, AtomicLong nodeInFlight, LongSupplier nanoClock) {
     this.nodeBytes = nodeBytes;
     this.nodeInFlight = nodeInFlight;
     this.nanoClock = nanoClock;
@@ -91,9 +91,10 @@ public final class ShardBudget {
   }
 
   private long byteLimit() {
-    long free = nodeBytes - (nodeInFlight.get() - rate.inFlight());
+    long all = nodeBytes.getAsLong();
+    long free = all - (nodeInFlight.get() - rate.inFlight());
     // Each publisher exceeds a budget by one message, so stalled shards can leave nothing free.
-    return Math.max(free / 2, Math.min(ConfirmRate.LEAST_COST, nodeBytes / 16));
+    return Math.max(free / 2, Math.min(ConfirmRate.LEAST_COST, all / 16));
   }
 
   private long limit() {

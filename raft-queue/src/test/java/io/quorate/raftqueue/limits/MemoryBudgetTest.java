@@ -34,4 +34,18 @@ class MemoryBudgetTest {
     budget.shareAmong(3);
     assertThat(budget.input().limitBytes()).isEqualTo(300);
   }
+
+  @Test
+  void aStalledShardIsFullAtHalfOfTheInput() {
+    MemoryBudget memory = new MemoryBudget(60 * MIB, 60 * MIB);
+    PublisherFlowControl flow = new PublisherFlowControl(64 * MIB, () -> 0, memory);
+    ShardBudget stalled = flow.budget(1);
+    memory.shareAmong(3);
+    stalled.addInFlight(10 * MIB - 1);
+    assertThat(stalled.isFull()).isFalse();
+    stalled.addInFlight(1);
+    assertThat(stalled.isFull()).isTrue();
+    flow.budget(2).addInFlight(4 * MIB);
+    assertThat(flow.budget(2).isFull()).isFalse();
+  }
 }
