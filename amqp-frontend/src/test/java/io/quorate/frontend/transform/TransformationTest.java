@@ -234,8 +234,8 @@ class TransformationTest {
   private static Content applyToLarge(String steps) throws FailedException {
     String body =
         "{\"a\":\"%s\",\"b\":\"%sb\",\"r\":\"((a{1000}){1000}){1000}\",\"l\":[%s{}]}"
-            .formatted("a".repeat(80_000), "a".repeat(40_000), "{},".repeat(8_000));
-    return Transformation.parse(steps).apply(message(body), 256 << 10);
+            .formatted("a".repeat(200_000), "a".repeat(20_000), "{},".repeat(8_000));
+    return Transformation.parse(steps).apply(message(body), 512 << 10);
   }
 
   @Test
@@ -246,10 +246,10 @@ class TransformationTest {
             "set headers.x = body.a.contains(body.b) || true",
             "set headers.x = (true ? body.a : '').contains(true ? body['b'] : '')",
             "set headers.x = [body.a][0].contains({'k': body.b}.k)",
-            "set headers.x = body.a.matches('a{999}a{999}b')",
-            "set headers.x = (true ? body.a : '').matches('a{999}a{999}b')",
-            "set headers.x = body.a.matches('a{999}a{999}b') ? 1 : 2",
-            "set headers.x = matches(body.a, 'a{999}a{999}' + 'b')",
+            "set headers.x = body.a.matches('a{990}b')",
+            "set headers.x = (true ? body.a : '').matches('a{990}b')",
+            "set headers.x = body.a.matches('a{990}b') ? 1 : 2",
+            "set headers.x = matches(body.a, 'a{990}' + 'b')",
             "set headers.x = size(" + "body.a+".repeat(40) + "'')",
             "set headers.x = size(" + "body.l+".repeat(40) + "[])",
             "set headers.x = size(" + "bytes(body.a)+".repeat(30) + "b'')",
