@@ -221,6 +221,9 @@ final class MethodDispatcher {
         memory.counting(Subscription.getOne(broker, queue, method.noAck()), GetResult::payload),
         (result, error) -> {
           if (error == null) {
+            if (method.noAck()) {
+              memory.onAutoAcked();
+            }
             replyToGet(method, queue, Objects.requireNonNull(result));
           } else {
             methods.await(operations().successor(queue, error), next -> get(method, next));

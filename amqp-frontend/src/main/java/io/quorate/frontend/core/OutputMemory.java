@@ -23,6 +23,13 @@ public final class OutputMemory {
   /** A turn that is not used ends after this time. It has to cover a read from a stream. */
   private static final long TURN_MS = 10_000;
 
+  /** So many bytes between two looks may be heartbeats, which show no progress. */
+  private static final int HEARTBEAT_BYTES = 32;
+
+  /** The patience is this part of {@code amqp.send-timeout}. */
+  private static final int PATIENCES_IN_SEND_TIMEOUT = 3;
+
+  private final long sendTimeoutMs;
   private final MemoryPool pool;
   private final MemoryPool.Account account;
   private final MemoryPool.Account turn;
@@ -34,11 +41,15 @@ public final class OutputMemory {
   private long waitingBytes;
   private long countedBytes;
   private long turns;
+  private long sentAtLook;
+  private long idleMs;
+  private boolean holdsAutoAcked;
   private boolean hasTurn;
   private boolean isClosed;
 
   OutputMemory(MemoryPool pool, ClientSocket socket, EventQueue events, long patienceMs) {
     this.pool = pool;
+    this.sendTimeoutMs = PATIENCES_IN_SEND_TIMEOUT * patienceMs;
     this.account = pool.newAccount();
     this.turn = pool.newAccount();
     this.socket = socket;
@@ -110,6 +121,15 @@ public final class OutputMemory {
    */
   public void hold(long bytes) {
     waitingBytes += bytes;
+  }
+
+  /** The connection holds or has written a message that closing it would lose. */
+  public void onAutoAcked() {
+    holdsAutoAcked = true;
+  }
+
+  void schedule(long delayMs, Runnable task) {
+    socket.schedule(delayMs, task);
   }
 
   /** Whether the client gets nothing more until it has read what it has. */
@@ -187,6 +207,10 @@ public final class OutputMemory {
   /** At the end of each burst. */
   void update() {
     long held = isClosed ? 0 : waitingBytes + socket.unsentBytes();
+    if (held == 0) {
+      holdsAutoAcked = false;
+      idleMs = 0;
+    }
     long needed = Math.max(0, held - MemoryBudget.SMALL_BYTES);
     if (needed == 0 && countedBytes == 0) {
       return;
@@ -208,7 +232,12 @@ public final class OutputMemory {
 
   private void look() {
     update();
-    if (countedBytes > 0 && watch.isOverdue()) {
+    // The socket has its own timeout for unsent bytes, but not for a closed window of the protocol.
+    boolean isIdle =
+        socket.unsentBytes() == 0 && socket.sentBytes() - sentAtLook <= HEARTBEAT_BYTES;
+    idleMs = isIdle ? idleMs + StallWatch.LOOK_MS : 0;
+    sentAtLook = socket.sentBytes();
+    if (countedBytes > 0 && watch.isOverdue() && (!holdsAutoAcked || idleMs >= sendTimeoutMs)) {
       socket.abort(
           "the client does not take its messages while others wait for their memory, closing the connection");
     }

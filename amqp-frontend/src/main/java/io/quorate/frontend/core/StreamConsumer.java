@@ -62,6 +62,8 @@ final class StreamConsumer implements ConsumerHandle {
   private @Nullable CompletableFuture<Void> drained;
   private @Nullable OutputMemory memory;
   private boolean awaitsMemory;
+  private boolean isDrainWatched;
+  private boolean isDrainOverdue;
   private long id;
   private long credit;
   private long unwrittenBytes;
@@ -197,6 +199,8 @@ final class StreamConsumer implements ConsumerHandle {
   public CompletableFuture<Void> drain() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     drained = done;
+    isDrainWatched = false;
+    isDrainOverdue = false;
     reader.cancelRead(); // it may be waiting at the end
     requestTurn();
     return done;
@@ -239,6 +243,25 @@ final class StreamConsumer implements ConsumerHandle {
     return false;
   }
 
+  /** Whether only memory is missing. The end of a drain says that the stream has nothing more. */
+  private boolean delaysDrain(CompletableFuture<Void> draining) {
+    if (memory == null || credit <= 0 || !awaitsMemory) {
+      return false;
+    }
+    if (!isDrainWatched) {
+      isDrainWatched = true;
+      memory.schedule(
+          MemoryBudget.DRAIN_WAIT_MS,
+          () -> {
+            if (!draining.isDone()) {
+              isDrainOverdue = true;
+              requestTurn();
+            }
+          });
+    }
+    return !isDrainOverdue;
+  }
+
   private void deliver() {
     boolean mayRead = isAccepted && !isEnded && (named == null || named.mayRead());
     if (mayRead) {
@@ -251,7 +274,8 @@ final class StreamConsumer implements ConsumerHandle {
       }
     }
     CompletableFuture<Void> draining = drained;
-    if (draining != null && (!mayRead || !hasRoom() || reader.isAtEnd())) {
+    if (draining != null
+        && (!mayRead || reader.isAtEnd() || (!hasRoom() && !delaysDrain(draining)))) {
       drained = null;
       credit = 0;
       draining.complete(null);

@@ -124,6 +124,9 @@ public class Subscription {
         deliveries -> {
           window.delivered(deliveries.size());
           hold(MessageSize.payload(deliveries));
+          if (isAutoAck) {
+            memory.onAutoAcked();
+          }
           onDeliveries.accept(deliveries);
         };
     Runnable onDeleted =
@@ -250,6 +253,9 @@ public class Subscription {
    */
   public final void onSent(Delivery delivery, boolean isSettled) {
     onPassed(delivery);
+    if (isSettled) {
+      memory.onAutoAcked();
+    }
     context.metrics().delivered(isSettled, delivery.getRedelivered());
     counts.onDelivered(false, isSettled, delivery.getRedelivered());
     if (tracer != null) {

@@ -18,6 +18,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.qpid.protonj2.client.Client;
+import org.apache.qpid.protonj2.client.ConnectionOptions;
+import org.apache.qpid.protonj2.client.Receiver;
+import org.apache.qpid.protonj2.client.ReceiverOptions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -179,6 +183,58 @@ class UsedUpMemoryTest {
     }
 
     assertThat(channel.basicGet("got", true).getBody()).hasSize(LARGE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"x-message-ttl", "x-max-length", "x-max-length-bytes"})
+  void queueKeepsWhatItsConsumerHasCreditForAndNoMore(String limit) throws Exception {
+    channel.queueDeclare(limit, true, false, false, Map.of(limit, 0));
+    MemoryPool.Account others = useUp(budget.output());
+    AtomicInteger received = new AtomicInteger();
+    try {
+      channel.basicQos(3);
+      channel.basicConsume(limit, false, (tag, delivery) -> received.incrementAndGet(), tag -> {});
+      publish(limit, LARGE, 6);
+      until(() -> channel.messageCount(limit) == 3);
+
+      String small = limit + "-small";
+      channel.queueDeclare(small, true, false, false, Map.of(limit, 0));
+      AtomicInteger burst = consume(small);
+      publish(small, 1_024, 100);
+      until(() -> burst.get() == 100);
+    } finally {
+      others.clear();
+    }
+    until(() -> received.get() == 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"quorum", "stream"})
+  void drainWaitsForMemoryButNotForever(String type) throws Exception {
+    String queue = type + "-drained";
+    declare(queue, type);
+    MemoryPool.Account others = useUp(budget.output());
+    try (Client client = Client.create()) {
+      Receiver receiver =
+          client
+              .connect(
+                  "127.0.0.1",
+                  broker.port(),
+                  new ConnectionOptions().user("guest").password("guest"))
+              .openReceiver("/queues/" + queue, new ReceiverOptions().creditWindow(0));
+      receiver.openFuture().get();
+      publish(queue, LARGE, 1);
+      receiver.addCredit(2).drain().get();
+      assertThat(receiver.queuedDeliveries()).isZero();
+
+      Future<Receiver> drained = receiver.addCredit(2).drain();
+      Thread.sleep(200);
+      others.clear();
+      drained.get();
+      assertThat(receiver.queuedDeliveries()).isOne();
+    } finally {
+      others.clear();
+    }
   }
 
   private static InetSocketAddress address() {

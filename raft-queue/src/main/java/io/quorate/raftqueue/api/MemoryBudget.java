@@ -12,6 +12,9 @@ public record MemoryBudget(MemoryPool input, MemoryPool output) {
   /** What a connection may hold in each direction without a reservation, and so without waiting. */
   public static final int SMALL_BYTES = 16 << 10;
 
+  /** How long a drain waits for memory before it ends without the messages that are left. */
+  public static final long DRAIN_WAIT_MS = 2_000;
+
   public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE, Long.MAX_VALUE);
 
   public MemoryBudget(long inputBytes, long outputBytes) {

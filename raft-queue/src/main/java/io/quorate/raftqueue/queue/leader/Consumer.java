@@ -4,6 +4,7 @@ import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.MemberState;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.MemoryBudget;
+import org.jspecify.annotations.Nullable;
 
 /** A consumer, or the gets of one node from one queue, in the memory of the leader. */
 final class Consumer {
@@ -25,6 +26,9 @@ final class Consumer {
   long idleSinceNanos;
 
   boolean cancelled;
+
+  /** Until when its drain waits for memory; null if none does. */
+  @Nullable Long drainUntilNanos;
 
   Consumer(FrontendSession frontend, ConsumerState state) {
     this.frontend = frontend;
@@ -88,12 +92,20 @@ final class Consumer {
   }
 
   boolean canReceive() {
-    return isActive()
-        && credit > 0
-        && inFlightBytes < windowBytes
-        && frontend.connected
+    return wantsMore()
         && frontend.unackedLimit.allowsMoreFor(this)
         && frontend.hasRoomFor(queueId(), isCaughtUp());
+  }
+
+  private boolean wantsMore() {
+    return isActive() && credit > 0 && inFlightBytes < windowBytes && frontend.connected;
+  }
+
+  /** Its credit, if a shortage of the broker may keep it from being used; otherwise 0. */
+  long heldCredit() {
+    return wantsMore() && (frontend.room.isShort() || !frontend.unackedLimit.allowsMoreFor(this))
+        ? credit
+        : 0;
   }
 
   /** Whether it gets a small message whatever the memory of its node. */

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,9 @@ final class Deliverer {
   /** Room for the next message, at most one claim for each node. */
   private final List<DeliveryRoom.Claim> claims = new ArrayList<>(0);
 
+  /** Whether this turn has stopped at a node that is short of memory. */
+  private boolean metShortage;
+
   private boolean areGetsWatched;
   private int steps;
 
@@ -66,7 +70,38 @@ final class Deliverer {
 
   /** Whether a ready message follows soon: from its page, or after a round trip for room. */
   boolean isLoading() {
-    return loading || claims.stream().anyMatch(one -> !one.isPaid() && !one.room().isShort());
+    return loading || awaitsGrant();
+  }
+
+  private boolean awaitsGrant() {
+    return claims.stream().anyMatch(one -> !one.isPaid() && !one.room().isShort());
+  }
+
+  /** How many ready messages would have left but for a shortage of the broker. */
+  long heldBack() {
+    long ready = queue.states.readyCount();
+    return ready <= 0
+        ? 0
+        : Math.min(
+            ready, queue.dispatch().heldCredit(queue) + (claims.isEmpty() ? 0 : gets.size()));
+  }
+
+  /** Whether a drain has to wait, since its end would tell the client that the queue is empty. */
+  boolean delaysDrain(Consumer consumer) {
+    // A consumer that has messages on their way drains again when they have arrived.
+    if (consumer.frontend().room.isShort()
+        && consumer.isCaughtUp()
+        && consumer.heldCredit() > 0
+        && heldBack() > 0) {
+      long now = queue.context.nanoTime();
+      Long until = consumer.drainUntilNanos;
+      if (until == null) {
+        consumer.drainUntilNanos = now + TimeUnit.MILLISECONDS.toNanos(MemoryBudget.DRAIN_WAIT_MS);
+        queue.schedule(queue::touch, MemoryBudget.DRAIN_WAIT_MS + 1);
+      }
+      return until == null || now - until < 0;
+    }
+    return false;
   }
 
   boolean isIdle() {
@@ -86,7 +121,10 @@ final class Deliverer {
         && queue.dispatch().first(queue, state.messages()) > state.deliveryWatermark();
   }
 
-  /** True if a consumer or a get still waits for a message that is ready. */
+  /**
+   * True if a consumer or a get still waits for a message that is ready. A shortage can last, so it
+   * counts in {@link #heldBack} instead.
+   */
   boolean deliverReady(QueueState state, int maxSteps) {
     boolean isAwaited = deliverWhilePossible(state, maxSteps);
     if (claims.isEmpty()) {
@@ -98,11 +136,12 @@ final class Deliverer {
       endClaims(claim -> claim.isPaid() || !hasClients);
     }
     watchGets();
-    return isAwaited || !claims.isEmpty();
+    return (isAwaited && !metShortage) || awaitsGrant();
   }
 
   private boolean deliverWhilePossible(QueueState state, int maxSteps) {
     steps = 0;
+    metShortage = false;
     ackFate = null;
     Dispatch dispatch = queue.dispatch();
     QueueMessages messages = state.messages();
@@ -293,12 +332,14 @@ final class Deliverer {
   private DeliveryRoom.Claim claim(DeliveryRoom room, long size) {
     for (DeliveryRoom.Claim known : claims) {
       if (known.room() == room && (known.covers(size) || !known.isPaid())) {
+        metShortage = !known.isPaid() && room.isShort();
         return known;
       }
     }
     endClaims(tooSmall -> tooSmall.room() == room);
     DeliveryRoom.Claim claim = room.claim(queue.id(), size, queue::touch);
     claims.add(claim);
+    metShortage = !claim.isPaid() && room.isShort();
     if (room.isShortFor(queue.id())) {
       queue.touch(); // for the consumers of other nodes
     }

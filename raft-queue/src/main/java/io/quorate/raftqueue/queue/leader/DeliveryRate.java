@@ -90,6 +90,11 @@ final class DeliveryRate implements Dispatch {
     return limited.isByGroup();
   }
 
+  @Override
+  public long heldCredit(QueueContext queue) {
+    return nanosToNextToken(queue.nanoTime()) > 0 ? 0 : Math.min(1, limited.heldCredit(queue));
+  }
+
   /** No message is certain to leave at once, so the credit of consumers makes no room. */
   @Override
   public long credit(QueueContext queue) {

@@ -12,6 +12,11 @@ interface Dispatch {
   /** How many more messages are certain to be delivered at once. */
   long credit(QueueContext queue);
 
+  /** How many more messages consumers would take but for a shortage of the broker. */
+  default long heldCredit(QueueContext queue) {
+    return 0;
+  }
+
   boolean anyCanReceive(QueueContext queue);
 
   /** The next message; -1 if there is none, or {@link MessageGroups#PAUSED}. */
@@ -54,6 +59,11 @@ interface Dispatch {
     }
 
     @Override
+    public long heldCredit(QueueContext queue) {
+      return queue.consumers().heldCredit();
+    }
+
+    @Override
     public boolean anyCanReceive(QueueContext queue) {
       return queue.consumers().anyCanReceive();
     }
@@ -76,6 +86,12 @@ interface Dispatch {
     public long credit(QueueContext queue) {
       Consumer active = active(queue);
       return active != null && active.canReceive() ? active.credit : 0;
+    }
+
+    @Override
+    public long heldCredit(QueueContext queue) {
+      Consumer active = active(queue);
+      return active == null ? 0 : active.heldCredit();
     }
 
     @Override

@@ -184,19 +184,35 @@ final class Expiry {
     return nextMs != Long.MAX_VALUE && nextMs <= queue.clusterTimeMs();
   }
 
-  /** After {@link #endChances}. Many take several bursts. */
-  List<Long> takeExpired(QueueMessages messages, QueueSettings settings) {
+  /**
+   * Many take several bursts.
+   *
+   * @param held so many of the oldest stay: {@link Deliverer#heldBack}
+   */
+  List<Long> takeExpired(QueueMessages messages, QueueSettings settings, long held) {
+    int max = (int) Math.min(Integer.MAX_VALUE, MessageSize.MAX_POSITIONS + held);
+    List<Long> due = takeDue(messages, settings, max);
+    if (held == 0) {
+      return due;
+    }
+    List<Long> byAge = due.stream().sorted().toList();
+    int kept = (int) Math.min(held, byAge.size());
+    byAge.subList(0, kept).forEach(position -> watch(messages, position));
+    return byAge.subList(kept, byAge.size());
+  }
+
+  private List<Long> takeDue(QueueMessages messages, QueueSettings settings, int max) {
     long now = queue.clusterTimeMs();
     LongPredicate canExpire =
         position -> queue.messages().isReady(position) && !isOwed(messages.deliveryCount(position));
-    List<Long> ended = expiring.take(messages, now, canExpire, MessageSize.MAX_POSITIONS);
+    List<Long> ended = expiring.take(messages, now, canExpire, max);
     long firstAging = endedBelow();
     List<Long> aged =
         aging.take(
             messages,
             now - settings.messageTtl(),
             position -> position >= firstAging && canExpire.test(position),
-            MessageSize.MAX_POSITIONS);
+            max);
     if (ended.isEmpty() || aged.isEmpty()) {
       return ended.isEmpty() ? aged : ended;
     }

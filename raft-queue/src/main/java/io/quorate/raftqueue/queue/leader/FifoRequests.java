@@ -41,6 +41,10 @@ final class FifoRequests {
         if (queue.touched && queue.anyCanReceive() && !queue.context.mayDeliver()) {
           return false;
         }
+        Consumer consumer = frontend.consumers().get(request.getDrain());
+        if (consumer != null && queue.deliverer.delaysDrain(consumer)) {
+          return false;
+        }
         drain(queue, frontend, id, request.getDrain());
       }
       case GET -> {
@@ -122,6 +126,7 @@ final class FifoRequests {
     if (consumer == null) {
       frontend.confirmLast(requestId);
     } else {
+      consumer.drainUntilNanos = null;
       consumer.credit = 0;
       queue.deliverer.confirmWhenSent(consumer, requestId);
     }

@@ -162,11 +162,21 @@ final class LengthLimit {
     return settings.dropsAt(messages.count(), messages.payload());
   }
 
-  /** Whether the oldest message has to go: the overflow does not refuse new ones instead. */
-  boolean isExceeded(QueueSettings settings) {
-    return settings.limitsLength()
-        && settings.dropsAt(
-            queue.messages().readyCount() - spared, queue.messages().readyBytes() - sparedBytes)
+  /**
+   * Whether the oldest message has to go: the overflow does not refuse new ones instead.
+   *
+   * @param held so many ready messages of average size do not count: {@link Deliverer#heldBack}
+   */
+  boolean isExceeded(QueueSettings settings, long held) {
+    if (!settings.limitsLength()) {
+      return false;
+    }
+    long count = queue.messages().readyCount() - spared;
+    long bytes = queue.messages().readyBytes() - sparedBytes;
+    if (held > 0) {
+      bytes = count <= held ? 0 : bytes / count * (count - held);
+    }
+    return settings.dropsAt(count - held, bytes)
         && (catchUps == 0 || queue.consumers().count() == 0);
   }
 }

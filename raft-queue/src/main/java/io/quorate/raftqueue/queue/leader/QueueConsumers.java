@@ -100,6 +100,14 @@ final class QueueConsumers {
     return credit;
   }
 
+  long heldCredit() {
+    long credit = 0;
+    for (Consumer consumer : consumers) {
+      credit += consumer.heldCredit();
+    }
+    return credit;
+  }
+
   boolean anyCanReceive() {
     for (Consumer consumer : consumers) {
       if (consumer.canReceive()) {

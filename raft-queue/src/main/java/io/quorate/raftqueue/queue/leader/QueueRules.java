@@ -28,6 +28,9 @@ final class QueueRules {
   /** Timers are checked again after this time at the latest. */
   static final long MAX_DELAY_MS = TimeUnit.HOURS.toMillis(1);
 
+  /** How often a queue looks at expired messages that it keeps during a shortage. */
+  private static final long SHORTAGE_LOOK_MS = 1_000;
+
   final LengthLimit length;
   final Delays delays;
   final RetryDelays retries;
@@ -207,37 +210,42 @@ final class QueueRules {
    * @param waiting whether a consumer still waits for a message that is ready
    */
   void afterDelivery(QueueMessages messages, boolean waiting) {
-    if (!waiting) {
+    long held = waiting ? 0 : queue.deliverer.heldBack();
+    if (!waiting && held == 0) {
       expiry.endChances();
     }
     expiry.followSettings();
     QueueSettings known = queue.settings();
     length.shrinkSpared(known);
+    boolean keepsAll = waiting || (held > 0 && held == queue.states.readyCount());
     boolean isAnyDue =
         lastValues.anyReplaced(messages, known)
             || deliveryLimit.anyExceeded()
-            || (!waiting && (expiry.anyDue() || length.isExceeded(known)));
+            || (!keepsAll && (expiry.anyDue() || length.isExceeded(known, held)));
     CatalogProof current = isAnyDue ? queue.currentCatalog() : null;
     if (current != null) {
-      dropDue(messages, waiting, current);
+      dropDue(messages, keepsAll, held, current);
     }
     long expiryMs = queue.awaitsCatalog() ? Long.MAX_VALUE : expiry.nextMs();
+    if (held > 0 && expiryMs <= queue.clusterTimeMs()) {
+      expiryMs = queue.clusterTimeMs() + SHORTAGE_LOOK_MS;
+    }
     wakeAt(Math.min(Math.min(expiryMs, queue.states.nextReleaseMs()), deduplication.forget()));
     consumerTimeout.schedule();
   }
 
-  private void dropDue(QueueMessages messages, boolean waiting, CatalogProof current) {
+  private void dropDue(QueueMessages messages, boolean keepsAll, long held, CatalogProof current) {
     QueueSettings settings = queue.settings(current);
     drop(messages, lastValues.takeReplaced(messages, settings), Removal.REPLACED, current);
     drop(messages, deliveryLimit.takeExceeded(messages, settings), Removal.DELIVERY_LIMIT, current);
-    if (waiting) {
+    if (keepsAll) {
       return;
     }
-    drop(messages, expiry.takeExpired(messages, settings), Removal.EXPIRED, current);
+    drop(messages, expiry.takeExpired(messages, settings, held), Removal.EXPIRED, current);
     List<Long> excess = new ArrayList<>();
     long oldest;
     while (excess.size() < MessageSize.MAX_POSITIONS // the rest when these are gone
-        && length.isExceeded(settings)
+        && length.isExceeded(settings, held)
         && (oldest = queue.states.oldestReady(messages)) >= 0) {
       queue.states.drop(messages, oldest);
       excess.add(oldest);

@@ -48,10 +48,16 @@ final class RequestHandler {
         all.remove();
       } else if (letsOthersPass(request.getQueueId())) {
         passed.add(request.getQueueId());
-      } else {
+      } else if (!awaitsMemory(frontend, request)) {
         return;
       }
     }
+  }
+
+  /** Such a drain holds up no other request, or the waits of many consumers would add up. */
+  private static boolean awaitsMemory(FrontendSession frontend, Request request) {
+    Consumer consumer = request.hasDrain() ? frontend.consumers().get(request.getDrain()) : null;
+    return consumer != null && consumer.drainUntilNanos != null;
   }
 
   /** False if the request has to wait; after an exception, for the next leadership. */
