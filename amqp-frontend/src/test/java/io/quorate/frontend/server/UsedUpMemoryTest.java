@@ -22,9 +22,7 @@ import org.apache.qpid.protonj2.client.Client;
 import org.apache.qpid.protonj2.client.ConnectionOptions;
 import org.apache.qpid.protonj2.client.Receiver;
 import org.apache.qpid.protonj2.client.ReceiverOptions;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,24 +35,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class UsedUpMemoryTest {
   private static final int LARGE = 600_000;
-  private static TestBroker broker;
-  private static MemoryBudget budget;
+  private TestBroker broker;
+  private MemoryBudget budget;
   private Connection connection;
   private Channel channel;
 
-  @BeforeAll
-  static void start() throws Exception {
-    broker = TestBroker.withMemoryBudget(256 << 10);
-    budget = broker.queues().memory();
-  }
-
-  @AfterAll
-  static void stop() throws Exception {
-    broker.close();
-  }
-
+  /** A shared leader could have room left from the test before. */
   @BeforeEach
   void connect() throws Exception {
+    broker = TestBroker.withMemoryBudget(256 << 10);
+    budget = broker.queues().memory();
     connection = broker.connect();
     channel = connection.createChannel();
     channel.confirmSelect();
@@ -62,8 +52,12 @@ class UsedUpMemoryTest {
 
   @AfterEach
   void nothingStaysReserved() throws Exception {
-    connection.close();
-    until(() -> budget.input().usedBytes() + budget.output().usedBytes() == 0);
+    try {
+      connection.close();
+      until(() -> budget.input().usedBytes() + budget.output().usedBytes() == 0);
+    } finally {
+      broker.close();
+    }
   }
 
   @Test
@@ -237,7 +231,7 @@ class UsedUpMemoryTest {
     }
   }
 
-  private static InetSocketAddress address() {
+  private InetSocketAddress address() {
     return new InetSocketAddress("127.0.0.1", broker.port());
   }
 
