@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A running RabbitMQ with its HTTP API, apart from one that the machine may have as a service. */
 public final class RabbitMq implements AutoCloseable {
@@ -33,14 +34,22 @@ public final class RabbitMq implements AutoCloseable {
 
   private final Path home;
   private final int distributionPort = ReservedPort.next();
-  private final int epmdPort = ReservedPort.next();
+  private final String name;
+  private final int epmdPort;
+
+  /** Has the Erlang cookie, which the nodes of a cluster share. */
+  private final Path cookieHome;
+
   private final Deque<Process> processes = new ArrayDeque<>();
   private final HttpClient client = HttpClient.newHttpClient();
   public final int amqpPort = ReservedPort.next();
   private final int httpPort = ReservedPort.next();
 
-  private RabbitMq(Path home) {
+  private RabbitMq(Path home, @Nullable RabbitMq founder) {
     this.home = home;
+    name = (founder == null ? "definitions" : "node" + amqpPort) + "@localhost";
+    epmdPort = founder == null ? ReservedPort.next() : founder.epmdPort;
+    cookieHome = founder == null ? home : founder.home;
     Runtime.getRuntime().addShutdownHook(new Thread(this::close)); // Ctrl-C does not reach it
   }
 
@@ -95,8 +104,14 @@ public final class RabbitMq implements AutoCloseable {
   }
 
   /** With other plugins beside that for management, and more lines in its configuration. */
-  static RabbitMq start(Path home, String plugins, String lines) throws IOException {
-    RabbitMq broker = new RabbitMq(home);
+  public static RabbitMq start(Path home, String plugins, String lines) throws IOException {
+    return start(home, plugins, lines, null);
+  }
+
+  /** The new node joins the cluster of the founder, if there is one. */
+  static RabbitMq start(Path home, String plugins, String lines, @Nullable RabbitMq founder)
+      throws IOException {
+    RabbitMq broker = new RabbitMq(home, founder);
     try {
       Files.writeString(
           home.resolve("rabbitmq.conf"),
@@ -106,15 +121,27 @@ public final class RabbitMq implements AutoCloseable {
           management.tcp.port = %d
           """
                   .formatted(broker.amqpPort, broker.httpPort)
+              + (founder == null ? "" : broker.peers(founder))
               + lines);
       Files.writeString(home.resolve("plugins"), "[rabbitmq_management," + plugins + "].\n");
-      broker.run("epmd", "-address", "127.0.0.1", "-port", Integer.toString(broker.epmdPort));
+      if (founder == null) {
+        broker.run("epmd", "-address", "127.0.0.1", "-port", Integer.toString(broker.epmdPort));
+      }
       broker.runServer();
       return broker;
     } catch (IOException | RuntimeException | AssertionError e) {
       broker.close();
       throw e;
     }
+  }
+
+  private String peers(RabbitMq founder) {
+    return """
+        cluster_formation.peer_discovery_backend = classic_config
+        cluster_formation.classic_config.nodes.1 = %s
+        cluster_formation.classic_config.nodes.2 = %s
+        """
+        .formatted(founder.name, name);
   }
 
   private void runServer() throws IOException {
@@ -164,13 +191,13 @@ public final class RabbitMq implements AutoCloseable {
         .environment()
         .putAll(
             Map.ofEntries(
-                Map.entry("HOME", home.toString()),
+                Map.entry("HOME", cookieHome.toString()),
                 Map.entry("RABBITMQ_CONF_ENV_FILE", home.resolve("none").toString()),
                 Map.entry("RABBITMQ_CONFIG_FILE", home.resolve("rabbitmq.conf").toString()),
                 Map.entry("RABBITMQ_ENABLED_PLUGINS_FILE", home.resolve("plugins").toString()),
                 Map.entry("RABBITMQ_MNESIA_BASE", home.resolve("data").toString()),
                 Map.entry("RABBITMQ_LOG_BASE", home.resolve("log").toString()),
-                Map.entry("RABBITMQ_NODENAME", "definitions@localhost"),
+                Map.entry("RABBITMQ_NODENAME", name),
                 Map.entry("RABBITMQ_DIST_PORT", Integer.toString(distributionPort)),
                 // Idle schedulers would spin, and take the processors from other tests.
                 Map.entry(
