@@ -12,7 +12,7 @@ import java.util.Map;
 public record BridgeSpec(
     Key key,
     From source,
-    Destination.Spec destination,
+    Destination.Place destination,
     Options options,
     Hooks.Factory hooks,
     Map<String, String> details) {

@@ -12,14 +12,17 @@ import org.jspecify.annotations.Nullable;
 public interface Destination {
 
   /** A part of a {@link BridgeSpec}, so it is a record. */
-  interface Spec {
-    /** For each attempt. */
-    Destination create(Context context, BridgeSpec spec, Hooks hooks);
-
+  interface Place {
     /** The queue of this cluster that gets the messages; null if there is none. */
     default @Nullable QueueDefinition localQueue(Catalog catalog) {
       return null;
     }
+  }
+
+  /** Any other place than a {@link To}. */
+  interface Spec extends Place {
+    /** For each attempt. */
+    Destination create(Context context, BridgeSpec spec, Hooks hooks);
   }
 
   /** What a destination can do against duplicates. */

@@ -60,7 +60,7 @@ public record From(
   }
 
   /** Whether both name the same queue if their different addresses lead to one broker. */
-  boolean differsInAddress(From other) {
+  public boolean differsInAddress(From other) {
     return !isLocal()
         && !other.isLocal()
         && isAmqp10 == other.isAmqp10

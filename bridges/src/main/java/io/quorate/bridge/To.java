@@ -1,8 +1,6 @@
 package io.quorate.bridge;
 
-import io.quorate.bridge.local.LocalDestination;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.bridge.remote.RemoteDestination;
 import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -30,7 +28,7 @@ public record To(
     @Nullable Map<String, Object> queueArguments,
     Purpose purpose,
     boolean isMandatory)
-    implements Destination.Spec {
+    implements Destination.Place {
 
   /** An exchange, with the key of each message. A local one is written with all rights. */
   public static To exchange(List<BridgeUri> uris, String exchange) {
@@ -57,13 +55,6 @@ public record To(
 
   public boolean isLocal() {
     return uris.get(0).isLocal();
-  }
-
-  @Override
-  public Destination create(Context context, BridgeSpec spec, Hooks hooks) {
-    return isLocal()
-        ? new LocalDestination(context, this)
-        : new RemoteDestination(context, this, spec.source().isLocal() ? hooks : Hooks.NONE);
   }
 
   @Override

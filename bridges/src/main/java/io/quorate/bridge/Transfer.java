@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * the source is consumed only while the destination is open, and a refused message is kept and sent
  * again.
  */
-final class Transfer implements Work {
+public final class Transfer implements Work {
 
   /** How long a planned stop waits for answers. */
-  static final long STOP_MS = 5_000;
+  public static final long STOP_MS = 5_000;
 
   /** Counted messages can expire, or go to other consumers. */
   private static final long RECOUNT_MS = 5_000;
@@ -74,7 +74,7 @@ final class Transfer implements Work {
   /**
    * @param wake asks for a call of {@link #step}; thread-safe
    */
-  Transfer(
+  public Transfer(
       Options options,
       Hooks hooks,
       Supplier<Source> sources,

@@ -5,7 +5,7 @@ import io.netty.handler.ssl.SslProvider;
 import io.quorate.admin.BoundedServerChannel;
 import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.AdminSettings;
-import io.quorate.bridge.BridgeService;
+import io.quorate.bridge.run.BridgeService;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.EventExchange;
 import io.quorate.frontend.core.MessageTracer;

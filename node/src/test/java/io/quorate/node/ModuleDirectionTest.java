@@ -6,6 +6,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsid
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
@@ -25,6 +26,9 @@ class ModuleDirectionTest {
 
   private static final String RAFT_QUEUE = "io.quorate.raftqueue..";
   private static final String BRIDGES = "io.quorate.bridge..";
+  private static final String[] BRIDGE_CONNECTIONS = {
+    "io.quorate.bridge.net", "io.quorate.bridge.remote"
+  };
   private static final String[] RAFT_QUEUE_API = {
     "io.quorate.raftqueue.api..", "io.quorate.raftqueue.settings..", "io.quorate.raftqueue.thread.."
   };
@@ -79,6 +83,31 @@ class ModuleDirectionTest {
                   .and(resideOutsideOfPackages(RAFT_QUEUE_API))
                   .or(resideInAnyPackage("io.quorate.admin..", "io.quorate.node..")))
           .because("a bridge is a client inside the node");
+
+  @ArchTest
+  static final ArchRule thePackagesOfBridgesHaveNoCycle =
+      slices().matching("io.quorate.bridge.(*)..").should().beFreeOfCycles();
+
+  @ArchTest
+  static final ArchRule theCoreOfBridgesKnowsNoEndAndNoKind =
+      noClasses()
+          .that()
+          .resideInAPackage("io.quorate.bridge")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("io.quorate.bridge.*")
+                  .and(resideOutsideOfPackages(BRIDGE_CONNECTIONS)))
+          .because("the package run puts a bridge together");
+
+  @ArchTest
+  static final ArchRule theConnectionsOfBridgesKnowNoBridge =
+      noClasses()
+          .that()
+          .resideInAnyPackage(BRIDGE_CONNECTIONS)
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(BRIDGES).and(resideOutsideOfPackages(BRIDGE_CONNECTIONS)))
+          .because("the core of bridges uses them");
 
   @ArchTest
   static final ArchRule onlyTheNodeDependsOnBridges =

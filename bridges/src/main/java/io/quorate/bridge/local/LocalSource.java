@@ -8,8 +8,8 @@ import io.quorate.bridge.Destination.Protection;
 import io.quorate.bridge.From;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
+import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.StreamFeed;
 import io.quorate.frontend.core.StreamOptions;
@@ -137,19 +137,19 @@ public final class LocalSource implements Source {
   private CompletableFuture<QueueDefinition> chooseQueue(
       QueueDefinition source, boolean isNumbered) {
     LocalEnd own = end.withAllRights();
-    String transit = Transits.name(broker, spec);
+    String transit = TransitNames.name(broker, spec);
     if (!isNumbered || !TransitQueue.fits(source)) {
       return endTransit(broker, own, transit).thenApply(done -> source);
     }
     return own.operations()
-        .deleteQueue(Transits.endMarker(transit), DeleteCondition.NONE)
+        .deleteQueue(TransitNames.endMarker(transit), DeleteCondition.NONE)
         .thenCompose(deleted -> own.queue(transit, TransitQueue.arguments(source.name())));
   }
 
   private static CompletableFuture<?> endTransit(Broker broker, LocalEnd own, String transit) {
     return broker.catalog().queue(own.vhost, transit) == null
         ? completedFuture(null)
-        : own.queue(Transits.endMarker(transit), Map.of());
+        : own.queue(TransitNames.endMarker(transit), Map.of());
   }
 
   /** Removes what a bridge has declared at its source. */
@@ -166,7 +166,7 @@ public final class LocalSource implements Source {
               : own.operations().unbind(binding(own, from, binding));
     }
     return what == Leftovers.ALL
-        ? removed.thenCompose(done -> endTransit(broker, own, Transits.name(broker, spec)))
+        ? removed.thenCompose(done -> endTransit(broker, own, TransitNames.name(broker, spec)))
         : removed;
   }
 

@@ -1,10 +1,8 @@
 package io.quorate.bridge.net;
 
-import io.quorate.bridge.BridgeSettings;
 import io.quorate.raftqueue.api.system.FileHandles;
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.api.tls.ClientTls;
-import io.quorate.raftqueue.settings.SettingValues;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
@@ -38,9 +36,9 @@ public final class Network implements AutoCloseable {
       new HttpSockets(FileHandles.forWebhooks(FileHandles.limitOfProcess()));
   private @Nullable Vertx vertx;
 
-  public Network(SettingValues settings) {
-    this.allowed = new AllowList(settings.get(BridgeSettings.ALLOW));
-    this.files = settings.get(BridgeSettings.FILES);
+  public Network(List<AllowList.Entry> allowed, String files) {
+    this.allowed = new AllowList(allowed);
+    this.files = files;
   }
 
   public HttpSockets webhookSockets() {

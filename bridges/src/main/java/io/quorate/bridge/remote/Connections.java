@@ -4,14 +4,12 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.netty.channel.EventLoop;
-import io.quorate.bridge.BridgeSettings;
-import io.quorate.bridge.Context;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.net.Network;
-import io.quorate.frontend.core.FrontendContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -43,9 +41,9 @@ public final class Connections implements AutoCloseable {
   private final AtomicLong reserved = new AtomicLong();
   private final AtomicLong catalogChanges = new AtomicLong();
 
-  public Connections(EventLoop loop, Network network, FrontendContext frontend) {
-    this.dialer = new Dialer(loop, network, frontend.broker().clusterName());
-    this.maxConnections = frontend.settings().get(BridgeSettings.MAX_CONNECTIONS);
+  public Connections(EventLoop loop, Network network, String cluster, int maxConnections) {
+    this.dialer = new Dialer(loop, network, cluster);
+    this.maxConnections = maxConnections;
   }
 
   /** Runs a task on the thread of a shared connection. A failure has a text for users. */
@@ -77,7 +75,8 @@ public final class Connections implements AutoCloseable {
     }
   }
 
-  synchronized SharedConnection acquire(BridgeUri uri, boolean isPublishing) throws IOException {
+  public synchronized SharedConnection acquire(BridgeUri uri, boolean isPublishing)
+      throws IOException {
     SharedConnection found =
         all.stream()
             .filter(one -> one.isFor(uri, isPublishing) && one.users < MAX_USERS)
@@ -106,7 +105,7 @@ public final class Connections implements AutoCloseable {
     return reserved::decrementAndGet;
   }
 
-  synchronized void release(SharedConnection shared) {
+  public synchronized void release(SharedConnection shared) {
     if (--shared.users == 0 && all.remove(shared)) {
       closing.removeIf(CompletableFuture::isDone);
       closing.add(shared.close());
@@ -117,7 +116,7 @@ public final class Connections implements AutoCloseable {
     catalogChanges.incrementAndGet();
   }
 
-  long catalogChanges() {
+  public long catalogChanges() {
     return catalogChanges.get();
   }
 
@@ -140,7 +139,7 @@ public final class Connections implements AutoCloseable {
       }
       last = cause;
     }
-    return Context.reason(last);
+    return Objects.requireNonNullElse(last.getMessage(), last.toString());
   }
 
   private static boolean isWrapper(Throwable error) {

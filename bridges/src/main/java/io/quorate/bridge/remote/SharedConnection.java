@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A connection that is opened again when it is needed. The client's requests block, so they run on
  * its own thread, which ends when it is idle.
  */
-final class SharedConnection {
+public final class SharedConnection {
 
   /** So long its other users get the same failure, instead of waiting for one each. */
   private static final long FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -52,7 +52,7 @@ final class SharedConnection {
     return isPublishing == isOtherPublishing && uri.equals(other);
   }
 
-  <T> CompletableFuture<T> call(Connections.Task<T> task) {
+  public <T> CompletableFuture<T> call(Connections.Task<T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     execute(
         () -> {
@@ -65,7 +65,7 @@ final class SharedConnection {
     return result;
   }
 
-  void execute(Runnable task) {
+  public void execute(Runnable task) {
     thread.execute(task);
   }
 
@@ -91,11 +91,11 @@ final class SharedConnection {
   }
 
   /** Of the connection that the running task has. */
-  Socket socket() {
+  public Socket socket() {
     return socket;
   }
 
-  @Nullable String blockedReason() {
+  public @Nullable String blockedReason() {
     return blockedReason;
   }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * sent. Its own decoder reorders headers, and damages a correlation id that is no UTF-8. For the
  * loop, but for {@link #close} and {@link #tlsFailure}.
  */
-final class Socket extends ChannelDuplexHandler {
+public final class Socket extends ChannelDuplexHandler {
 
   private static final int SIZE_AT = 3;
 
@@ -71,11 +71,11 @@ final class Socket extends ChannelDuplexHandler {
   }
 
   /** The reader gets the properties of the channel's deliveries, and the client gets none. */
-  void readProperties(int number, Consumer<ByteString> reader) {
+  public void readProperties(int number, Consumer<ByteString> reader) {
     readers.put(number, reader);
   }
 
-  void stopReading(int number, Consumer<ByteString> reader) {
+  public void stopReading(int number, Consumer<ByteString> reader) {
     readers.remove(number, reader);
   }
 
@@ -97,7 +97,7 @@ final class Socket extends ChannelDuplexHandler {
     ctx.fireChannelRead(message);
   }
 
-  void setFull(Object source, boolean isFull) {
+  public void setFull(Object source, boolean isFull) {
     Channel opened = channel;
     if ((isFull ? full.add(source) : full.remove(source)) && opened != null) {
       opened.config().setAutoRead(full.isEmpty());
@@ -105,7 +105,7 @@ final class Socket extends ChannelDuplexHandler {
   }
 
   /** Whether one source holds others back. */
-  boolean isShared() {
+  public boolean isShared() {
     return readers.size() > 1;
   }
 

@@ -1,4 +1,4 @@
-/** The ends of bridges in other brokers, over AMQP 0-9-1. */
+/** The connections of AMQP 0-9-1 that bridges share. It uses only the package {@code net}. */
 @NullMarked
 package io.quorate.bridge.remote;
 

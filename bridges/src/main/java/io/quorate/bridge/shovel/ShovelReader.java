@@ -63,7 +63,7 @@ final class ShovelReader {
     }
     From source = source();
     boolean isWebhook = keys.uris("dest-uri").get(0).isHttp();
-    Destination.Spec destination;
+    Destination.Place destination;
     Hooks.Factory hooks;
     if (isAmqp10("dest")) {
       destination =

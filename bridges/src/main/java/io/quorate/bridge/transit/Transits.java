@@ -8,6 +8,7 @@ import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Planner;
 import io.quorate.bridge.To;
+import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.core.Purpose;
 import io.quorate.frontend.message.PublishHeaders;
@@ -16,12 +17,10 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.TransitQueue;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -36,34 +35,6 @@ public final class Transits implements Planner {
 
   private static final Duration RETRY = Duration.ofMillis(250);
 
-  /** At most four bytes each, which leaves room for the suffixes in 255 bytes. */
-  private static final int MAX_NAME_CHARACTERS = 56;
-
-  /**
-   * It begins like the source, so that a user's permissions for that mostly cover it. The name of
-   * the cluster tells apart those that pull; an own queue must be found again after a renaming.
-   */
-  public static String name(Broker broker, BridgeSpec spec) {
-    String source = spec.source().queue();
-    byte[] whose =
-        String.join(
-                "\n",
-                spec.source().isLocal() ? "" : broker.clusterName(),
-                spec.key().kind(),
-                spec.key().vhost(),
-                spec.key().name(),
-                source)
-            .getBytes(StandardCharsets.UTF_8);
-    int characters = Math.min(MAX_NAME_CHARACTERS, source.codePointCount(0, source.length()));
-    return source.substring(0, source.offsetByCodePoints(0, characters))
-        + ".transit-"
-        + UUID.nameUUIDFromBytes(whose).toString().substring(24);
-  }
-
-  public static String endMarker(String transit) {
-    return transit + ".end";
-  }
-
   @Override
   public List<BridgeSpec> plan(Broker broker) {
     Catalog catalog = broker.catalog();
@@ -77,7 +48,7 @@ public final class Transits implements Planner {
       BridgeSpec.Key key = new BridgeSpec.Key(KIND, transit.vhost(), transit.name());
       QueueDefinition source = catalog.queue(transit.vhost(), name);
       Options options = Options.of(TransitQueue.WINDOW / 2, RETRY, false);
-      if (catalog.queue(transit.vhost(), endMarker(transit.name())) != null) {
+      if (catalog.queue(transit.vhost(), TransitNames.endMarker(transit.name())) != null) {
         specs.add(
             new BridgeSpec(
                 key,
@@ -124,7 +95,8 @@ public final class Transits implements Planner {
     }
 
     private CompletableFuture<Boolean> delete(Broker broker) {
-      QueueDefinition marker = broker.catalog().queue(transit.vhost(), endMarker(transit.name()));
+      QueueDefinition marker =
+          broker.catalog().queue(transit.vhost(), TransitNames.endMarker(transit.name()));
       return broker
           .stats(transit.ref())
           .thenCompose(

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -184,7 +185,7 @@ final class WebhookDestination implements Destination {
   private void onGone(Answer answer) {
     if (!isPausing) {
       BridgeSpec.Key key = spec.key();
-      LOG.warn("{} is paused: {}", key.toString().replaceAll("\\p{Cntrl}", " "), answer.reason());
+      LOG.warn("{} is paused: {}", PlainText.printable(key.toString()), answer.reason());
       context.bridges().setPaused(key.vhost(), key.kind(), key.name(), true);
     }
     onUnavailable(new Answer(answer.kind(), answer.reason(), Duration.ofSeconds(10)));

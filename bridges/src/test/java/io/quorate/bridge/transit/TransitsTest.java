@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.From;
 import io.quorate.bridge.To;
+import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.Broker;
@@ -23,7 +24,7 @@ class TransitsTest {
                 Broker.class.getClassLoader(),
                 new Class<?>[] {Broker.class},
                 (proxy, method, arguments) -> cluster);
-    return Transits.name(
+    return TransitNames.name(
         named,
         new BridgeSpec(
             new BridgeSpec.Key("shovel", "/", "east"),

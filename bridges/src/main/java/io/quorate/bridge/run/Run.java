@@ -1,11 +1,23 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Source;
+import io.quorate.bridge.To;
+import io.quorate.bridge.Transfer;
+import io.quorate.bridge.Work;
+import io.quorate.bridge.amqp091.RemoteDestination;
+import io.quorate.bridge.amqp091.RemoteSource;
 import io.quorate.bridge.amqp10.Amqp10Source;
+import io.quorate.bridge.local.LocalDestination;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.local.Mover;
-import io.quorate.bridge.remote.RemoteSource;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -54,13 +66,7 @@ final class Run {
     From.Choice choice = spec.source().choice();
     return choice != null
         ? new Mover(context, spec, choice, clockMs, this::wake)
-        : new Transfer(
-            spec.options(),
-            hooks,
-            this::source,
-            () -> spec.destination().create(context, spec, hooks),
-            clockMs,
-            this::wake);
+        : new Transfer(spec.options(), hooks, this::source, this::destination, clockMs, this::wake);
   }
 
   private Source source() {
@@ -70,6 +76,15 @@ final class Run {
     return spec.source().isLocal()
         ? new LocalSource(context, spec)
         : new RemoteSource(context, spec, hooks, prefetch);
+  }
+
+  private Destination destination() {
+    if (spec.destination() instanceof To to) {
+      return to.isLocal()
+          ? new LocalDestination(context, to)
+          : new RemoteDestination(context, to, spec.source().isLocal() ? hooks : Hooks.NONE);
+    }
+    return ((Destination.Spec) spec.destination()).create(context, spec, hooks);
   }
 
   void start() {
@@ -146,7 +161,7 @@ final class Run {
     reason = why;
     if (now == State.TERMINATED && !why.equals(logged)) {
       logged = why; // once, however often it fails alike
-      LOG.warn("{}", (spec.key() + ": " + why).replaceAll("\\p{Cntrl}", " "));
+      LOG.warn("{}", PlainText.printable(spec.key() + ": " + why));
     } else if (now == State.RUNNING && !logged.isEmpty() && hasJustForwarded()) {
       logged = "";
     }

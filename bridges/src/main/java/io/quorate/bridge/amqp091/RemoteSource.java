@@ -1,4 +1,4 @@
-package io.quorate.bridge.remote;
+package io.quorate.bridge.amqp091;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -15,8 +15,10 @@ import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
+import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.bridge.transit.Transits;
+import io.quorate.bridge.remote.Connections;
+import io.quorate.bridge.remote.Socket;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.admin.Bridges;
@@ -107,7 +109,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
     long wanted = limit == BridgeSpec.Options.QUEUE_LENGTH ? ready : limit < 0 ? most : limit;
     channel.basicQos((int) Math.max(1, Math.min(most, wanted)));
-    String transit = Transits.name(context.broker(), spec);
+    String transit = TransitNames.name(context.broker(), spec);
     boolean isNumbered = spec.options().isNumbered() && protection != Protection.NONE;
     if (knowsTransit(connection)) {
       if (isNumbered && beginTransit(connection, transit)) {
@@ -126,7 +128,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
             connection,
             own -> {
               own.queueDeclare(name, true, false, false, arguments);
-              return own.queueDelete(Transits.endMarker(name));
+              return own.queueDelete(TransitNames.endMarker(name));
             },
             AMQP.ACCESS_REFUSED,
             AMQP.PRECONDITION_FAILED)
@@ -138,7 +140,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
         connection,
         own -> {
           own.queueDeclarePassive(name);
-          return own.queueDeclare(Transits.endMarker(name), true, false, false, Map.of());
+          return own.queueDeclare(TransitNames.endMarker(name), true, false, false, Map.of());
         },
         AMQP.NOT_FOUND,
         AMQP.ACCESS_REFUSED);
@@ -166,7 +168,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
                                 from.queue(), binding.exchange(), binding.routingKey()));
               }
               if (what == Leftovers.ALL && knowsTransit(connection)) {
-                endTransit(connection, Transits.name(context.broker(), spec));
+                endTransit(connection, TransitNames.name(context.broker(), spec));
               }
             });
   }

@@ -1,4 +1,4 @@
-package io.quorate.bridge.remote;
+package io.quorate.bridge.amqp091;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -7,6 +7,8 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.remote.Connections;
+import io.quorate.bridge.remote.SharedConnection;
 import io.quorate.frontend.core.ServerProperties;
 import io.quorate.raftqueue.api.Release;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.quorate.bridge.remote;
+package io.quorate.bridge.amqp091;
 
 import com.google.protobuf.ByteString;
 import com.rabbitmq.client.AMQP;
@@ -11,6 +11,7 @@ import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.To;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.remote.Connections;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.message.v1.Message;

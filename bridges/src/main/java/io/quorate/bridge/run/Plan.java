@@ -1,5 +1,8 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Planner;
 import io.quorate.bridge.federation.Federation;
 import io.quorate.bridge.migration.MigrationPlanner;
 import io.quorate.bridge.shovel.Shovels;

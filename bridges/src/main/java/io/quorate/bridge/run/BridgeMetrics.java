@@ -1,4 +1,4 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;

@@ -1,11 +1,16 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.quorate.bridge.BridgeSettings;
+import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.BridgeSpec.Key;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Transfer;
 import io.quorate.bridge.net.Network;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.bridge.transit.Transits;
@@ -15,6 +20,7 @@ import io.quorate.raftqueue.api.admin.Bridges.Status;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.LoopProgress;
 import io.quorate.raftqueue.thread.Progress;
@@ -82,8 +88,15 @@ final class Runner implements AutoCloseable {
     this.metrics = new BridgeMetrics(registry);
     EventLoop loop = thread.next();
     this.progress = new LoopProgress(loop);
-    Network network = new Network(frontend.settings());
-    Connections connections = new Connections(loop, network, frontend);
+    SettingValues settings = frontend.settings();
+    Network network =
+        new Network(settings.get(BridgeSettings.ALLOW), settings.get(BridgeSettings.FILES));
+    Connections connections =
+        new Connections(
+            loop,
+            network,
+            frontend.broker().clusterName(),
+            settings.get(BridgeSettings.MAX_CONNECTIONS));
     this.context =
         new Context(
             frontend,

@@ -1,4 +1,4 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import io.quorate.raftqueue.api.admin.Bridges.State;
 

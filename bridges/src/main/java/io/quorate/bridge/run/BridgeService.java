@@ -1,10 +1,12 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.bridge.BridgeSpec.Key;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.Planner;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.raftqueue.api.Broker;

@@ -1,4 +1,4 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import io.quorate.bridge.net.BridgeUri;
 import java.util.Collections;

@@ -1,8 +1,9 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
+import io.quorate.bridge.BridgeSpec;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
 import java.io.IOException;
 import java.io.InputStream;

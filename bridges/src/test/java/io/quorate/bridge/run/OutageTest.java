@@ -1,4 +1,4 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

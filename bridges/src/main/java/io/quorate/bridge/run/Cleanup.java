@@ -1,10 +1,17 @@
-package io.quorate.bridge;
+package io.quorate.bridge.run;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.From;
+import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Source;
+import io.quorate.bridge.To;
+import io.quorate.bridge.amqp091.RemoteSource;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.bridge.remote.RemoteSource;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -142,7 +149,7 @@ final class Cleanup {
     }
     if (attempts == WARN_AFTER) {
       String text = "%s was removed, but its queues at the source remain so far: %s";
-      LOG.warn("{}", text.formatted(spec.key(), reason).replaceAll("\\p{Cntrl}", " "));
+      LOG.warn("{}", PlainText.printable(text.formatted(spec.key(), reason)));
     }
   }
 }
