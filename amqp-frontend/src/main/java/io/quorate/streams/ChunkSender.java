@@ -102,7 +102,10 @@ final class ChunkSender {
   }
 
   void start(StreamStart start) {
-    await(connection.streams().resolve(stream.ref(), start), this::start, () -> start(start));
+    await(
+        Offsets.findStart(connection.streams(), stream.ref(), start),
+        this::start,
+        () -> start(start));
   }
 
   void start(StreamCursor at) {

@@ -25,7 +25,7 @@ final class Failures {
       case ACCESS_REFUSED -> Code.ACCESS_REFUSED;
       case NOT_ALLOWED -> Code.VIRTUAL_HOST_ACCESS_FAILURE;
       case UNAVAILABLE -> Code.STREAM_NOT_AVAILABLE;
-      case CONNECTION_FORCED -> Code.OK; // as RabbitMQ when an operator closes a connection
+      case CONNECTION_FORCED -> Code.OK;
       case PRECONDITION_FAILED, PROTECTED, RESOURCE_LOCKED, RESOURCE_EXHAUSTED, COMMAND_INVALID ->
           Code.PRECONDITION_FAILED;
     };

@@ -47,6 +47,17 @@ final class Offsets {
     };
   }
 
+  /** Unlike in AMQP, a reader beyond the end begins with the next message, as in RabbitMQ. */
+  static CompletableFuture<StreamCursor> findStart(
+      Streams streams, QueueRef stream, StreamStart start) {
+    if (start.kind() != StreamStart.Kind.OFFSET) {
+      return streams.resolve(stream, start);
+    }
+    return streams
+        .resolve(stream, StreamStart.NEXT)
+        .thenApply(end -> StreamCursor.atOffset(Math.min(start.value(), end.offset())));
+  }
+
   /** Has no response, so only the log tells of a refusal. */
   void store(String name, String streamName, long offset) {
     try {

@@ -156,7 +156,7 @@ final class Publisher {
               : "sub-batch refused: it has no message");
     }
     errored++;
-    Publishers.answer(connection, id, new long[] {entryId}, 1, Code.PRECONDITION_FAILED);
+    connection.answers().send(id, new long[] {entryId}, Code.PRECONDITION_FAILED);
   }
 
   void append() {
@@ -200,13 +200,13 @@ final class Publisher {
     }
     if (outcome == Outcome.ACCEPTED) {
       confirmed += sent.length;
-      Publishers.answer(connection, id, sent, sent.length, Code.OK);
+      connection.answers().send(id, sent, Code.OK);
       return;
     }
     errored += sent.length;
     boolean isDeleted = outcome == Outcome.UNROUTED;
     Code code = isDeleted ? Code.STREAM_DOES_NOT_EXIST : Code.INTERNAL_ERROR;
-    Publishers.answer(connection, id, sent, sent.length, code);
+    connection.answers().send(id, sent, code);
     if (isDeleted) {
       connection.drop(stream);
     }

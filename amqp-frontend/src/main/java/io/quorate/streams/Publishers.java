@@ -5,9 +5,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Streams;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamPublisher;
 import io.quorate.streams.protocol.Code;
-import io.quorate.streams.protocol.Command;
 import io.quorate.streams.protocol.FieldReader;
-import io.quorate.streams.protocol.FrameWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +73,7 @@ final class Publishers {
   }
 
   void publish(FieldReader in, int version) {
+    connection.answers().sendHeld();
     int id = in.uint8();
     int count = in.count(MIN_ENTRY_BYTES);
     Publisher publisher = byId.get(id);
@@ -101,27 +100,7 @@ final class Publishers {
       }
       in.skip(in.entrySize());
     }
-    answer(connection, id, ids, count, Code.PUBLISHER_DOES_NOT_EXIST);
-  }
-
-  /** Writes PublishConfirm or PublishError, in as many frames as the ids need. */
-  static void answer(StreamConnection connection, int publisher, long[] ids, int count, Code code) {
-    boolean isError = code != Code.OK;
-    int key = (isError ? Command.PUBLISH_ERROR : Command.PUBLISH_CONFIRM).key();
-    int idBytes = Long.BYTES + (isError ? Short.BYTES : 0);
-    int inFrame = (connection.terms().frameMax() - FrameWriter.OVERHEAD) / idBytes;
-    for (int from = 0; from < count; from += inFrame) {
-      int some = Math.min(inFrame, count - from);
-      FrameWriter out = new FrameWriter(connection.socket().writer(some * idBytes), key, 1);
-      out.uint8(publisher).int32(some);
-      for (int i = from; i < from + some; i++) {
-        out.int64(ids[i]);
-        if (isError) {
-          out.code(code);
-        }
-      }
-      out.end();
-    }
+    connection.answers().send(id, ids, Code.PUBLISHER_DOES_NOT_EXIST);
   }
 
   /** Appends what the frames of this burst have brought. */

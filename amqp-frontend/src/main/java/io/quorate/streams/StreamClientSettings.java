@@ -41,7 +41,7 @@ public final class StreamClientSettings {
           "stream.frame-max",
           ValueTypes.bytes(4 << 10, 16 << 20),
           "1MiB",
-          "Largest frame of a stream client.");
+          "Frame size that is offered to stream clients. Only a frame with published messages may be larger.");
 
   static final Setting<Long> UNCONFIRMED_BYTES =
       GROUP.declare(

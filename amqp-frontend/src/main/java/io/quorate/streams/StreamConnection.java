@@ -1,5 +1,6 @@
 package io.quorate.streams;
 
+import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.CatalogGate.Need;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientSocket;
@@ -44,6 +45,7 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
   private final FrameReader reader;
   private final ClientEndpoint endpoint;
   private final Handshake handshake;
+  private final PublishAnswers answers;
   private final Topology topology = new Topology(this);
   private final Publishers publishers = new Publishers(this);
   private final Subscriptions subscriptions = new Subscriptions(this);
@@ -69,6 +71,7 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
       Address reached) {
     this.socket = socket;
     this.reader = reader;
+    this.answers = new PublishAnswers(this, reader);
     this.endpoint = new ClientEndpoint(context, socket, peer, this);
     this.handshake = new Handshake(this, reached.advertised(context.settings(), peer.encrypted()));
     flowControl()
@@ -89,6 +92,10 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
   /** What client and node have agreed on. */
   Handshake terms() {
     return handshake;
+  }
+
+  PublishAnswers answers() {
+    return answers;
   }
 
   Streams streams() {
@@ -138,6 +145,7 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
 
   void onOpened() {
     traffic = new StreamTraffic(this);
+    reader.cutLargeFrames(context().settings().size(AmqpSettings.MAX_MESSAGE));
     endpoint.onOpened();
   }
 
@@ -175,6 +183,11 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
     } catch (RuntimeException e) {
       onFailure(e);
     }
+  }
+
+  /** What the connection holds until its client has sent the rest of a frame. */
+  public int undecodedBytes() {
+    return reader.undecodedBytes() + answers.heldBytes();
   }
 
   private static boolean isAskedOfClient(Command command) {
@@ -348,23 +361,36 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
     Code code = Failures.code(failure);
     if (code == null) {
       log.error("connection {}: internal error, closing it", this, failure);
-      close(Code.INTERNAL_ERROR, "internal error, see the log");
+      disconnect("internal error");
+      return;
+    }
+    Throwable cause = RefusedException.cause(failure);
+    if (cause instanceof FrameException || !endpoint.isOpen()) {
+      refuse(code, String.valueOf(cause.getMessage()));
     } else {
-      close(code, String.valueOf(RefusedException.cause(failure).getMessage()));
+      disconnect(String.valueOf(cause.getMessage()));
     }
   }
 
   @Override
   public void closeByOperator(String reason) {
-    close(Code.OK, reason);
+    disconnect(reason);
   }
 
   @Override
   public void onTokenExpired() {
-    close(Code.AUTHENTICATION_FAILURE, "credential expired");
+    disconnect("credential expired");
   }
 
-  void close(Code code, String reason) {
+  /**
+   * Only closes the socket, as RabbitMQ does: clients take a frame Close as final, and do not
+   * recover.
+   */
+  void disconnect(String reason) {
+    endpoint.close(reason, () -> false);
+  }
+
+  private void refuse(Code code, String reason) {
     endpoint.close(
         reason,
         () -> {

@@ -111,7 +111,7 @@ final class Subscriber {
                         .registerReader(stream, () -> later(() -> connection.drop(stream))));
     leave = () -> handle.thenCompose(ConsumerHandle::cancel);
     return handle.thenCombine(
-        connection.streams().resolve(stream.ref(), start),
+        Offsets.findStart(connection.streams(), stream.ref(), start),
         (accepted, cursor) ->
             () -> {
               isActive = true;

@@ -161,8 +161,7 @@ final class Subscriptions {
   void tick() {
     long tooEarly = now() - TimeUnit.SECONDS.toNanos(ANSWER_SECONDS);
     if (questions.values().stream().anyMatch(one -> one.askedNanos() - tooEarly < 0)) {
-      connection.close(
-          Code.PRECONDITION_FAILED, "no answer to ConsumerUpdate in " + ANSWER_SECONDS + " s");
+      connection.disconnect("no answer to ConsumerUpdate in " + ANSWER_SECONDS + " s");
     }
     byId.values().forEach(subscriber -> subscriber.sender().tick());
   }

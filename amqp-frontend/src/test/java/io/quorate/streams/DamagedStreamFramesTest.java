@@ -20,6 +20,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -121,27 +122,39 @@ class DamagedStreamFramesTest {
               : LATER.get(random.nextInt(random.nextInt(4) == 0 ? 2 : LATER.size()));
       byte[] octets = damage(valid, random);
       int cut = random.nextInt(octets.length + 1);
-      check(client.send(Arrays.copyOf(octets, cut)), octets);
-      check(client.send(Arrays.copyOfRange(octets, cut, octets.length)), octets);
+      check(client, () -> client.send(Arrays.copyOf(octets, cut)), octets);
+      check(client, () -> client.send(Arrays.copyOfRange(octets, cut, octets.length)), octets);
       sent++;
     }
-    check(client.tick(), new byte[0]);
+    check(client, client::tick, new byte[0]);
     client.connection.endpoint().onDisconnected("end");
     broker.members.clear();
     return sent;
   }
 
-  private void check(List<ByteBuffer> frames, byte[] cause) {
+  private void check(StubbedStreamClient client, Supplier<List<ByteBuffer>> step, byte[] cause) {
+    boolean wasReceiving = client.connection.endpoint().isReceiving();
+    List<ByteBuffer> frames = step.get();
+    if (wasReceiving
+        && !client.connection.endpoint().isReceiving()
+        && frames.stream().noneMatch(DamagedStreamFramesTest::canExplainEnd)) {
+      throw new AssertionError("internal error after " + HexFormat.of().formatHex(cause));
+    }
     for (ByteBuffer frame : frames) {
       if (frame.getShort(0) == Command.DELIVER.key()) {
         chunks++;
       } else if (frame.getShort(0) == Command.CLOSE.key()) {
         closes++;
-        if (frame.getShort(8) == Code.INTERNAL_ERROR.number()) {
-          throw new AssertionError("internal error after " + HexFormat.of().formatHex(cause));
-        }
       }
     }
+  }
+
+  /** An internal error closes the socket without such a frame. */
+  private static boolean canExplainEnd(ByteBuffer frame) {
+    Command command = Command.find(frame.getChar(0));
+    return command == Command.CLOSE
+        || ((command == Command.SASL_AUTHENTICATE || command == Command.OPEN)
+            && frame.getShort(8) != Code.OK.number());
   }
 
   /** Mostly behind the key and the version: damage before them ends a connection at once. */

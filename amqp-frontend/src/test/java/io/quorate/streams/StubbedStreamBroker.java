@@ -186,6 +186,9 @@ final class StubbedStreamBroker {
   }
 
   private StreamCursor resolve(StreamStart start) {
+    if (start.kind() == StreamStart.Kind.NEXT) {
+      return StreamCursor.atOffset(endOffset);
+    }
     // the last record of the last block, so that the block is cut
     return StreamCursor.atOffset(
         start.kind() == StreamStart.Kind.LAST ? Math.max(0, endOffset - 1) : start.value());

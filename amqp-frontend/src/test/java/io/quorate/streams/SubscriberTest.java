@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 class SubscriberTest {
 
   private static final short DELIVER = 8;
-  private static final short CLOSE = 22;
   private static final short UPDATE = 26;
   private static final byte ONE = 1;
   private static final byte[] NOTHING = {};
@@ -139,7 +138,8 @@ class SubscriberTest {
     nanos = TimeUnit.SECONDS.toNanos(59);
     assertThat(client.tick()).isEmpty();
     nanos = TimeUnit.SECONDS.toNanos(61);
-    assertThat(keys(client.tick())).containsExactly(CLOSE);
+    assertThat(client.tick()).as("a frame Close would keep the client from recovering").isEmpty();
+    assertThat(client.connection.endpoint().isReceiving()).isFalse();
     assertThat(broker.consumers).isZero();
   }
 

@@ -74,6 +74,6 @@ final class StreamProtocol implements ClientProtocol {
 
   @Override
   public int undecodedBytes() {
-    return reader.undecodedBytes();
+    return connection.undecodedBytes();
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class FieldReader {
 
   /** Type, number of records, unpacked size and size. */
-  private static final int SUB_BATCH_HEADER = 11;
+  static final int SUB_BATCH_HEADER = 11;
 
   private final ByteBuffer in;
 

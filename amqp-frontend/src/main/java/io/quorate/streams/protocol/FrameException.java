@@ -19,4 +19,11 @@ public final class FrameException extends RuntimeException {
   public Code code() {
     return code;
   }
+
+  static FrameException tooLarge(String what, int maxBytes, int unsignedBytes) {
+    return new FrameException(
+        Code.FRAME_TOO_LARGE,
+        "%s too large: expected %d octets at most, got %d"
+            .formatted(what, maxBytes, Integer.toUnsignedLong(unsignedBytes)));
+  }
 }

@@ -2,6 +2,7 @@ package io.quorate.streams.protocol;
 
 import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts the octets of a connection into frames. The input may be cut anywhere. A frame that is
@@ -36,6 +37,11 @@ public final class FrameReader {
   private int sizeOctets;
   private boolean hasFailed;
 
+  /** 0 while no frame may exceed the maximum size. */
+  private int maxEntryBytes;
+
+  private @Nullable PublishCutter cutter;
+
   /** Whether the first eight octets of a client are those of PeerProperties, as they must be. */
   public static boolean isFirst(long octets) {
     return octets >>> 56 == 0 && (int) octets == ((Command.PEER_PROPERTIES.key() << 16) | 1);
@@ -45,9 +51,20 @@ public final class FrameReader {
     maxSize = octets;
   }
 
+  /** From now on a Publish frame can have any size. A large one is passed on as several frames. */
+  public void cutLargeFrames(int maxEntryBytes) {
+    this.maxEntryBytes = maxEntryBytes;
+  }
+
+  /** Whether further parts of a large frame are to come. */
+  public boolean isWithinLargeFrame() {
+    return cutter != null;
+  }
+
   /** Drops all further input. */
   public void fail() {
     hasFailed = true;
+    cutter = null;
     buffer.clear();
   }
 
@@ -63,6 +80,8 @@ public final class FrameReader {
         all.position(all.limit());
       } else if (handler.isWaiting()) {
         buffer.hold(all);
+      } else if (cutter != null) {
+        readPart(cutter, all, handler);
       } else if (sizeOctets < Integer.BYTES) {
         readSize(all.get() & 0xff);
       } else {
@@ -81,23 +100,42 @@ public final class FrameReader {
     feed(ByteBuffer.allocate(0), handler);
   }
 
+  private void readPart(PublishCutter large, ByteBuffer in, Handler handler) {
+    ByteBuffer part;
+    try {
+      part = large.take(in);
+    } catch (FrameException e) {
+      fail();
+      throw e;
+    }
+    if (large.isComplete()) {
+      cutter = null;
+    }
+    if (part != null) {
+      handler.onFrame(new FieldReader(part));
+    }
+  }
+
   private void readSize(int octet) {
     size = (size << 8) | octet;
     if (++sizeOctets < Integer.BYTES || (size >= MIN_SIZE && size <= maxSize)) {
+      return;
+    }
+    if (size > maxSize && maxEntryBytes > 0) {
+      cutter = new PublishCutter(size, maxSize, Math.max(maxSize, maxEntryBytes));
+      size = 0;
+      sizeOctets = 0;
       return;
     }
     fail();
     if (size >= 0 && size < MIN_SIZE) {
       throw FrameException.unknown("expected %d octets at least, got %d", MIN_SIZE, size);
     }
-    throw new FrameException(
-        Code.FRAME_TOO_LARGE,
-        "frame too large: expected %d octets at most, got %d"
-            .formatted(maxSize, Integer.toUnsignedLong(size)));
+    throw FrameException.tooLarge("frame", maxSize, size);
   }
 
   /** The octets that it has read and not passed on. */
   public int undecodedBytes() {
-    return buffer.size();
+    return buffer.size() + (cutter == null ? 0 : cutter.heldBytes());
   }
 }

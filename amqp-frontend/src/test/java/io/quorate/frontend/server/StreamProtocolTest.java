@@ -8,6 +8,7 @@ import static io.quorate.streams.Frames.plainLogin;
 import static io.quorate.streams.Frames.subBatch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Connection;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
@@ -18,6 +19,7 @@ import io.quorate.streams.Frames;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -158,7 +160,7 @@ class StreamProtocolTest {
     assertThat(client.code(13, stream + 1, Map.of("max-length-bytes", "many"))).isEqualTo(17);
 
     try (RawStreamClient other = RawStreamClient.open(address)) {
-      other.write(Frames.fields((1 << 20) + 1));
+      other.write(Frames.fields((1 << 20) + 1, (short) 13, (short) 1));
       assertThat(other.await(22).getShort(8)).isEqualTo((short) 14);
     }
     client.send(2, ONE, 1, 3L, 100, (byte) 0);
@@ -236,6 +238,42 @@ class StreamProtocolTest {
         .containsExactly(
             new StreamSubscription(2, stream, 2, 0, 4, 3, true, "up", Map.of("name", "reader")));
     broker.server.close(listed.name(), "enough").get();
-    assertThat(RawStreamClient.text(client.await(22).position(10))).isEqualTo("enough");
+    assertThat(client.isClosedByServer()).isTrue();
+    assertThat(client.hasUnread(22))
+        .as("a frame Close, from which clients do not recover")
+        .isFalse();
+  }
+
+  @Test
+  void a_batch_beyond_the_frame_size_is_stored_as_it_arrives_and_confirmed_at_its_end()
+      throws IOException {
+    byte[] frame = Frames.frame(2, 1, ONE, List.of(entries(300, 5_000)));
+    client.code(7, ONE, stream, FIRST, (short) 1_000, NONE);
+    client.write(Arrays.copyOf(frame, frame.length - 1));
+    for (int read = 0; read < 299; ) {
+      read += client.chunk().records();
+    }
+    assertThat(client.hasUnread(3)).as("an early confirm").isFalse();
+    client.write(new byte[] {frame[frame.length - 1]});
+    assertThat(client.confirms(300)).hasSize(300).isSorted().doesNotHaveDuplicates();
+    assertThat(client.read(299, 1).get(0).trim()).isEqualTo("299");
+  }
+
+  @Test
+  void a_reader_beyond_the_end_begins_with_the_next_message() throws IOException {
+    client.publish(1, entry(1, "old"));
+    client.code(7, ONE, stream, OFFSET, 1_000L, (short) 1, NONE);
+    client.publish(1, entry(2, "new"));
+    assertThat(client.read(1, 1)).containsExactly("new");
+  }
+
+  @Test
+  void a_user_id_has_the_short_form_that_the_javascript_client_expects() throws Exception {
+    try (Connection connection = broker.connect()) {
+      BasicProperties properties = new BasicProperties.Builder().userId("guest").build();
+      connection.createChannel().basicPublish("", stream, properties, new byte[0]);
+      client.code(7, ONE, stream, FIRST, (short) 1, NONE);
+      assertThat(client.await(8).array()).containsSequence(0xa0, 5, 'g', 'u', 'e', 's', 't');
+    }
   }
 }
