@@ -1,6 +1,7 @@
 package io.quorate.amqp10.protocol;
 
 import com.google.protobuf.ByteString;
+import io.quorate.frontend.wire.OctetText;
 import io.quorate.frontend.wire.WireWriter;
 import java.util.Date;
 import java.util.List;
@@ -8,11 +9,16 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the values that {@link ValueReader} reads. */
+/**
+ * Writes the values that {@link ValueReader} reads. A simple value gets its shortest form, as in
+ * RabbitMQ: some stream clients can read no other.
+ */
 public final class ValueWriter {
 
   /** Of so many characters a text takes 255 octets at most. */
   private static final int SHORT_TEXT = 85;
+
+  private static final int MAX_SHORT_OCTETS = 255;
 
   private ValueWriter() {}
 
@@ -28,6 +34,15 @@ public final class ValueWriter {
       text(out, 0xa1, text);
     } else if (value instanceof Symbol symbol) {
       text(out, 0xa3, symbol.name());
+    } else if (value instanceof ByteString octets) {
+      beginBinary(out, octets.size());
+      out.putBytes(octets.asReadOnlyByteBuffer());
+    } else if (value instanceof Integer number && number == number.byteValue()) {
+      out.putByte(0x54);
+      out.putByte(number);
+    } else if (value instanceof Long number && number == number.byteValue()) {
+      out.putByte(0x55);
+      out.putByte(number.intValue());
     } else if (value instanceof Unsigned number && number.bits() >= 32) {
       unsigned(out, number);
     } else if (value instanceof Described described) {
@@ -37,6 +52,17 @@ public final class ValueWriter {
     } else {
       constructor(out, value);
       content(out, value);
+    }
+  }
+
+  /** Writes what precedes the octets of a binary. */
+  public static void beginBinary(WireWriter out, int size) {
+    if (size <= MAX_SHORT_OCTETS) {
+      out.putByte(0xa0);
+      out.putByte(size);
+    } else {
+      out.putByte(0xb0);
+      out.putInt(size);
     }
   }
 
@@ -57,7 +83,9 @@ public final class ValueWriter {
    * @param shortCode of the type with a length of one octet
    */
   private static void text(WireWriter out, int shortCode, String text) {
-    if (text.length() <= SHORT_TEXT) {
+    if (text.length() <= SHORT_TEXT
+        || (text.length() <= MAX_SHORT_OCTETS
+            && OctetText.encode(text).length <= MAX_SHORT_OCTETS)) {
       out.putByte(shortCode);
       int length = out.position();
       out.putByte(0);

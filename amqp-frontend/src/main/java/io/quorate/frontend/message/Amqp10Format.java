@@ -61,8 +61,7 @@ public final class Amqp10Format {
     writeSections(out, delivery, basic, isEncoded);
     if (!isEncoded) {
       Section.write(out, Section.DATA);
-      out.putByte(0xb0);
-      out.putInt(body.size());
+      ValueWriter.beginBinary(out, body.size());
     }
     return body;
   }
@@ -164,7 +163,7 @@ public final class Amqp10Format {
         null,
         null,
         replyAddress,
-        HeaderValues.toId(basic.correlationId()),
+        HeaderValues.toId(BasicFormat.correlationId(basic)),
         basic.contentType(),
         basic.contentEncoding(),
         null,

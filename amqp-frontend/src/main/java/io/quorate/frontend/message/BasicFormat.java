@@ -118,6 +118,17 @@ public final class BasicFormat {
         : text;
   }
 
+  /** The property, or else the correlation data of MQTT that was too long for it. */
+  static @Nullable String correlationId(BasicProperties properties) {
+    Map<String, @Nullable Object> headers = properties.headers();
+    return properties.correlationId() == null
+            && headers != null
+            && headers.get(LONG_CORRELATION_ID) instanceof byte[] octets
+            && octets.length > FieldWriter.MAX_SHORT_STRING_OCTETS
+        ? OctetText.decode(octets, 0, octets.length)
+        : properties.correlationId();
+  }
+
   /** The default exchange knows queues by their names. */
   private static @Nullable String replyTo(@Nullable String address) {
     String queue = address == null ? null : Addresses.queue(address);

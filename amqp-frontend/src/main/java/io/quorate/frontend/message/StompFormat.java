@@ -86,6 +86,9 @@ public final class StompFormat {
     add(to, "persistent", Integer.valueOf(2).equals(properties.deliveryMode()) ? "true" : null);
     add(to, "priority", properties.priority());
     add(to, "correlation-id", properties.correlationId());
+    if (properties.correlationId() == null) {
+      add(to, BasicFormat.LONG_CORRELATION_ID, BasicFormat.correlationId(properties));
+    }
     add(to, REPLY_TO, isQueue ? REPLY_QUEUE + replyTo : replyTo);
     add(to, "expiration", properties.expiration());
     add(to, "amqp-message-id", properties.messageId());

@@ -13,7 +13,9 @@ import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Properties.Pair;
 import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
+import io.quorate.raftqueue.api.PublishOptions;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -185,5 +187,34 @@ class MqttConversionTest {
     assertThat(MqttFormat.isForNewSubscription(retained)).isFalse();
     assertThat(MqttFormat.isForNewSubscription(marked)).isTrue();
     assertThat(read(marked, NOW_MS).properties().text(Property.CONTENT_TYPE)).isEqualTo("x");
+  }
+
+  @Test
+  void long_correlation_data_reaches_each_protocol_and_comes_back() {
+    String text = "x".repeat(300);
+    ByteString binary = ByteString.fromHex("ff".repeat(300));
+    Map.of(ByteString.copyFromUtf8(text), text, binary, binary)
+        .forEach(
+            (data, id) -> {
+              Message request = published(1, Properties.NONE.with(Property.CORRELATION_DATA, data));
+              Amqp10Message sections =
+                  Amqp10Format.sections(Delivery.newBuilder().setMessage(request).build());
+              assertThat(sections.properties().correlationId()).isEqualTo(id);
+              Message ofAmqp10 =
+                  request.toBuilder()
+                      .setFormat(Message.Format.AMQP_1_0)
+                      .setProperties(sections.bareSections())
+                      .setBody(ByteString.fromHex("005375a000"))
+                      .build();
+              Map<String, String> headers = new HashMap<>();
+              StompFormat.addHeaders(request, headers);
+              Message ofStomp =
+                  StompFormat.toPublished("amq.topic", "a", headers, null, ByteString.EMPTY)
+                      .toStored(PublishOptions.NONE);
+              for (Message reply : List.of(ofAmqp10, ofStomp, ofAmqp(basic(request)))) {
+                assertThat(read(reply, NOW_MS).properties().binary(Property.CORRELATION_DATA))
+                    .isEqualTo(data);
+              }
+            });
   }
 }
