@@ -229,8 +229,8 @@ public final class AmqpSettings {
   public static final Setting<Long> WEBSOCKET_FRAME_MAX =
       GROUP.declare(
           "amqp.websocket-frame-max",
-          ValueTypes.bytes(MIN_FRAME_MAX_BYTES, MAX_MESSAGE_BYTES),
-          "1MiB",
+          ValueTypes.bytes(MIN_FRAME_MAX_BYTES, MAX_MESSAGE_BYTES + (1 << 20)),
+          "17MiB",
           "Maximum size of a WebSocket frame that a client sends.");
 
   public static final Setting<String> DELAY_EVERYWHERE =

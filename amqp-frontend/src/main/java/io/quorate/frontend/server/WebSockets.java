@@ -23,6 +23,7 @@ import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketFrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler;
 import io.netty.util.NetUtil;
@@ -108,6 +109,15 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
       if (problem == null) {
         ctx.pipeline().remove(this);
         ctx.fireChannelRead(request.retain());
+        // The handshake has added the decoder, unless it has refused the request.
+        ChannelHandlerContext decoder = ctx.pipeline().context(WebSocketFrameDecoder.class);
+        if (decoder != null) {
+          ctx.pipeline()
+              .addBefore(
+                  decoder.name(),
+                  null,
+                  new WebSocketCutter(settings.size(AmqpSettings.WEBSOCKET_FRAME_MAX)));
+        }
         return;
       }
       log.warn("connection {} closed: {}", ClientAddress.of(ctx.channel()), problem);

@@ -81,9 +81,11 @@ final class RawStompClient implements AutoCloseable {
   void send(String frame) throws IOException {
     byte[] octets = octets(frame.replace("SESSION", session));
     if (isWebSocket) { // a text, with a mask of zeros
-      ByteBuffer text = ByteBuffer.allocate(8 + octets.length).put((byte) 0x81);
+      ByteBuffer text = ByteBuffer.allocate(14 + octets.length).put((byte) 0x81);
       if (octets.length < 126) {
         text.put((byte) (0x80 | octets.length));
+      } else if (octets.length > 0xffff) {
+        text.put((byte) 0xff).putLong(octets.length);
       } else {
         text.put((byte) 0xfe).putShort((short) octets.length);
       }

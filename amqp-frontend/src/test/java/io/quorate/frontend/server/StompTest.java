@@ -512,4 +512,28 @@ class StompTest {
     assertThat(heard.take()).startsWith("text binary MESSAGE\n");
     socket.abort();
   }
+
+  @Test
+  void a_long_message_fits_into_one_frame_of_a_websocket() throws Exception {
+    try (RawStompClient page = new RawStompClient(new InetSocketAddress("127.0.0.1", stompPort))) {
+      page.upgrade();
+      page.send("CONNECT|accept-version:1.2");
+      assertThat(page.receive()).startsWith("CONNECTED");
+      String body = "€".repeat((1 << 20) / 3); // with its headers, the frame exceeds 1 MiB
+      page.send(send + "|receipt:r||" + body);
+      assertThat(page.receive()).isEqualTo("RECEIPT|receipt-id:r");
+      assertThat(channel.basicGet(queue, true).getBody()).isEqualTo(body.getBytes(UTF_8));
+    }
+  }
+
+  @Test
+  void a_long_frame_before_the_login_is_refused_before_it_is_complete() throws Exception {
+    try (RawStompClient page = new RawStompClient(new InetSocketAddress("127.0.0.1", stompPort))) {
+      page.upgrade();
+      byte[] start = ("CONNECT\n\n" + "x".repeat((60 << 10) - 9)).getBytes(UTF_8);
+      ByteBuffer frame = ByteBuffer.allocate(14 + start.length).putShort((short) 0x81ff);
+      page.socket.getOutputStream().write(frame.putLong(16 << 20).putInt(0).put(start).array());
+      assertFails(page, "larger than configured max size");
+    }
+  }
 }

@@ -175,7 +175,8 @@ final class ConnectionLoads {
           client.wire.upgrade(subprotocol, frame);
           client.logIn();
         });
-    cell.atOnce(client -> client.publish(1, frame));
+    int size = Math.min(frame, Cell.below(Row.defaultOf("amqp.max-message-bytes")));
+    cell.atOnce(client -> client.publish(1, size));
   }
 
   private static void management(Cell<Amqp10Client> cell) {
