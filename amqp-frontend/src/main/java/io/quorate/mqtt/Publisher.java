@@ -137,6 +137,11 @@ final class Publisher {
     }
 
     @Override
+    protected boolean isForSubscribers() {
+      return true;
+    }
+
+    @Override
     protected void onUnroutable() {
       if (message.qos() == 2) {
         handshakes.drop(message.packetId(), stored);

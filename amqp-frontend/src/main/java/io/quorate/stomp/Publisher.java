@@ -9,6 +9,7 @@ import io.quorate.frontend.message.StompFormat;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -64,13 +65,13 @@ final class Publisher {
   private void publish(Frame frame, Destination to, @Nullable String replyTo) {
     PublishedMessage message =
         StompFormat.toPublished(to.exchange(), to.key(), frame.headers(), replyTo, frame.body());
-    route(frame, message, false);
+    route(frame, to, message, false);
   }
 
-  private void route(Frame frame, PublishedMessage published, boolean isRefreshed) {
+  private void route(Frame frame, Destination to, PublishedMessage published, boolean isRefreshed) {
     List<QueueRef> routed = publishing.route(published, isRefreshed);
     if (routed == null) {
-      connection.await(publishing.refresh(), done -> route(frame, published, true));
+      connection.await(publishing.refresh(), done -> route(frame, to, published, true));
       return;
     }
     PublishOptions options = publishing.options(published);
@@ -83,6 +84,7 @@ final class Publisher {
     }
     Receipts.Pending pending = connection.receipts().begin(receipt, published.sizeBytes());
     unconfirmed++;
+    boolean needsQueue = receipt != null && needsQueue(to);
     publishing.send(
         message,
         options,
@@ -90,8 +92,16 @@ final class Publisher {
         receipt != null,
         new Publishing.InFlight(publishing) {
           @Override
+          protected boolean isForSubscribers() {
+            return !needsQueue;
+          }
+
+          @Override
           protected void onAnswered(Outcome result) {
-            // UNROUTED here means that its queue was deleted meanwhile.
+            if (result == Outcome.UNROUTED && !needsQueue) {
+              onUnroutable(); // its subscribers have just left
+              return;
+            }
             count(result == Outcome.ACCEPTED ? result : Outcome.REJECTED, receipt != null);
             String quota =
                 result == Outcome.REJECTED && receipt == null
@@ -100,7 +110,11 @@ final class Publisher {
             if (quota != null) {
               connection.onFailure(StompException.named("PRECONDITION_FAILED", quota));
             }
-            pending.finish(result == Outcome.ACCEPTED);
+            if (result == Outcome.UNROUTED) {
+              pending.refuse("the queue was deleted while the message was on its way");
+            } else {
+              pending.finish(result == Outcome.ACCEPTED);
+            }
           }
 
           @Override
@@ -109,6 +123,19 @@ final class Publisher {
             pending.finish(true);
           }
         });
+  }
+
+  /**
+   * Whether a receipt promises that a queue has the message: SEND declares it, and it outlives its
+   * subscribers.
+   */
+  private boolean needsQueue(Destination to) {
+    if (to.kind() != Destination.Kind.QUEUE) {
+      return false;
+    }
+    QueueDefinition queue =
+        connection.context().broker().catalog().queue(connection.owner().vhost(), to.key());
+    return queue == null || !(queue.autoDelete() || queue.exclusive());
   }
 
   private void count(Outcome result, boolean hasReceipt) {

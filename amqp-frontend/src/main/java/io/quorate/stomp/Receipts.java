@@ -20,7 +20,7 @@ final class Receipts {
     private final @Nullable String id;
     private final long bytes;
     private boolean isDone;
-    private boolean isRefused;
+    private @Nullable String refusal;
 
     private Pending(@Nullable String id, long bytes) {
       this.id = id;
@@ -29,7 +29,13 @@ final class Receipts {
 
     void finish(boolean isAccepted) {
       isDone = true;
-      isRefused = !isAccepted;
+      refusal = isAccepted ? null : Outcome.WHY_REJECTED;
+      sendFinished();
+    }
+
+    void refuse(String why) {
+      isDone = true;
+      refusal = why;
       sendFinished();
     }
   }
@@ -72,9 +78,9 @@ final class Receipts {
     while (!pending.isEmpty() && pending.getFirst().isDone) {
       Pending next = pending.removeFirst();
       connection.flowControl().onPublishAnswered(next.bytes);
-      if (next.id != null && next.isRefused) {
+      if (next.id != null && next.refusal != null) {
         connection.writeError(
-            StompException.of("Message refused", "%s\n", Outcome.WHY_REJECTED),
+            StompException.of("Message refused", "%s\n", next.refusal),
             Map.of("receipt-id", next.id));
       } else if (next.id != null) {
         connection.write(new Frame("RECEIPT", Map.of("receipt-id", next.id), ByteString.EMPTY));

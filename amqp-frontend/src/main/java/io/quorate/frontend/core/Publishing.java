@@ -129,6 +129,11 @@ public final class Publishing {
       return false;
     }
 
+    /** See {@link Completion.ForSubscribers}. */
+    protected boolean isForSubscribers() {
+      return false;
+    }
+
     private void count(Outcome result) {
       if (span != null) {
         span.done(result);
@@ -203,7 +208,11 @@ public final class Publishing {
     Message stamped = arrivals.stamp(message);
     Completion then = answer.completion(stamped, queues);
     if (!answer.takeOver(stamped, options, queues, then)) {
-      broker.publish(stamped, options, queues, then);
+      broker.publish(
+          stamped,
+          options,
+          queues,
+          answer.isForSubscribers() ? (Completion.ForSubscribers) then::done : then);
     }
     flowControl.charge(message, queues);
   }

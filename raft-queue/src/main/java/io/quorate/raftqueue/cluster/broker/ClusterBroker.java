@@ -214,10 +214,15 @@ public final class ClusterBroker implements Broker {
   public void publish(
       Message message, PublishOptions options, List<QueueRef> queues, Completion completion) {
     Activity.PROCESS.record(); // also on a node without a replica of these queues
+    boolean isForSubscribers = completion instanceof Completion.ForSubscribers;
     if (queues.size() == 1) {
       QueueRef queue = queues.get(0);
       Enqueue.Builder enqueue = newEnqueue(message, options).addQueueIds(queue.id());
-      publishTo(queue.shard(), enqueue, MessageSize.QUEUE_COST, completion);
+      publishTo(
+          queue.shard(),
+          enqueue,
+          MessageSize.QUEUE_COST,
+          isForSubscribers ? ignoreLoss(queue.shard(), queues, completion) : completion);
       return;
     }
     if (queues.isEmpty()) {
@@ -229,7 +234,28 @@ public final class ClusterBroker implements Broker {
         byShard.size() == 1 ? completion : new JoinedCompletion(completion, byShard.size());
     long queueCost =
         ConnectionBudget.queueCost(MessageSize.inFlight(message), queues, this::isStream);
-    byShard.forEach((shard, enqueue) -> publishTo(shard, enqueue, queueCost, joined));
+    byShard.forEach(
+        (shard, enqueue) ->
+            publishTo(
+                shard,
+                enqueue,
+                queueCost,
+                isForSubscribers ? ignoreLoss(shard, queues, joined) : joined));
+  }
+
+  /** For the part of a message that goes to one shard. See {@link Completion.ForSubscribers}. */
+  private Completion ignoreLoss(int shard, List<QueueRef> queues, Completion completion) {
+    return outcome -> {
+      boolean isLoss =
+          outcome == Outcome.REJECTED
+              && queues.stream()
+                  .filter(queue -> queue.shard() == shard)
+                  .allMatch(
+                      queue ->
+                          !queue.replicated()
+                              && (isLost(queue) || catalog().queue(queue.id()) == null));
+      completion.done(isLoss ? Outcome.UNROUTED : outcome);
+    };
   }
 
   static Map<Integer, Enqueue.Builder> byShard(
