@@ -63,6 +63,9 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
   private long publisherHash;
   private boolean isFlushRequested;
 
+  /** Whether the connection ends through no act or fault of its client. */
+  private boolean isSentAway;
+
   /** False if the client has disconnected. */
   private boolean isWillPublished = true;
 
@@ -442,6 +445,11 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
   }
 
   private void close(ReasonCode reason, String text) {
+    isSentAway =
+        switch (reason) {
+          case SERVER_SHUTTING_DOWN, SERVER_BUSY, ADMINISTRATIVE_ACTION, UNSPECIFIED_ERROR -> true;
+          default -> false;
+        };
     endpoint.close(
         text,
         () -> {
@@ -472,7 +480,7 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     }
     Session open = session;
     if (open != null) {
-      open.close();
+      open.close(isSentAway);
     }
     return CompletableFuture.completedFuture(null);
   }

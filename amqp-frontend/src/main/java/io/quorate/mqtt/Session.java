@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +84,15 @@ final class Session {
   /** A client id as the names of its queues have it. */
   static String inNames(String clientId) {
     return OctetText.encode(clientId).length <= MAX_CLIENT_ID ? clientId : Topics.hash(clientId);
+  }
+
+  /** The shared subscriptions that a queue lists, if it is that of a persistent session. */
+  static List<String> sharedFilters(@Nullable QueueDefinition queue) {
+    return queue == null || !queue.name().startsWith(PREFIX)
+        ? List.of()
+        : SharedSubscriptions.ofText(queue.arguments().get(SHARED)).stream()
+            .map(Subscription::filter)
+            .toList();
   }
 
   ClientClaim claim() {
@@ -174,7 +184,9 @@ final class Session {
   private void replace(@Nullable QueueDefinition earlier, Consumer<Boolean> then) {
     claim.require();
     connection.await(
-        delete(earlier).thenCombine(deleteHandshakes(), (one, other) -> true),
+        delete(earlier)
+            .thenCombine(deleteHandshakes(), (one, other) -> true)
+            .thenCompose(done -> shared.onLeft(sharedFilters(earlier))),
         deleted -> begin(then));
   }
 
@@ -365,8 +377,13 @@ final class Session {
     isLost = true;
   }
 
-  /** The connection has ended. The broker deletes exclusive queues. */
-  void close() {
+  /**
+   * The connection has ended. The broker deletes exclusive queues.
+   *
+   * @param isExpectedBack whether the node has sent the client away, whose groups then keep their
+   *     messages
+   */
+  void close(boolean isExpectedBack) {
     StoredHandshakes store = stored;
     if (store != null) {
       store.close();
@@ -375,11 +392,18 @@ final class Session {
     if (running != null) {
       running.close();
     }
-    shared.consumers().forEach(SessionConsumer::close);
+    CompletableFuture<List<String>> left = shared.close(expirySeconds);
     QueueDefinition own = queue;
     if (expirySeconds == 0 && own != null && own.durable() && !isLost) {
-      delete(own);
+      left =
+          left.thenCombine(
+              delete(own),
+              (open, deleted) ->
+                  Stream.concat(open.stream(), sharedFilters(own).stream()).distinct().toList());
       deleteHandshakes();
+    }
+    if (expirySeconds == 0 && !isExpectedBack) {
+      left.thenAccept(shared::onLeft);
     }
   }
 }

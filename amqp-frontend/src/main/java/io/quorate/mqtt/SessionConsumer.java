@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,7 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
   private final Deliveries deliveries;
   private final @Nullable Subscription shared;
   private final Backlog backlog;
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private boolean isClosed;
 
   /**
@@ -59,7 +61,12 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
     return isClosed;
   }
 
-  void start() {
+  /**
+   * Completes on the connection's thread. A refusal for the session's own queue ends the
+   * connection.
+   */
+  CompletableFuture<Boolean> start() {
+    CompletableFuture<Boolean> started = new CompletableFuture<>();
     boolean isOwn = shared == null;
     ConsumerOptions options = new ConsumerOptions(false, isOwn, 0, 0, window().maxBytes(), isOwn);
     connection
@@ -67,8 +74,14 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
         .post(
             start(options, received -> deliveries.add(this, received), this::onQueueDeleted),
             (accepted, error) -> {
-              if (accepted == null) {
+              if (accepted == null && isOwn) {
                 throw refusal(error);
+              }
+              if (accepted == null) {
+                isClosed = true;
+                ended.complete(true);
+                started.completeExceptionally(refusal(error));
+                return;
               }
               onAccepted(accepted);
               if (isClosed) {
@@ -76,7 +89,9 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
               } else {
                 connection.requestFlush();
               }
+              started.complete(true);
             });
+    return started;
   }
 
   /** Asks for what the client has room for, and for the excess of a slow client. */
@@ -103,11 +118,12 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
   }
 
   /** Ends the consumer, then requeues what it has. */
-  void close() {
+  CompletableFuture<?> close() {
     isClosed = true;
     if (isAccepted()) {
-      cancel(() -> deliveries.requeue(this), () -> {});
+      cancel(() -> deliveries.requeue(this), () -> ended.complete(true));
     }
+    return ended;
   }
 
   ClientConsumer describe(int prefetch, int unacked) {

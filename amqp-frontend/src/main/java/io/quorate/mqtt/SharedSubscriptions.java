@@ -1,43 +1,40 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.ProtocolQueues;
-import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.core.Refusals;
 import io.quorate.mqtt.protocol.Topics;
-import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.access.ExclusiveAccess;
-import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
-import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.RefusedException.Reason;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The shared subscriptions of a session (specification 4.8.2). The members of a group consume from
- * one queue for each filter, with QoS 1 at most. The queue stays as long as the session of a member
- * can come back.
+ * one queue for each filter, with QoS 1 at most. {@link SharedQueues} says how long it stays.
  */
 final class SharedSubscriptions {
 
   static final int MAX_QOS = 1;
 
   /** Begins a filter: the name of the group and the filter for topics follow. */
-  private static final String SHARE = "$share/";
+  static final String SHARE = "$share/";
 
-  private static final String PREFIX = "mqtt-share-";
-  private static final String EXPIRES = "x-expires";
+  /** Each attempt to join is lost to another member that deletes or declares the queue. */
+  private static final int MAX_ATTEMPTS = 16;
 
-  /** Workers without a session can return within this time. */
-  private static final long MIN_EXPIRY_MS = 60_000;
+  private static final Pattern LINE = Pattern.compile("\\d{1,3} \\d{1,9} \\$share/");
 
   private final MqttConnection connection;
-  private final ProtocolQueues queues;
+  private final SharedQueues queues;
   private final Deliveries deliveries;
 
   /** By the whole filter. */
@@ -46,7 +43,7 @@ final class SharedSubscriptions {
   SharedSubscriptions(MqttConnection connection, Deliveries deliveries) {
     this.connection = connection;
     this.deliveries = deliveries;
-    this.queues = connection.context().protocolQueues();
+    this.queues = new SharedQueues(connection);
   }
 
   static boolean isShared(String filter) {
@@ -76,10 +73,6 @@ final class SharedSubscriptions {
         : !topic.startsWith("$") || topics.startsWith("$");
   }
 
-  private static String queueName(String filter) {
-    return Topics.storedName(PREFIX + filter.substring(SHARE.length()));
-  }
-
   // ---- the queue of a group
 
   /**
@@ -98,51 +91,73 @@ final class SharedSubscriptions {
     }
     Subscription next = subscriptions.get(index);
     List<Subscription> rest = subscriptions.subList(index + 1, subscriptions.size());
-    connection.await(
-        declare(next.filter(), expirySeconds),
-        queue -> {
-          remove(next.filter());
-          SessionConsumer consumer = new SessionConsumer(connection, deliveries, queue, next);
-          consumers.put(next.filter(), consumer);
-          consumer.start();
-          open(rest, expirySeconds, then);
-        });
+    join(next, expirySeconds, MAX_ATTEMPTS, () -> open(rest, expirySeconds, then));
   }
 
-  private boolean isOpen(Subscription subscription) {
+  /** Waits until the queue has accepted the consumer: from then on no other member deletes it. */
+  private void join(Subscription member, long expirySeconds, int attempts, Runnable then) {
+    Consumer<RefusedException> again =
+        refusal -> {
+          if (attempts == 1
+              || (refusal.reason() != Reason.NOT_FOUND
+                  && refusal.reason() != Reason.PRECONDITION_FAILED)) {
+            throw refusal;
+          }
+          connection.await(
+              queues.removeIfClosed(member.filter()),
+              done -> join(member, expirySeconds, attempts - 1, then));
+        };
+    connection
+        .endpoint()
+        .awaitOutcome(
+            queues.declare(member.filter(), expirySeconds),
+            (queue, error) -> {
+              if (queue == null) {
+                again.accept(Refusals.of(error));
+              } else {
+                consume(member, queue, then, again);
+              }
+            });
+  }
+
+  private void consume(
+      Subscription member,
+      QueueDefinition queue,
+      Runnable then,
+      Consumer<RefusedException> onRefused) {
+    SessionConsumer consumer = new SessionConsumer(connection, deliveries, queue, member);
+    SessionConsumer replaced = consumers.put(member.filter(), consumer);
+    connection
+        .endpoint()
+        .awaitOutcome(
+            consumer
+                .start()
+                .whenComplete(
+                    (done, error) -> {
+                      if (replaced != null) {
+                        replaced.close(); // only now, so that the queue always has a consumer
+                      }
+                    }),
+            (accepted, error) -> {
+              if (accepted == null) {
+                onRefused.accept(Refusals.of(error));
+              } else {
+                then.run();
+              }
+            });
+  }
+
+  /** The persistent session lists these subscriptions now, and so keeps their queues. */
+  CompletableFuture<Boolean> onListed(List<Subscription> listed, long expirySeconds) {
+    return SharedQueues.all(
+        listed.stream()
+            .map(one -> Objects.requireNonNull(consumers.get(one.filter())).queue())
+            .map(queue -> queues.keep(queue, expirySeconds, true)));
+  }
+
+  boolean isOpen(Subscription subscription) {
     SessionConsumer known = consumers.get(subscription.filter());
     return known != null && subscription.equals(known.shared());
-  }
-
-  /** Declares and binds the queue of a group. */
-  private CompletableFuture<QueueDefinition> declare(String filter, long expirySeconds) {
-    String vhost = connection.owner().vhost();
-    long expiresMs = Math.max(MIN_EXPIRY_MS, expirySeconds * 1_000);
-    String name = queueName(filter);
-    QueueDefinition known = connection.context().broker().catalog().queue(vhost, name);
-    Map<String, Object> arguments =
-        Map.of(MqttNode.QUEUE_TYPE, MqttNode.CLASSIC, EXPIRES, expiresMs);
-    CompletableFuture<QueueDefinition> declared =
-        known != null
-            ? keepFor(ExclusiveAccess.requireShared(known), expiresMs)
-            : connection
-                .queues()
-                .declareForProtocol(new NewQueue(name, true, false, false, arguments))
-                .thenApply(Declared::queue);
-    String key = Topics.bindingKey(String.valueOf(topics(filter)));
-    BindingDefinition binding =
-        new BindingDefinition(vhost, Addresses.TOPIC_EXCHANGE, true, name, key, Map.of());
-    return declared.thenCompose(queue -> queues.bind(binding).thenApply(done -> queue));
-  }
-
-  /** The queue expires with the session that lasts longest. */
-  private CompletableFuture<QueueDefinition> keepFor(QueueDefinition queue, long expiresMs) {
-    if (queue.arguments().get(EXPIRES) instanceof Number known && known.longValue() >= expiresMs) {
-      return CompletableFuture.completedFuture(queue);
-    }
-    Map<String, Object> arguments = new HashMap<>(queue.arguments());
-    arguments.put(EXPIRES, expiresMs);
-    return queues.setArguments(queue, arguments).thenApply(done -> queue);
   }
 
   // ---- the consumers of this client
@@ -160,13 +175,25 @@ final class SharedSubscriptions {
     return consumers.keySet().stream().map(filter -> String.valueOf(topics(filter)));
   }
 
-  /** False if there is none with this filter. */
-  boolean remove(String filter) {
+  /** Completes when the queue knows of it. Null if there is none with this filter. */
+  @Nullable CompletableFuture<?> remove(String filter) {
     SessionConsumer ended = consumers.remove(filter);
-    if (ended != null) {
-      ended.close();
+    return ended == null ? null : ended.close();
+  }
+
+  /** The connection has ended. Completes with the whole filters when their queues know of it. */
+  CompletableFuture<List<String>> close(long expirySeconds) {
+    if (expirySeconds > 0) { // DISCONNECT can have raised it
+      consumers.values().forEach(member -> queues.keep(member.queue(), expirySeconds, false));
     }
-    return ended != null;
+    List<String> filters = List.copyOf(consumers.keySet());
+    return SharedQueues.all(consumers.values().stream().map(SessionConsumer::close))
+        .thenApply(done -> filters);
+  }
+
+  /** The session has left these groups, which end if it was their last member. Thread-safe. */
+  CompletableFuture<Boolean> onLeft(Collection<String> filters) {
+    return queues.deleteAbandoned(filters);
   }
 
   Collection<SessionConsumer> consumers() {
@@ -191,6 +218,7 @@ final class SharedSubscriptions {
     return text instanceof String lines && !lines.isEmpty()
         ? lines
             .lines()
+            .filter(line -> LINE.matcher(line).lookingAt()) // any client can declare such a queue
             .map(line -> line.split(" ", 3))
             .map(
                 parts ->

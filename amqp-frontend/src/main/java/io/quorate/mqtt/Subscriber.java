@@ -198,10 +198,12 @@ final class Subscriber {
     if (ofGroups.isEmpty()) {
       then.run();
     } else {
+      long expiry = session.expirySeconds();
+      List<Subscription> listed =
+          ofGroups.stream().filter(one -> expiry > 0 && !shared.isOpen(one)).toList();
+      Runnable keep = () -> connection.await(shared.onListed(listed, expiry), done -> then.run());
       shared.open(
-          ofGroups,
-          session.expirySeconds(),
-          () -> connection.await(session.updateArguments(), done -> then.run()));
+          ofGroups, expiry, () -> connection.await(session.updateArguments(), done -> keep.run()));
     }
   }
 
@@ -250,8 +252,12 @@ final class Subscriber {
   void unsubscribe(List<Subscribe> packets, Consumer<List<Integer>> then) {
     List<Integer> results = new ArrayList<>();
     List<CompletableFuture<?>> changes = new ArrayList<>();
+    List<String> groups = new ArrayList<>();
     for (Subscribe.Request request :
         packets.stream().flatMap(packet -> packet.requests().stream()).toList()) {
+      if (shared.has(request.filter())) {
+        groups.add(request.filter());
+      }
       CompletableFuture<?> change = end(request.filter());
       ReasonCode result = change == null ? ReasonCode.NO_SUBSCRIPTION_EXISTED : ReasonCode.SUCCESS;
       results.add(result.code());
@@ -259,13 +265,17 @@ final class Subscriber {
         changes.add(change);
       }
     }
-    connection.await(all(changes), done -> then.accept(results));
+    if (!groups.isEmpty()) {
+      changes.add(session.updateArguments());
+    }
+    connection.await(
+        all(changes).thenCompose(done -> shared.onLeft(groups)), done -> then.accept(results));
   }
 
   /** Null if there is no subscription with this filter. */
   private @Nullable CompletableFuture<?> end(String filter) {
-    if (shared.remove(filter)) {
-      return session.updateArguments();
+    if (shared.has(filter)) {
+      return shared.remove(filter);
     }
     Subscription ended = subscriptions.remove(filter);
     QueueDefinition queue = session.queue();

@@ -87,7 +87,6 @@ class MqttClusterTest {
       s.other(2).publish(QOS_1 | RETAIN, two, "two").publish(QOS_1 | RETAIN, one, "one");
       assertThat(member.message().topic()).isEqualTo(two);
       assertThat(member.message().topic()).isEqualTo(one);
-      member.disconnect();
 
       MqttDevice resumed = s.connect(3, s.hello().kept());
       assertThat(resumed.message().topic()).isEqualTo(one);
@@ -98,7 +97,8 @@ class MqttClusterTest {
       s.connect(2, new Hello(s.id + "will").will(two, 0)).close();
       assertThat(both.message().topic()).isEqualTo(two);
       s.connect(2, new Hello(s.id + "will"));
-      s.other(3).subscribe(0, "$share/group/" + s.id + "/#").until("offline");
+      member.until("offline");
+      member.unsubscribe("$share/group/" + s.id + "/#");
       s.close();
     }
   }
@@ -228,5 +228,41 @@ class MqttClusterTest {
     assertThat(received.size()).isLessThan(900);
     assertThat(received.stream().filter("kept"::equals)).hasSize(10);
     assertThat(received.get(received.size() - 1)).isEqualTo("newest");
+  }
+
+  @Test
+  void a_shared_subscription_ends_with_its_last_member() throws Exception {
+    String group = "$share/group/" + s.topic;
+    s.other(1).subscribe(0, group).unsubscribe(group);
+    s.publish(QOS_1, "after UNSUBSCRIBE");
+    MqttDevice kept = s.connect(3, s.hello().kept()).subscribe(0, group);
+    assertThat(s.received(kept)).isEmpty();
+    kept.unsubscribe(group);
+    s.publish(QOS_1, "after UNSUBSCRIBE of a persistent session");
+    assertThat(s.received(kept.subscribe(0, group))).isEmpty();
+  }
+
+  @Test
+  void a_member_that_is_away_keeps_its_shared_subscription() throws Exception {
+    String group = "$share/group/" + s.topic;
+    s.connect(1, s.hello().kept()).subscribe(1, group).disconnect();
+    s.other(3).subscribe(1, group).unsubscribe(group);
+    s.publish(QOS_1, "waits");
+    assertThat(s.connect(2, s.hello().kept()).until("waits")).isEmpty();
+  }
+
+  @Test
+  void a_client_can_join_a_shared_subscription_while_its_last_member_leaves() throws Exception {
+    String group = "$share/group/" + s.topic;
+    MqttDevice publisher = s.other(2);
+    for (int round = 0; round < 8; round++) {
+      MqttDevice joining = s.other(3);
+      s.other(1).subscribe(1, group).disconnect();
+      Thread.sleep(round); // to meet different steps of the deletion
+      joining.subscribe(1, group);
+      publisher.publish(QOS_1, s.topic, "job" + round);
+      joining.until("job" + round);
+      joining.unsubscribe(group);
+    }
   }
 }

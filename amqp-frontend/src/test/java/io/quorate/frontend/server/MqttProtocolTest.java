@@ -1,6 +1,7 @@
 package io.quorate.frontend.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -519,5 +521,66 @@ class MqttProtocolTest {
 
   private boolean queueExists() {
     return broker.queues().catalog().queue("/", "mqtt-subscription-" + name + "qos1") != null;
+  }
+
+  private RawMqttClient joinGroup(boolean isClean) throws Exception {
+    RawMqttClient client = client(true);
+    client.connect(name, isClean, 0);
+    client.subscribe("$share/group/" + name, 1);
+    assertThat(client.next()).startsWith("SUBACK");
+    return client;
+  }
+
+  private @Nullable QueueDefinition groupQueue() {
+    return broker.queues().catalog().queue("/", "mqtt-share-group/" + name);
+  }
+
+  private void awaitNoMemberConnected() throws Exception {
+    while (broker.queues().stats(groupQueue().ref()).get().consumers() > 0) {
+      Thread.sleep(5);
+    }
+  }
+
+  @Test
+  @Timeout(50) // less than the queue takes to expire
+  void a_shared_subscription_ends_with_the_session_of_its_last_member() throws Exception {
+    joinGroup(true).close();
+    while (groupQueue() != null) {
+      Thread.sleep(5);
+    }
+    joinGroup(false).close();
+    awaitNoMemberConnected();
+    try (RawMqttClient client = client(true)) {
+      client.connect(name, true, 0);
+      assertThat(groupQueue()).as("after a clean start").isNull();
+    }
+  }
+
+  @Test
+  @Timeout(50)
+  void a_late_deletion_spares_a_shared_subscription_that_a_persistent_session_has_joined()
+      throws Exception {
+    joinGroup(false).close();
+    awaitNoMemberConnected();
+    DeleteCondition late = new DeleteCondition(true, false, false, Map.of("x-mqtt-joined", "none"));
+    assertThatThrownBy(() -> broker.queues().delete(groupQueue().ref(), late).get())
+        .hasMessageContaining("has other arguments");
+  }
+
+  @Test
+  @Timeout(50)
+  void a_shared_subscription_waits_for_a_member_that_its_node_has_sent_away() throws Exception {
+    try (RawMqttClient member = joinGroup(true)) {
+      broker.server.turnAway("unfit");
+      broker.server.turnAway(null);
+      assertThat(member.next()).startsWith("DISCONNECT 98");
+    }
+    awaitNoMemberConnected();
+    try (RawMqttClient publisher = client(true)) {
+      publisher.connect(name + "-publisher", true, 0);
+      publisher.publish(2, name, 1, "waits");
+      assertThat(publisher.next()).startsWith("PUBACK");
+    }
+    assertThat(broker.queues().stats(groupQueue().ref()).get().ready()).isEqualTo(1);
   }
 }

@@ -89,7 +89,8 @@ public final class QueueRequests {
         DeleteRequest.newBuilder()
             .setIfUnused(condition.ifUnused())
             .setIfEmpty(condition.ifEmpty())
-            .setIfHadConsumer(condition.ifHadConsumer());
+            .setIfHadConsumer(condition.ifHadConsumer())
+            .putAllIfArguments(condition.ifArguments());
     if (user != null) {
       delete.setUser(user);
     }

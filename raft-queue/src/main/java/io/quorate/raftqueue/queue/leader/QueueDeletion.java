@@ -150,6 +150,9 @@ final class QueueDeletion {
       }
       return leaders.catalog.isOverdue();
     }
+    if (delete.getIfArgumentsCount() > 0 && !hasArguments(delete.getIfArgumentsMap())) {
+      return refuse(frontend, request, "has other arguments");
+    }
     QueueLeader.Debt debt = debtOf(Occasion.REQUESTED);
     // The letters of a paid debt are stored until their acks are applied.
     boolean isPaid = debt.isPaid(current);
@@ -201,6 +204,13 @@ final class QueueDeletion {
         && Remnant.isPossible(definition, definitions.level())
         && !queue.isSetAside()
         && !queue.debt().isPaid(current);
+  }
+
+  private boolean hasArguments(Map<String, String> wanted) {
+    QueueDefinition definition = definitions.find(queue.id());
+    return definition != null
+        && wanted.entrySet().stream()
+            .allMatch(one -> one.getValue().equals(definition.arguments().get(one.getKey())));
   }
 
   private boolean refuse(FrontendSession frontend, Request request, String text) {
