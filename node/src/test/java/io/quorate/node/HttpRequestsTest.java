@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
 import java.net.Socket;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,5 +142,33 @@ class HttpRequestsTest {
   void theFlagThatNServiceBusNeedsIsEnabled() throws Exception {
     assertThat(api.succeed("GET", "feature-flags?columns=name,state", ""))
         .contains("{\"name\":\"stream_queue\",\"state\":\"enabled\"}");
+  }
+
+  @Test
+  void eachBindingIsDeletedByItsOwnKeyAndByNoOther() throws Exception {
+    api.succeed("PUT", "queues/%2F/signs", "");
+    String between = "bindings/%2F/e/amq.headers/q/signs";
+    for (String key :
+        List.of(
+            "", "~", "%7E", "a~", "a%2Bb", "a+b", "a b", "a%20b", "a.*", "a/b", "50%", "grün")) {
+      for (String arguments : List.of("{}", "{'n': 1}")) {
+        api.succeed(
+            "POST", between, "{'routing_key': '%s', 'arguments': %s}".formatted(key, arguments));
+      }
+    }
+    List<JsonElement> all = list(between);
+    assertThat(all).hasSize(24);
+    for (JsonElement binding : all) {
+      String key = binding.getAsJsonObject().get("properties_key").getAsString();
+      String path = between + "/" + URLEncoder.encode(key, UTF_8);
+      assertThat(api.status("DELETE", path)).as(key).isEqualTo(204);
+      assertThat(api.status("DELETE", path)).as(key).isEqualTo(404);
+      assertThat(list(between)).hasSize(23).doesNotContain(binding);
+      api.succeed("POST", between, binding.toString());
+    }
+  }
+
+  private static List<JsonElement> list(String path) throws Exception {
+    return JsonParser.parseString(api.succeed("GET", path, "")).getAsJsonArray().asList();
   }
 }

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 
 /** Bindings; adds and removes them by the rights of AMQP. */
 final class BindingResource implements Routes.Resource {
@@ -125,11 +127,7 @@ final class BindingResource implements Routes.Resource {
   private static CompletableFuture<BindingDefinition> find(Call call) {
     Predicate<BindingDefinition> between = between(call);
     return call.find(
-        () ->
-            all(call, call.vhost()).stream()
-                .filter(one -> between.test(one) && isNamed(one, call.path("key")))
-                .findFirst()
-                .orElse(null),
+        () -> named(all(call, call.vhost()).stream().filter(between).toList(), call.path("key")),
         "binding_not_found");
   }
 
@@ -173,13 +171,20 @@ final class BindingResource implements Routes.Resource {
     return key + "~" + Long.toHexString(hash.getValue());
   }
 
-  /** Some clients send the properties key as they got it, others the routing key. */
-  private static boolean isNamed(BindingDefinition binding, String given) {
-    String key = propertiesKey(binding);
-    return key.equals(given.replace("%20", "+").replace("*", "%2A")) // as release 0.1.0 wrote it
-        || (binding.arguments().isEmpty()
-            && !given.equals("~")
-            && (binding.routingKey().equals(given) || binding.routingKey().equals(decoded(given))));
+  /**
+   * Some clients send the properties key as they got it, and others escape fewer characters of the
+   * routing key. Both are decoded in one way, as RabbitMQ does it: a plus is a space. With a second
+   * reading, a repeated deletion would hit another binding.
+   */
+  private static @Nullable BindingDefinition named(List<BindingDefinition> bindings, String given) {
+    String key = given.replace("%20", "+").replace("*", "%2A"); // as release 0.1.0 wrote it
+    String routingKey = given.equals("~") ? "" : decoded(given);
+    return Stream.concat(
+            bindings.stream().filter(one -> propertiesKey(one).equals(key)),
+            bindings.stream()
+                .filter(one -> one.arguments().isEmpty() && one.routingKey().equals(routingKey)))
+        .findFirst()
+        .orElse(null);
   }
 
   private static String encoded(String text) {
@@ -191,7 +196,7 @@ final class BindingResource implements Routes.Resource {
 
   private static String decoded(String text) {
     try {
-      return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+      return URLDecoder.decode(text, StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
       return text;
     }
