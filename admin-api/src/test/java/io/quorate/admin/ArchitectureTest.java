@@ -13,6 +13,8 @@ import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.api.tls.ClientTls;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.settings.FormerName;
+import io.quorate.raftqueue.settings.ValueType;
+import io.quorate.raftqueue.settings.ValueTypes;
 
 @AnalyzeClasses(packages = "io.quorate.admin", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
@@ -48,6 +50,10 @@ class ArchitectureTest {
                           JavaClass.Predicates.type(ClusterKey.class)
                               .or(JavaClass.Predicates.type(ClientTls.class))
                               .or(JavaClass.Predicates.type(Release.class))
+                              // times are written as in the settings
+                              .or(
+                                  JavaClass.Predicates.belongToAnyOf(
+                                      ValueType.class, ValueTypes.class))
                               // reads the user's own files
                               .or(JavaClass.Predicates.belongToAnyOf(TextFile.class))
                               // a table of old names, which tells nothing about a cluster
