@@ -103,6 +103,7 @@ final class DefinitionsReader {
 
   private String version = "";
   private int ofOtherVhosts;
+  private int globalParameters;
   private boolean isOfOneVhost;
 
   /**
@@ -294,23 +295,7 @@ final class DefinitionsReader {
 
   private void readVhost(JsonItem item) {
     VhostDefinition old = known(item.text("name"));
-    JsonItem metadata = item.item("metadata");
-    String type =
-        item.text(
-            "default_queue_type",
-            item.text("defaultqueuetype", metadata.text("default_queue_type", UNDEFINED)));
-    vhosts.put(
-        old.name(),
-        new VhostDefinition(
-            old.name(),
-            item.has("limits") ? item.limits("limits") : old.limits(),
-            item.text("description", metadata.text("description", old.description())),
-            item.has("tags")
-                ? item.texts("tags")
-                : metadata.has("tags") ? metadata.texts("tags") : old.tags(),
-            type.equals(UNDEFINED) ? old.defaultQueueType() : type,
-            old.revision(),
-            item.flag(PROTECTED, metadata.flag(PROTECTED, old.isProtected()))));
+    vhosts.put(old.name(), new VhostItem(item).applyTo(old));
   }
 
   private void readParameter(JsonItem item) {
@@ -335,9 +320,21 @@ final class DefinitionsReader {
   private void readGlobalParameter(JsonItem item) {
     String name = item.text("name");
     boolean isEmpty = item.json().get("value") instanceof JsonArray array && array.isEmpty();
-    if (!isEmpty && !name.startsWith("internal")) { // RabbitMQ's own
-      report.addWarning(
-          "global parameter '%s' is left out: Quorate has no such parameters".formatted(name));
+    if (isEmpty || name.startsWith("internal") || name.startsWith("imported_definition")) {
+      return; // RabbitMQ's own
+    }
+    GlobalParameters globals = new GlobalParameters(broker.catalog());
+    String omitted = "global parameter '%s' is left out: ".formatted(name);
+    if (!globals.canStore()) {
+      report.addWarning(omitted + "it needs feature level 3");
+    } else if (name.equals(GlobalParameters.CLUSTER_NAME)) {
+      report.addWarning(omitted + "an import does not rename the cluster");
+    } else {
+      try {
+        addParameter(globals.check(name, item.table().get("value"), globalParameters++));
+      } catch (IllegalArgumentException e) {
+        report.addWarning(omitted + e.getMessage());
+      }
     }
   }
 

@@ -153,7 +153,13 @@ final class DefinitionsWriter {
       }
     }
     out.endArray();
-    out.name("global_parameters").beginArray().endArray();
+    out.name("global_parameters").beginArray();
+    for (Map.Entry<String, Object> global : new GlobalParameters(catalog).all().entrySet()) {
+      out.beginObject().name("name").value(global.getKey()).name("value");
+      writeValue(global.getValue());
+      out.endObject();
+    }
+    out.endArray();
   }
 
   /** RabbitMQ takes a hash of its own; for it a user with another one has no password. */

@@ -2,6 +2,7 @@ package io.quorate.admin.grpc;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
@@ -42,7 +43,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -99,12 +99,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
   /** The client repeats the call at another node if the first one answers too late. */
   private CompletableFuture<?> createUser(
       PutUserRequest request, @Nullable PasswordHash password, UserDefinition caller) {
-    UserDefinition user =
-        changed(
-            new UserDefinition(
-                request.getName(), null, Set.of(), Map.of(), Map.of(), UserDefinition.NEW),
-            request,
-            password);
+    UserDefinition user = changed(UserItem.newUser(request.getName()), request, password);
     return isCreated(user, request)
         ? CompletableFuture.completedFuture(null)
         : changes.by(caller).make(new CatalogChange.PutUser(user), request.getPlan());
@@ -313,20 +308,12 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
       throw Replies.invalid(
           "invalid default_queue_type: expected classic or quorum, got '" + type + "'");
     }
-    boolean isPlan = request.getPlan();
-    Supplier<CatalogChange> change = () -> new CatalogChange.PutVhost(changed(request));
     return services
         .accounts()
-        .putVhost(
-            caller,
-            request.getName(),
-            isPlan,
-            () -> changes.by(caller).changeLatest(change, isPlan));
+        .putVhost(caller, request.getName(), request.getPlan(), old -> changed(old, request));
   }
 
-  private VhostDefinition changed(PutVhostRequest request) {
-    VhostDefinition known = broker.catalog().vhost(request.getName());
-    VhostDefinition old = known == null ? new VhostDefinition(request.getName(), Map.of()) : known;
+  private static VhostDefinition changed(VhostDefinition old, PutVhostRequest request) {
     return new VhostDefinition(
         old.name(),
         Accounts.changeLimits(old.limits(), request.getLimitsMap()),

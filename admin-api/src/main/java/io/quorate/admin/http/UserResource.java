@@ -3,13 +3,14 @@ package io.quorate.admin.http;
 import static io.quorate.admin.service.Right.ADMINISTRATOR;
 import static io.quorate.admin.service.Right.MANAGEMENT;
 
-import com.google.gson.JsonObject;
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.http.VhostResource.LimitsView;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.PasswordHash;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Users and their limits. */
 record UserResource(Services services) implements Routes.Resource {
@@ -35,6 +38,8 @@ record UserResource(Services services) implements Routes.Resource {
   record CurrentUserView(String name, Set<String> tags, boolean isInternalUser) {}
 
   record PasswordHashView(String ok) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(UserResource.class);
 
   @Override
   public void addTo(Routes routes) {
@@ -61,18 +66,23 @@ record UserResource(Services services) implements Routes.Resource {
         .body("users array")
         .done(this::deleteAll);
     String one = "/users/:user";
+    String[] fields = {
+      "password string?", "password_hash string?", "hashing_algorithm string?", "tags string?"
+    };
     routes
         .get(one, ADMINISTRATOR, "a user")
         .oneLater(UserView.class, call -> find(call).thenApply(UserResource::describe));
-    routes
-        .put(one, ADMINISTRATOR, "creates or changes a user")
-        .body(
-            "password string?",
-            "password_hash string?",
-            "hashing_algorithm string?",
-            "tags string?")
-        .created(this::put);
+    routes.put(one, ADMINISTRATOR, "creates or changes a user").body(fields).created(this::put);
     routes.delete(one, ADMINISTRATOR, "deletes a user").done(this::delete);
+    routes
+        .post("/quorate/v1" + one, ADMINISTRATOR, "creates a user, and fails if it exists")
+        .body(fields)
+        .done(this::create);
+    routes
+        .put(
+            "/quorate/v1" + one, ADMINISTRATOR, "changes only the given fields of an existing user")
+        .body(fields)
+        .done(this::change);
     routes
         .get("/user-limits", ADMINISTRATOR, "limits of users")
         .list(LimitsView.class, this::limits);
@@ -114,12 +124,8 @@ record UserResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<Boolean> put(Call call) {
-    JsonItem body = call.body();
-    if (body.has("password") && body.has("password_hash")) {
-      throw HttpError.badRequest("expected password or password_hash, got both");
-    }
-    JsonObject item = body.json();
-    item.addProperty("name", call.path("user"));
+    UserItem given = read(call);
+    JsonItem body = given.item();
     UserDefinition known = call.catalog().user(call.path("user"));
     if (known != null
         && !known.tags().isEmpty()
@@ -129,10 +135,45 @@ record UserResource(Services services) implements Routes.Resource {
           "'tags' is missing: expected the tags of the user, or \"\" to remove them");
     }
     return services
-        .definitions()
-        .by(call.user())
-        .put("users", item)
+        .accounts()
+        .putUser(call.user(), call.path("user"), given::applyTo)
         .thenApply(done -> known == null);
+  }
+
+  private static UserItem read(Call call) {
+    JsonItem body = call.body();
+    if (body.has("password") && body.has("password_hash")) {
+      throw HttpError.badRequest("expected password or password_hash, got both");
+    }
+    return new UserItem(body, "", warning -> LOG.warn("{}", PlainText.printable(warning)));
+  }
+
+  private CompletableFuture<?> create(Call call) {
+    UserItem given = read(call);
+    return services
+        .accounts()
+        .putUser(
+            call.user(),
+            call.path("user"),
+            old -> {
+              if (call.catalog().user(old.name()) != null) {
+                throw HttpError.badRequest("User \"%s\" already exists".formatted(old.name()));
+              }
+              return given.applyTo(old);
+            });
+  }
+
+  private CompletableFuture<?> change(Call call) {
+    UserItem given = read(call);
+    boolean hasPassword = given.item().has("password") || given.item().has("password_hash");
+    return services
+        .changes()
+        .by(call.user())
+        .changeUser(
+            call.path("user"),
+            old ->
+                hasPassword ? given.applyTo(old) : given.applyTo(old).withPassword(old.password()),
+            false);
   }
 
   private CompletableFuture<?> delete(Call call) {

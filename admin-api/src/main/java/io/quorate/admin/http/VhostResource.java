@@ -3,7 +3,7 @@ package io.quorate.admin.http;
 import static io.quorate.admin.service.Right.ADMINISTRATOR;
 import static io.quorate.admin.service.Right.MANAGEMENT;
 
-import com.google.gson.JsonObject;
+import io.quorate.admin.definitions.VhostItem;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Services;
@@ -122,16 +122,9 @@ record VhostResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<Boolean> put(Call call) {
-    String name = call.path("name");
-    JsonObject item = call.body().json();
-    item.addProperty("name", name);
     return services
         .accounts()
-        .putVhost(
-            call.user(),
-            name,
-            false,
-            () -> services.definitions().by(call.user()).put("vhosts", item));
+        .putVhost(call.user(), call.path("name"), false, new VhostItem(call.body())::applyTo);
   }
 
   private CompletableFuture<?> delete(Call call) {

@@ -1,6 +1,7 @@
 package io.quorate.admin.service;
 
 import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.definitions.UserItem;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Permissions;
@@ -9,6 +10,7 @@ import io.quorate.raftqueue.api.VhostDefinition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -35,12 +37,19 @@ public final class Accounts {
    * creator gets all permissions in it, unless the catalog has no such user: the operator, or the
    * user of a token.
    *
-   * @param put makes the change, or checks it
+   * @param change makes the new definition from the latest one, or from an empty one
    */
   public CompletableFuture<Boolean> putVhost(
-      UserDefinition caller, String name, boolean isPlan, Supplier<CompletableFuture<?>> put) {
+      UserDefinition caller, String name, boolean isPlan, UnaryOperator<VhostDefinition> change) {
     boolean isNew = broker.catalog().vhost(name) == null;
-    CompletableFuture<?> done = put.get();
+    Supplier<VhostDefinition> latest =
+        () ->
+            Objects.requireNonNullElse(
+                broker.catalog().vhost(name), new VhostDefinition(name, Map.of()));
+    CompletableFuture<?> done =
+        changes
+            .by(caller)
+            .changeLatest(() -> new CatalogChange.PutVhost(change.apply(latest.get())), isPlan);
     if (isNew && !isPlan && broker.catalog().user(caller.name()) != null) {
       UnaryOperator<UserDefinition> grant = user -> user.withPermissions(name, Permissions.ALL);
       done =
@@ -51,6 +60,16 @@ public final class Accounts {
 
   public CompletableFuture<?> deleteVhost(UserDefinition caller, String name, boolean isPlan) {
     return changes.by(caller).make(new CatalogChange.DeleteVhost(name), isPlan);
+  }
+
+  /** Creates or changes a user. The change gets the latest definition, or an empty one. */
+  public CompletableFuture<?> putUser(
+      UserDefinition caller, String name, UnaryOperator<UserDefinition> change) {
+    Supplier<UserDefinition> latest =
+        () -> Objects.requireNonNullElse(broker.catalog().user(name), UserItem.newUser(name));
+    return changes
+        .by(caller)
+        .changeLatest(() -> new CatalogChange.PutUser(change.apply(latest.get())), false);
   }
 
   public CompletableFuture<?> deleteUser(UserDefinition caller, String name, boolean isPlan) {

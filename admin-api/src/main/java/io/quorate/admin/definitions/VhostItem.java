@@ -1,0 +1,30 @@
+package io.quorate.admin.definitions;
+
+import io.quorate.raftqueue.api.VhostDefinition;
+
+/** A virtual host as RabbitMQ's JSON has it, in a file or in a request. */
+public record VhostItem(JsonItem item) {
+
+  /** What the item does not name stays as it is. */
+  public VhostDefinition applyTo(VhostDefinition old) {
+    JsonItem metadata = item.item("metadata");
+    String type =
+        item.text(
+            "default_queue_type",
+            item.text(
+                "defaultqueuetype",
+                metadata.text("default_queue_type", DefinitionsReader.UNDEFINED)));
+    return new VhostDefinition(
+        old.name(),
+        item.has("limits") ? item.limits("limits") : old.limits(),
+        item.text("description", metadata.text("description", old.description())),
+        item.has("tags")
+            ? item.texts("tags")
+            : metadata.has("tags") ? metadata.texts("tags") : old.tags(),
+        type.equals(DefinitionsReader.UNDEFINED) ? old.defaultQueueType() : type,
+        old.revision(),
+        item.flag(
+            DefinitionsReader.PROTECTED,
+            metadata.flag(DefinitionsReader.PROTECTED, old.isProtected())));
+  }
+}
