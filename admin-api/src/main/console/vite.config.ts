@@ -2,6 +2,7 @@ import { defineConfig } from 'vite'
 
 // The built files are committed. They keep their names, so that a change is a change of the same file.
 export default defineConfig({
+  base: './',
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'inline' },
   build: {
     outDir: '../resources/console',

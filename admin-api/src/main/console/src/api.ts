@@ -23,7 +23,7 @@ export async function call<T = unknown>(method: string, path: string, body?: unk
 async function send(method: string, path: string, body: unknown, headers: Record<string, string>) {
   let reply: Response
   try {
-    reply = await fetch('/api/' + path, {
+    reply = await fetch('api/' + path, {
       method,
       headers: { 'X-Quorate-Console': '1', ...headers },
       body: body === undefined || typeof body === 'string' ? body : JSON.stringify(body),

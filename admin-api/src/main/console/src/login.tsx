@@ -16,7 +16,7 @@ export async function finishSignOn() {
   if (!answer.has('state')) {
     return
   }
-  history.replaceState(null, '', '/' + (sessionStorage.getItem(SCREEN) ?? ''))
+  history.replaceState(null, '', location.pathname + (sessionStorage.getItem(SCREEN) ?? ''))
   sessionStorage.removeItem(SCREEN)
   dispatchEvent(new HashChangeEvent('hashchange'))
   const error = answer.has('error') ? answer.get('error_description') || answer.get('error') : undefined

@@ -25,7 +25,7 @@ page.on('pageerror', (error) => problems.push(error.message))
 const button = (name) => page.getByRole('button', { name, exact: true })
 const signOn = button('Log in with single sign-on')
 const alert = (text) => page.getByRole('alert').filter({ hasText: text }).waitFor()
-const status = () => page.evaluate(() => fetch('/api/whoami', { headers: { 'X-Quorate-Console': '1' } }).then((reply) => reply.status))
+const status = () => page.evaluate(() => fetch('api/whoami', { headers: { 'X-Quorate-Console': '1' } }).then((reply) => reply.status))
 
 async function until(what, condition) {
   for (const end = Date.now() + 60_000; !(await condition()); await pause(200)) {
@@ -33,7 +33,7 @@ async function until(what, condition) {
   }
 }
 
-/** A new visitor, whom the balancer gives to the other node. */
+/** A new visitor. */
 async function visit(title, changes = {}, screen = '') {
   console.log(title)
   await page.goto('about:blank')

@@ -73,18 +73,17 @@ export async function startProvider(issuer, secret, tls, console) {
   await once(server.listen(new URL(issuer).port, '127.0.0.1'), 'listening')
 }
 
-/** Ends TLS, and keeps each browser on one node by a cookie. Returns its URL, which is of another site than the provider's. */
+/** Ends TLS, and gives each request to the next node. Returns the URL of the console, which is of another site than the provider's. */
 export async function startBalancer(nodes, tls) {
   let next = 0
   const server = https.createServer(tls, (request, response) => {
-    const chosen = /\bnode=(\d)/.exec(request.headers.cookie ?? '')?.[1] ?? next++ % nodes.length
+    const chosen = next++ % nodes.length
     const headers = { ...request.headers, host: new URL(nodes[chosen]).host }
     const passed = http.request(nodes[chosen] + request.url, { method: request.method, headers, agent: false }, (reply) => {
-      const cookies = [...(reply.headers['set-cookie'] ?? []), `node=${chosen}; Path=/; HttpOnly`]
-      reply.pipe(response.writeHead(reply.statusCode, { ...reply.headers, 'set-cookie': cookies }))
+      reply.pipe(response.writeHead(reply.statusCode, reply.headers))
     })
     request.pipe(passed.on('error', () => response.destroy()))
   })
   await once(server.listen(0, '127.0.0.2'), 'listening')
-  return `https://127.0.0.2:${server.address().port}/`
+  return `https://127.0.0.2:${server.address().port}/mq/`
 }

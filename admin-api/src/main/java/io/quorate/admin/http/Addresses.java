@@ -16,7 +16,7 @@ final class Addresses {
 
   private Addresses() {}
 
-  static void check(RoutingContext context) {
+  static void check(RoutingContext context, String prefix) {
     String address = context.request().uri();
     Matcher empty = BEFORE_EMPTY_EXCHANGE.matcher(address);
     if (BAD_ESCAPE.matcher(address).find()) {
@@ -24,8 +24,10 @@ final class Addresses {
           context,
           HttpError.badRequest(
               "invalid address: expected two hexadecimal digits after %; write %25 for the sign"));
-    } else if (empty.find()) {
-      context.reroute(empty.group() + Call.DEFAULT_EXCHANGE + address.substring(empty.end()));
+    } else if (address.startsWith(prefix)
+        && empty.region(prefix.length(), address.length()).find()) {
+      context.reroute(
+          prefix + empty.group() + Call.DEFAULT_EXCHANGE + address.substring(empty.end()));
     } else {
       context.next();
     }

@@ -7,6 +7,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32;
 
@@ -22,7 +23,7 @@ final class ConsoleFiles {
 
   private ConsoleFiles() {}
 
-  static void addTo(Router router) {
+  static void addTo(Router router, String prefix) {
     TYPES.forEach(
         (name, type) -> {
           Buffer file = read(name);
@@ -30,9 +31,15 @@ final class ConsoleFiles {
           checksum.update(file.getBytes());
           String tag = "\"" + Long.toHexString(checksum.getValue()) + "\"";
           router
-              .route(HttpMethod.GET, name.equals("index.html") ? "/" : "/" + name)
+              .route(HttpMethod.GET, prefix + (name.equals("index.html") ? "/" : "/" + name))
               .handler(context -> send(context, file, type, tag));
         });
+    if (!prefix.isEmpty()) {
+      // The console's addresses are relative, so its own must end with a slash.
+      for (String path : List.of("/", prefix)) {
+        router.get(path).handler(context -> context.redirect(prefix + "/"));
+      }
+    }
   }
 
   private static void send(RoutingContext context, Buffer file, String type, String tag) {

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Features of RabbitMQ that its tools ask for: those that Quorate always has, or does not have. */
 final class FeatureResource implements Routes.Resource {
@@ -40,7 +41,6 @@ final class FeatureResource implements Routes.Resource {
   /** The other flags of RabbitMQ 4.2, which scripts enable before an upgrade. */
   private static final List<String> WITHOUT_EFFECT =
       List.of(
-          "all",
           "classic_mirrored_queue_version",
           "classic_queue_type_delivery_support",
           "delete_ra_cluster_mqtt_node",
@@ -62,9 +62,8 @@ final class FeatureResource implements Routes.Resource {
   public void addTo(Routes routes) {
     routes
         .get("/feature-flags", MANAGEMENT, "features of RabbitMQ that clients ask for")
-        .list(
-            FeatureFlagView.class,
-            call -> ENABLED.stream().map(FeatureResource::describe).toList());
+        .query("all boolean")
+        .list(FeatureFlagView.class, FeatureResource::list);
     routes
         .put("/feature-flags/:feature/enable", ADMINISTRATOR, "does nothing: no feature needs it")
         .done(FeatureResource::enable);
@@ -81,13 +80,21 @@ final class FeatureResource implements Routes.Resource {
     }
   }
 
+  private static List<FeatureFlagView> list(Call call) {
+    return Stream.concat(
+            ENABLED.stream(), call.flag("all") ? WITHOUT_EFFECT.stream() : Stream.empty())
+        .sorted()
+        .map(FeatureResource::describe)
+        .toList();
+  }
+
   private static FeatureFlagView describe(String name) {
     return new FeatureFlagView(name, "enabled", "", "", "stable", "quorate");
   }
 
   private static CompletableFuture<?> enable(Call call) {
     String name = call.path("feature");
-    if (!ENABLED.contains(name) && !WITHOUT_EFFECT.contains(name)) {
+    if (!name.equals("all") && !ENABLED.contains(name) && !WITHOUT_EFFECT.contains(name)) {
       throw HttpError.badRequest("unknown feature flag: expected one of " + ENABLED);
     }
     return completedFuture(true);

@@ -88,8 +88,14 @@ public final class HttpApi implements AutoCloseable {
             services.reports(),
             settings.get(HttpSettings.HISTORY_QUEUES));
     Sessions sessions =
-        new Sessions(status.nodeId(), tls != null, settings.get(HttpSettings.SESSION).toNanos());
-    this.login = new HttpLogin(services.login(), sessions, tls);
+        new Sessions(
+            status.nodeId(),
+            HttpSettings.pathPrefix(settings),
+            tls != null,
+            settings.get(HttpSettings.SESSION).toNanos());
+    ClusterSessions shared = new ClusterSessions(services, sessions);
+    shared.start();
+    this.login = new HttpLogin(services.login(), shared, tls);
     this.endpoints = Routes.of(services, node, history, sessions, signOn, tls);
     long untilStep = SAMPLE_MS - System.currentTimeMillis() % SAMPLE_MS; // as on the other nodes
     server.vertx().setPeriodic(untilStep, SAMPLE_MS, timer -> executor.execute(history::sample));
@@ -129,8 +135,9 @@ public final class HttpApi implements AutoCloseable {
     Router router = Router.router(server.vertx()).allowForward(AllowForwardHeaders.NONE);
     Set<String> origins = settings.get(HttpSettings.ORIGINS);
     router.route().handler(origins.isEmpty() ? CrossSite::check : cors(origins));
-    router.route().handler(Addresses::check);
-    ConsoleFiles.addTo(router);
+    String prefix = HttpSettings.pathPrefix(settings);
+    router.route().handler(context -> Addresses.check(context, prefix));
+    ConsoleFiles.addTo(router, prefix);
     BodyHandler body =
         BodyHandler.create(false).setBodyLimit(settings.get(HttpSettings.BODY_BYTES));
     BodyHandler file =
@@ -141,7 +148,7 @@ public final class HttpApi implements AutoCloseable {
       // one route for each step: Vert.x wants the body to be read first within a route
       Supplier<Route> route =
           () -> {
-            Route step = router.route(endpoint.method(), "/api" + endpoint.path());
+            Route step = router.route(endpoint.method(), prefix + "/api" + endpoint.path());
             return (endpoint.method().equals(HttpMethod.GET) ? step.method(HttpMethod.HEAD) : step)
                 .failureHandler(onFailure);
           };
@@ -177,7 +184,7 @@ public final class HttpApi implements AutoCloseable {
   private void authenticate(RoutingContext context, Endpoint endpoint) {
     HttpServerRequest request = context.request();
     request.pause();
-    CompletableFuture<UserDefinition> user = login.authorize(request, endpoint);
+    CompletableFuture<UserDefinition> user = login.authorize(context, endpoint);
     Context loop = context.vertx().getOrCreateContext();
     user.whenComplete(
         (known, failure) ->
@@ -299,7 +306,7 @@ public final class HttpApi implements AutoCloseable {
     Map<String, String> headers = new HashMap<>();
     MultiMap given = context.request().headers();
     given.forEach((name, value) -> headers.put(name.toLowerCase(Locale.ROOT), value));
-    String credentials = login.credentials(context.request());
+    String credentials = HttpLogin.sessionCredentials(context);
     if (credentials != null) {
       headers.put("authorization", credentials);
     }
@@ -347,7 +354,7 @@ public final class HttpApi implements AutoCloseable {
       List.copyOf(shown.keySet()).stream()
           .filter(key -> key.matches(".*(password|secret|ur[il]).*|payload"))
           .forEach(shown::remove);
-      if (ParameterResource.mayHaveSecrets(call)) {
+      if (ParameterResource.mayHaveSecrets(call) || call.path().containsKey("parameter")) {
         shown.remove("value");
       }
       return shown.toString();

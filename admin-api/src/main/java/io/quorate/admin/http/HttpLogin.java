@@ -29,39 +29,53 @@ final class HttpLogin {
   private static final UserDefinition NO_USER =
       new UserDefinition("", null, Set.of(), Map.of(), Map.of(), UserDefinition.NEW);
 
+  /** A key in the context of a call. */
+  private static final String SESSION = "session";
+
   private final AdminLogin login;
-  private final Sessions sessions;
+  private final ClusterSessions sessions;
   private final @Nullable ServerTls tls;
 
-  HttpLogin(AdminLogin login, Sessions sessions, @Nullable ServerTls tls) {
+  HttpLogin(AdminLogin login, ClusterSessions sessions, @Nullable ServerTls tls) {
     this.login = login;
     this.sessions = sessions;
     this.tls = tls;
   }
 
   /** The user, if it may call the endpoint. Fails as {@link AdminLogin#authorize}. */
-  CompletableFuture<UserDefinition> authorize(HttpServerRequest request, Endpoint endpoint) {
+  CompletableFuture<UserDefinition> authorize(RoutingContext context, Endpoint endpoint) {
+    HttpServerRequest request = context.request();
     String name = endpoint.method() + " " + endpoint.path();
     if (endpoint.right() == Right.OPEN) {
       return completedFuture(NO_USER);
     }
     AdminLogin.Client client = client(request);
     String token = sessionToken(request);
-    SignOnSession signOn = token == null ? null : sessions.findSignOn(token);
-    CompletableFuture<AdminLogin.Client> current =
-        signOn == null
-            ? completedFuture(client)
-            : signOn
-                .findCredentials()
-                .thenApply(
-                    header -> new AdminLogin.Client(header, null, client.from(), client.isLocal()));
-    return current.thenCompose(
-        known -> login.authorize(known, name, endpoint.right(), isStrict(endpoint)));
+    if (token == null) {
+      return login.authorize(client, name, endpoint.right(), isStrict(endpoint));
+    }
+    CompletableFuture<ClusterSessions.Found> session = sessions.use(token);
+    context.put(SESSION, session);
+    return session.thenCompose(
+        found ->
+            login.authorize(
+                withSession(client, found), name, endpoint.right(), isStrict(endpoint)));
+  }
+
+  private static AdminLogin.Client withSession(
+      AdminLogin.Client client, ClusterSessions.Found session) {
+    String outage = session.outage();
+    if (outage != null) {
+      throw HttpError.unavailable(outage);
+    }
+    return session.credentials() == null
+        ? client
+        : new AdminLogin.Client(session.credentials(), null, client.from(), client.isLocal());
   }
 
   /** Browsers ask for a password after this header, and some clients send theirs only then. */
   void challenge(RoutingContext context, Throwable failure) {
-    if (credentials(context.request()) == null
+    if (context.request().getHeader("authorization") == null
         && !isConsole(context.request())
         && RefusedException.cause(failure) instanceof LoginRefusedException) {
       context.response().putHeader("WWW-Authenticate", REALM);
@@ -80,7 +94,7 @@ final class HttpLogin {
   }
 
   private AdminLogin.Client client(HttpServerRequest request) {
-    String header = credentials(request);
+    String header = request.getHeader("authorization");
     InetSocketAddress from = address(request.remoteAddress());
     return new AdminLogin.Client(
         header,
@@ -91,15 +105,15 @@ final class HttpLogin {
         AdminLogin.isLocal(from, address(request.localAddress())));
   }
 
-  /** Of the request or, from the console, of its session. */
-  @Nullable String credentials(HttpServerRequest request) {
-    String token = sessionToken(request);
-    return token == null ? request.getHeader("authorization") : sessions.use(token);
+  /** The credentials of a call that its session has authorized; null for other calls. */
+  static @Nullable String sessionCredentials(RoutingContext context) {
+    CompletableFuture<ClusterSessions.Found> session = context.get(SESSION);
+    return session == null ? null : session.join().credentials();
   }
 
   /** Null unless the request relies on a session. */
   private @Nullable String sessionToken(HttpServerRequest request) {
-    Cookie cookie = request.getCookie(sessions.cookie());
+    Cookie cookie = request.getCookie(Sessions.COOKIE);
     return request.getHeader("authorization") == null && cookie != null && isConsole(request)
         ? cookie.getValue()
         : null;

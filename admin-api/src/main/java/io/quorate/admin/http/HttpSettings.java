@@ -2,6 +2,7 @@ package io.quorate.admin.http;
 
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
+import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.settings.ValueTypes;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +22,13 @@ public final class HttpSettings {
               + " management API. It uses TLS if tls.certificate is set. admin.max-calls, "
               + "admin.request-timeout and http.max-connections apply to it too.");
 
+  public static final Setting<String> PATH_PREFIX =
+      GROUP.declare(
+          "api.path-prefix",
+          ValueTypes.text(
+              "a path such as /mq, or nothing", "(?=.{0,200}$)/?([\\w~-][\\w.~-]*+/?)*"),
+          "",
+          "Path below which the web console and the HTTP API are served, for a reverse proxy.");
   public static final Setting<Set<String>> ORIGINS =
       GROUP.declare(
           "api.origins",
@@ -55,5 +63,11 @@ public final class HttpSettings {
 
   public static List<Setting<?>> all() {
     return GROUP.all();
+  }
+
+  /** {@link #PATH_PREFIX} with a slash at its start and none at its end; empty without a prefix. */
+  public static String pathPrefix(SettingValues settings) {
+    String path = settings.get(PATH_PREFIX).replaceAll("^/|/$", "");
+    return path.isEmpty() ? "" : "/" + path;
   }
 }

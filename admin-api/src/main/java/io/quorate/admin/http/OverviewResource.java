@@ -3,6 +3,7 @@ package io.quorate.admin.http;
 import static io.quorate.admin.service.Right.MANAGEMENT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.definitions.GlobalParameters;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
@@ -64,7 +65,11 @@ record OverviewResource(Services services, LocalNode node, History history)
             call -> completedFuture(Reply.ok(Release.RABBITMQ_VERSION)));
     routes
         .get("/cluster-name", MANAGEMENT, "the name of the cluster")
-        .one(ClusterNameView.class, call -> new ClusterNameView(node.clusterName()));
+        .one(ClusterNameView.class, call -> new ClusterNameView(clusterName()));
+  }
+
+  private String clusterName() {
+    return new GlobalParameters(services.catalog()).clusterName(node.clusterName());
   }
 
   /** Only a user with the tag monitoring sees the figures of nodes. */
@@ -129,7 +134,7 @@ record OverviewResource(Services services, LocalNode node, History history)
             "messages_unacknowledged",
             queues.unacked());
     return new OverviewView(
-        node.clusterName(),
+        clusterName(),
         services.ownName(),
         Release.RABBITMQ_VERSION,
         Release.RABBITMQ_VERSION,

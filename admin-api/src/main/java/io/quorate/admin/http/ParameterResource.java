@@ -4,9 +4,7 @@ import static io.quorate.admin.service.Right.ADMINISTRATOR;
 import static io.quorate.admin.service.Right.POLICYMAKER;
 
 import com.google.gson.JsonObject;
-import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Json;
-import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
@@ -22,21 +20,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What RabbitMQ keeps as parameters: shovels, upstreams of federation, the limits of virtual hosts,
- * the operator policies, and the name of the cluster.
+ * and the operator policies.
  */
-record ParameterResource(Services services, LocalNode node) implements Routes.Resource {
+record ParameterResource(Services services) implements Routes.Resource {
 
   record ParameterView(String vhost, String component, String name, Object value) {}
-
-  record GlobalParameterView(String name, String value) {}
 
   private static final String VHOST_LIMITS = "vhost-limits";
   static final String OPERATOR_POLICY = "operator_policy";
 
   /** The only parameter with the limits of a virtual host. */
   private static final String LIMITS = "limits";
-
-  private static final String CLUSTER_NAME = "cluster_name";
 
   @Override
   public void addTo(Routes routes) {
@@ -61,21 +55,6 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
         .body("value object|array")
         .created(this::put);
     routes.delete(one, POLICYMAKER, "deletes a parameter").done(this::delete);
-    routes
-        .get("/global-parameters", POLICYMAKER, "the name of the cluster")
-        .list(GlobalParameterView.class, call -> List.of(global(call)));
-    String global = "/global-parameters/:parameter";
-    routes
-        .get(global, POLICYMAKER, "the name of the cluster")
-        .one(GlobalParameterView.class, this::global);
-    for (String path : List.of(global, "/cluster-name")) {
-      routes
-          .put(path, ADMINISTRATOR, "accepted without effect")
-          .reply(Map.of(201, Schema.NONE, 204, Schema.NONE), this::ignoreGlobal);
-    }
-    routes
-        .delete(global, ADMINISTRATOR, "accepted without effect")
-        .done(call -> CompletableFuture.completedFuture(true));
   }
 
   /** Those that the user sees, and that the path names. */
@@ -168,26 +147,5 @@ record ParameterResource(Services services, LocalNode node) implements Routes.Re
           services.changes().by(user).changeVhost(in, vhost -> vhost.withLimits(Map.of()), false);
       default -> services.bridges().delete(user, in, found.component(), found.name(), false);
     };
-  }
-
-  private GlobalParameterView global(Call call) {
-    if (!call.matches("parameter", CLUSTER_NAME)) {
-      throw HttpError.notFound("parameter_not_found");
-    }
-    return new GlobalParameterView(CLUSTER_NAME, node.clusterName());
-  }
-
-  /** Scripts that set up a broker must go on. MQTT clients must not reach another virtual host. */
-  private CompletableFuture<Reply> ignoreGlobal(Call call) {
-    if (call.path("parameter").startsWith("mqtt_")) {
-      throw HttpError.badRequest(
-          "Quorate does not choose the virtual host of an MQTT client by its port or certificate;"
-              + " let the client log in as VHOST:USER");
-    }
-    Reply reply = call.matches("parameter", CLUSTER_NAME) ? Reply.NO_CONTENT : Reply.CREATED;
-    return CompletableFuture.completedFuture(
-        reply.withHeader(
-            DefinitionsResource.WARNINGS,
-            "1; global parameters have no effect; the name of a cluster is the setting cluster.name"));
   }
 }

@@ -45,13 +45,15 @@ final class Routes {
       @Nullable SignOn signOn,
       @Nullable ServerTls tls) {
     Routes routes = new Routes();
+    ClusterSessions shared = new ClusterSessions(services, sessions);
     List<Resource> resources =
         List.of(
             new OverviewResource(services, node, history),
             new NodeResource(services),
             new FeatureResource(),
             new HealthResource(services, node, tls),
-            new ParameterResource(services, node),
+            new ParameterResource(services),
+            new GlobalParameterResource(services, node),
             new BridgeResource(services),
             new QueueResource(services, history),
             new RepairResource(services),
@@ -66,8 +68,8 @@ final class Routes {
             new MigrationResource(new MigrationControl(services)),
             new PolicyResource(services, false),
             new PolicyResource(services, true),
-            sessions,
-            new SignOnResource(sessions, signOn),
+            shared,
+            new SignOnResource(shared, signOn),
             new MaintenanceResource(services),
             new PreviewResource(),
             new MessageResource(services));

@@ -1,24 +1,21 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
-import io.quorate.admin.http.Endpoint.Schema;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logins of the web console to this node. The browser keeps a random number in a cookie that its
- * scripts cannot read; the credentials stay here and are checked at each call, so a changed
- * password ends a session. Thread-safe.
+ * The logins of the web console that this node keeps. The browser keeps a random number in a cookie
+ * that its scripts cannot read; the credentials stay here and are checked at each call, so a
+ * changed password ends a session. Thread-safe.
  */
-final class Sessions implements Routes.Resource {
+final class Sessions {
 
   private static final int MAX = 1_000;
   private static final int TOKEN_BYTES = 32;
@@ -26,13 +23,18 @@ final class Sessions implements Routes.Resource {
   /** Pages of other sites cannot add it to a request, so they cannot use the cookie. */
   static final String HEADER = "X-Quorate-Console";
 
+  static final String COOKIE = "quorate-session";
+
+  private static final Pattern TOKEN = Pattern.compile("(\\d{1,9})\\.[\\w-]{43}");
+
   /**
    * @param signOn null after a login with a password
    */
   private record Session(
       Supplier<String> credentials, @Nullable SignOnSession signOn, long usedNanos) {}
 
-  private final String cookie;
+  private final int node;
+  private final String pathPrefix;
   private final boolean isEncrypted;
   private final long idleNanos;
   private final SecureRandom random = new SecureRandom();
@@ -40,41 +42,21 @@ final class Sessions implements Routes.Resource {
   /** The one that was not used for the longest time is the first. */
   private final Map<String, Session> sessions = new LinkedHashMap<>();
 
-  /**
-   * @param node the cookies of all nodes on a machine reach each of them
-   */
   Sessions(int node, boolean isEncrypted, long idleNanos) {
-    this.cookie = "quorate-" + node;
+    this(node, "", isEncrypted, idleNanos);
+  }
+
+  Sessions(int node, String pathPrefix, boolean isEncrypted, long idleNanos) {
+    this.node = node;
+    this.pathPrefix = pathPrefix;
     this.isEncrypted = isEncrypted;
     this.idleNanos = idleNanos;
   }
 
-  @Override
-  public void addTo(Routes routes) {
-    String path = "/quorate/v1/session";
-    routes
-        .post(path, MANAGEMENT, "begins a session of the web console")
-        .reply(Map.of(204, Schema.NONE), this::logIn);
-    routes
-        .delete(path, MANAGEMENT, "ends the sessions of the user")
-        .reply(Map.of(204, Schema.NONE), this::logOut);
-  }
-
-  private CompletableFuture<Reply> logIn(Call call) {
-    String credentials = call.headers().get("authorization");
-    if (credentials == null) {
-      throw HttpError.badRequest("expected the header authorization");
-    }
-    return completedFuture(Reply.NO_CONTENT.withHeader("Set-Cookie", begin(credentials)));
-  }
-
-  private CompletableFuture<Reply> logOut(Call call) {
-    String credentials = call.headers().getOrDefault("authorization", "");
-    return completedFuture(Reply.NO_CONTENT.withHeader("Set-Cookie", end(credentials)));
-  }
-
-  String cookie() {
-    return cookie;
+  /** The node that keeps the session of a token; null if no node makes such a token. */
+  static @Nullable Integer nodeOf(String token) {
+    Matcher parts = TOKEN.matcher(token);
+    return parts.matches() ? Integer.valueOf(parts.group(1)) : null;
   }
 
   /**
@@ -91,7 +73,7 @@ final class Sessions implements Routes.Resource {
   }
 
   private synchronized String begin(Supplier<String> credentials, @Nullable SignOnSession signOn) {
-    String token = newToken();
+    String token = node + "." + newToken();
     sessions.put(token, new Session(credentials, signOn, System.nanoTime()));
     if (sessions.size() > MAX) {
       sessions.remove(sessions.keySet().iterator().next());
@@ -131,17 +113,22 @@ final class Sessions implements Routes.Resource {
     return session;
   }
 
-  /** Ends all sessions with the same credentials. */
-  synchronized String end(String credentials) {
-    sessions.values().removeIf(session -> session.credentials().get().equals(credentials));
-    return header("") + "; Max-Age=0";
+  synchronized void remove(String token) {
+    sessions.remove(token);
+  }
+
+  /** Ends all sessions with the same credentials, and returns whether there were any. */
+  synchronized boolean end(String credentials) {
+    return sessions.values().removeIf(session -> session.credentials().get().equals(credentials));
   }
 
   String header(String token) {
-    return cookie
+    return COOKIE
         + "="
         + token
-        + "; Path=/; HttpOnly; SameSite=Strict"
+        + "; Path="
+        + pathPrefix
+        + "/; HttpOnly; SameSite=Strict"
         + (isEncrypted ? "; Secure" : "");
   }
 }

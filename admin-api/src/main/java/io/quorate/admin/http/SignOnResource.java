@@ -37,13 +37,13 @@ final class SignOnResource implements Routes.Resource {
   private static final int LOGIN_SECONDS = 1_800;
   private static final int MAX_ERROR_LENGTH = 300;
 
-  private final Sessions sessions;
+  private final ClusterSessions sessions;
   private final @Nullable SignOn provider;
 
   /**
    * @param provider null without single sign-on
    */
-  SignOnResource(Sessions sessions, @Nullable SignOn provider) {
+  SignOnResource(ClusterSessions sessions, @Nullable SignOn provider) {
     this.sessions = sessions;
     this.provider = provider;
   }
@@ -74,8 +74,9 @@ final class SignOnResource implements Routes.Resource {
 
   private CompletableFuture<Reply> begin(Call call) {
     String console = console(call);
-    String verifier = BEGUN + sessions.newToken();
-    String cookie = secured(sessions.header(verifier), console) + "; Max-Age=" + LOGIN_SECONDS;
+    String verifier = BEGUN + sessions.local().newToken();
+    String cookie =
+        secured(sessions.local().header(verifier), console) + "; Max-Age=" + LOGIN_SECONDS;
     return provider()
         .findLoginUrl(
             console, state(verifier), digest(verifier), call.body().flag("ask_again", false))
@@ -89,8 +90,7 @@ final class SignOnResource implements Routes.Resource {
     JsonItem answer = call.body();
     if (!verifier.startsWith(BEGUN)) {
       throw HttpError.badRequest(
-          "this browser has begun no login at this node in the last 30 minutes; a load balancer"
-              + " must keep it on one node");
+          "this browser has begun no login at this node or another in the last 30 minutes");
     } else if (!MessageDigest.isEqual(
         state(verifier).getBytes(UTF_8), answer.text("state").getBytes(UTF_8))) {
       throw HttpError.badRequest("wrong state: expected that of this browser's last login");
@@ -116,18 +116,26 @@ final class SignOnResource implements Routes.Resource {
                         .formatted(user.name()));
               }
               return Reply.NO_CONTENT.withHeader(
-                  "Set-Cookie", secured(sessions.begin(session), console));
+                  "Set-Cookie", secured(sessions.local().begin(session), console));
             });
   }
 
   /** Checks no credentials: a browser can log out while the provider or the directory is down. */
   private CompletableFuture<Reply> logOut(Call call) {
     String token = cookie(call);
-    SignOnSession session = sessions.findSignOn(token);
-    String credentials = sessions.use(token);
-    Reply reply = Reply.ok(new RedirectView(session == null ? null : session.logoutUrl()));
-    return completedFuture(
-        credentials == null ? reply : reply.withHeader("Set-Cookie", sessions.end(credentials)));
+    if (token.isEmpty()) {
+      return completedFuture(Reply.ok(new RedirectView(null)));
+    }
+    return sessions
+        .take(token)
+        .thenCompose(
+            session -> {
+              Reply reply = Reply.ok(new RedirectView(session.logoutUrl()));
+              String credentials = session.credentials();
+              return credentials == null
+                  ? completedFuture(sessions.withoutCookie(reply))
+                  : sessions.end(credentials, reply);
+            });
   }
 
   private SignOn provider() {
@@ -146,13 +154,13 @@ final class SignOnResource implements Routes.Resource {
     if (!origin.matches("https?://[\\w.:\\[\\]-]{1,300}")) {
       throw HttpError.badRequest("expected the header origin, as a browser sends it");
     }
-    return origin + "/";
+    return origin + HttpSettings.pathPrefix(call.services().settings()) + "/";
   }
 
   /** Empty without one, and in a request of another site. */
   private String cookie(Call call) {
     Matcher found =
-        Pattern.compile("(?:^|;\\s*)" + sessions.cookie() + "=([\\w.-]+)")
+        Pattern.compile("(?:^|;\\s*)" + Sessions.COOKIE + "=([\\w.-]+)")
             .matcher(call.headers().getOrDefault("cookie", ""));
     boolean isConsole =
         call.headers().keySet().stream().anyMatch(Sessions.HEADER::equalsIgnoreCase);

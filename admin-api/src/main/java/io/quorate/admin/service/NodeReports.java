@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -70,6 +71,7 @@ public final class NodeReports {
 
   private final ClusterStatus status;
   private final Executor executor;
+  private final List<Reporter<?>> reporters = new CopyOnWriteArrayList<>();
 
   NodeReports(ClusterStatus status, Executor executor) {
     this.status = status;
@@ -77,15 +79,21 @@ public final class NodeReports {
   }
 
   /** Sets what replies for this node. */
-  void replyWith(List<Reporter<?>> reporters) {
+  void replyWith(List<Reporter<?>> first) {
+    reporters.addAll(first);
     status.onAsked(
         bytes ->
             CompletableFuture.supplyAsync(
                     () -> decode(bytes, TypeToken.get(Request.class)), executor)
-                .thenCompose(request -> report(reporters, request)));
+                .thenCompose(request -> report(request)));
   }
 
-  private CompletableFuture<ByteString> report(List<Reporter<?>> reporters, Request request) {
+  /** Adds a kind of report that this node replies to. */
+  public <T> void replyTo(Kind<T> kind, Function<Map<String, String>, CompletableFuture<T>> reply) {
+    reporters.add(new Reporter<>(kind, reply));
+  }
+
+  private CompletableFuture<ByteString> report(Request request) {
     for (Reporter<?> reporter : reporters) {
       if (reporter.kind().name().equals(request.name())) {
         return reporter
@@ -98,7 +106,7 @@ public final class NodeReports {
   }
 
   /** The reply of one node; empty if it does not reply in time. */
-  <T> CompletableFuture<Optional<T>> of(
+  public <T> CompletableFuture<Optional<T>> of(
       int node, Kind<T> kind, Map<String, String> details, long timeoutMs) {
     if (!status.isReachable(node)) {
       return completedFuture(Optional.empty());
@@ -116,7 +124,7 @@ public final class NodeReports {
     return all(kind, Map.of(), timeoutMs);
   }
 
-  private <T> CompletableFuture<Map<Integer, T>> all(
+  public <T> CompletableFuture<Map<Integer, T>> all(
       Kind<T> kind, Map<String, String> details, long timeoutMs) {
     Map<Integer, T> found = new ConcurrentSkipListMap<>();
     List<CompletableFuture<?>> replies = new ArrayList<>();

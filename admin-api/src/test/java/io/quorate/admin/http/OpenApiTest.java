@@ -224,6 +224,7 @@ class OpenApiTest {
       case "List", "Set" -> "array";
       case "Rate" -> "rate";
       case "JsonPrimitive" -> "integer|string";
+      case "JsonElement" -> "string|number|boolean|object|array";
       case "Object" -> "object|array";
       default -> "object";
     };

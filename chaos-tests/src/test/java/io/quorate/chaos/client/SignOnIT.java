@@ -46,6 +46,7 @@ class SignOnIT {
         Cluster.start(
             options
                 .withJavaOptions(options.javaOptions() + " -Xlog:class+load:" + classes + "/%p")
+                .with("api.path-prefix", "/mq")
                 .with("oauth.issuer", issuer)
                 .with("oauth.ca", directory.resolve("crt").toString())
                 .with("oauth.client-id", "console")

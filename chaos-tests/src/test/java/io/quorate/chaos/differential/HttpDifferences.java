@@ -70,11 +70,6 @@ final class HttpDifferences {
                       || (m.isAt("^DELETE .*/amq\\.own") && m.is(OUTCOME, "404", "401"))
                       || (m.isAt("/missing/publish") && m.is(OUTCOME, "404", "400"))),
           new Difference(
-              "Global parameters are stored.",
-              "They are accepted but not stored. Names that begin with `mqtt_` are refused.",
-              "No feature of Quorate reads them.",
-              m -> m.isAt("^GET global-parameters/") && m.is(OUTCOME, "200", "404")),
-          new Difference(
               "The bindings of a queue that does not exist include the default binding.",
               "The list is empty.",
               "No message is routed to such a queue.",

@@ -221,7 +221,13 @@ public final class NodeSettings {
           ValueTypes.integer(0, 10_000, "queues"),
           "100",
           "Maximum number of queues that have their own metrics. The node chooses the "
-              + "longest queues that it leads.");
+              + "longest queues that it leads. RabbitMQ's metrics cover all queues.");
+  public static final Setting<String> METRICS_PER_OBJECT =
+      GROUP.declare(
+          "metrics.per-object",
+          ValueTypes.oneOf("false", "true"),
+          "false",
+          "Whether /metrics has RabbitMQ's metrics for each queue, instead of their sums.");
   public static final Setting<Duration> METRICS_INTERVAL =
       GROUP.declare(
           "metrics.interval",
