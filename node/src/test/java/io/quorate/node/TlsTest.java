@@ -8,6 +8,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultSaslConfig;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.admin.cli.rabbitmq.RabbitMqCtl;
 import io.quorate.node.config.Configuration;
 import io.quorate.raftqueue.api.system.FreePort;
 import java.io.DataInputStream;
@@ -412,6 +413,18 @@ class TlsTest {
         .build()
         .send(HttpRequest.newBuilder(users).build(), HttpResponse.BodyHandlers.discarding())
         .statusCode();
+  }
+
+  @Test
+  void rabbitmqctlNeedsNoOptionForTls() {
+    StringWriter out = new StringWriter();
+    List<String> words =
+        List.of(
+            "https://127.0.0.1:" + node.apiPort(),
+            file("data").resolve("operator.key").toString(),
+            "list_users");
+    RabbitMqCtl.run(words, () -> null, new PrintWriter(out), new PrintWriter(out));
+    assertThat(out.toString()).contains("guest\t[administrator]");
   }
 
   /** The certificate is for the name of a service, and the operator is inside the pod. */

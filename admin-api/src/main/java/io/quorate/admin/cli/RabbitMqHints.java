@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Commands here for those of {@code rabbitmqctl} and its sisters that their users know by heart.
  */
-final class RabbitMqHints {
+public final class RabbitMqHints {
 
   private static final Map<String, String> COMMANDS =
       Map.ofEntries(
@@ -74,7 +74,7 @@ final class RabbitMqHints {
   private RabbitMqHints() {}
 
   /** What to say of a command that does not exist here; null if RabbitMQ has none either. */
-  static @Nullable String of(String command) {
+  public static @Nullable String of(String command) {
     String here = COMMANDS.get(command);
     return here == null
         ? null

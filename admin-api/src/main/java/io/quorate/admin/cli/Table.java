@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /** Rows with a header, in aligned columns. A {@link Screen} gets long texts cut in their middle. */
-final class Table<T> {
+public final class Table<T> {
 
   /**
    * @param cells the heading, then one for each row
@@ -103,7 +103,7 @@ final class Table<T> {
   }
 
   /** Escapes control characters: names come from clients and must not control the terminal. */
-  static String printable(String text) {
+  public static String printable(String text) {
     StringBuilder shown = new StringBuilder(text.length());
     text.codePoints()
         .forEach(

@@ -1,0 +1,131 @@
+package io.quorate.admin.cli.rabbitmq;
+
+import static io.quorate.admin.cli.rabbitmq.NodeApi.path;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A list whose columns the caller chooses.
+ *
+ * @param kind its path in the HTTP API
+ * @param usual the columns without a choice, with spaces between them
+ * @param others the further columns
+ */
+record ListCommand(String kind, boolean isOfVhost, String usual, String others) {
+
+  private static final List<ListCommand> ALL =
+      List.of(
+          new ListCommand(
+              "vhosts",
+              false,
+              "name",
+              "tracing description tags default_queue_type protected_from_deletion"),
+          new ListCommand(
+              "feature-flags", false, "name state", "stability provided_by desc doc_url"),
+          new ListCommand(
+              "queues",
+              true,
+              "name messages",
+              "type durable auto_delete exclusive arguments policy operator_policy state consumers"
+                  + " effective_policy_definition messages_ready messages_unacknowledged messages_ram"
+                  + " messages_persistent message_bytes message_bytes_ready message_bytes_ram"
+                  + " message_bytes_unacknowledged message_bytes_persistent head_message_timestamp"
+                  + " consumer_utilisation consumer_capacity memory leader members online"),
+          new ListCommand(
+              "exchanges", true, "name type", "durable auto_delete internal arguments policy"),
+          new ListCommand(
+              "bindings",
+              true,
+              "source_name source_kind destination_name destination_kind routing_key arguments",
+              ""),
+          new ListCommand(
+              "connections",
+              false,
+              "user peer_host peer_port state",
+              "name node vhost host port ssl protocol auth_mechanism channels channel_max frame_max"
+                  + " timeout client_properties connected_at recv_oct send_oct"),
+          new ListCommand(
+              "channels",
+              false,
+              "pid user consumer_count messages_unacknowledged",
+              "name connection number vhost state confirm transactional prefetch_count"
+                  + " messages_unconfirmed messages_uncommitted acks_uncommitted"),
+          new ListCommand(
+              "consumers",
+              true,
+              "queue_name channel_pid consumer_tag ack_required prefetch_count active arguments",
+              "activity_status"));
+
+  /** The columns that have another name in the HTTP API. A name stands in for Erlang's process. */
+  private static final Map<String, String> FIELDS =
+      Map.of(
+          "source_name",
+          "source",
+          "destination_name",
+          "destination",
+          "destination_kind",
+          "destination_type",
+          "pid",
+          "name",
+          "connection",
+          "connection_details.name",
+          "queue_name",
+          "queue.name",
+          "channel_pid",
+          "channel_details.name");
+
+  static void addTo(Map<String, Consumer<Invocation>> all) {
+    ALL.forEach(list -> all.put("list_" + list.kind.replace('-', '_') + " [COLUMN...]", list::run));
+  }
+
+  private static List<String> split(String names) {
+    return Stream.of(names.split("[ ,]+", -1)).filter(name -> !name.isEmpty()).distinct().toList();
+  }
+
+  private void run(Invocation call) {
+    List<String> given = split(String.join(" ", call.argumentsFrom(1)));
+    List<String> known = split(usual + " " + others);
+    if (!known.containsAll(given)) {
+      throw CommandFailure.usage(
+          "unknown column: expected some of %s, got %s".formatted(known, given));
+    }
+    List<String> columns = given.isEmpty() ? split(usual) : given;
+    String vhost = isOfVhost ? call.vhost() : "";
+    if (kind.equals("queues")) {
+      call.printer().announce("Timeout: " + call.line().timeoutMs() / 1000.0 + " seconds");
+    }
+    call.printer()
+        .announce("Listing " + kind.replace('-', ' ') + (isOfVhost ? " for vhost " + vhost : ""));
+    String query =
+        columns.stream()
+            .map(column -> FIELDS.getOrDefault(column, column))
+            .collect(Collectors.joining(",", "?all=true&columns=state,", ""));
+    List<JsonObject> rows = call.api().list((isOfVhost ? path(kind, vhost) : kind) + query);
+    rows.forEach(row -> columns.forEach(column -> complete(row, column)));
+    call.printer().table(rows, String.join(" ", columns));
+  }
+
+  private static void complete(JsonObject row, String column) {
+    String field = FIELDS.get(column);
+    if (field != null) {
+      JsonElement value = row;
+      for (String name : field.split("\\.", -1)) {
+        value = value.getAsJsonObject().get(name);
+      }
+      row.add(column, value);
+    } else if (column.equals("source_kind")) {
+      row.addProperty(column, "exchange");
+    } else if (new JsonPrimitive("down").equals(row.get("state"))
+        && row.get(column) instanceof JsonPrimitive figure
+        && figure.isNumber()) {
+      row.remove(column); // a script must not take a queue without a leader for an empty one
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.quorate.admin.cli.rabbitmq;
+
+import static io.quorate.admin.cli.rabbitmq.NodeApi.path;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/** The state of the node, and the commands of {@code rabbitmq-upgrade}. */
+final class NodeCommands {
+
+  private static final long POLL_MS = 500;
+
+  private NodeCommands() {}
+
+  static void addTo(Map<String, Consumer<Invocation>> all) {
+    all.put("status", NodeCommands::status);
+    all.put("enable_feature_flag NAME [--opt-in] [--experimental]", NodeCommands::enable);
+    all.put("drain", NodeCommands::drain);
+    all.put("revive", call -> changeState(call, "draining", "active"));
+    all.put("await_online_quorum_plus_one", NodeCommands::awaitSpareReplicas);
+    all.put(
+        "post_upgrade",
+        call -> call.printer().announce("The cluster balances its leaders by itself"));
+  }
+
+  /** This node, as the health of the cluster lists it. */
+  private static JsonObject self(Invocation call) {
+    JsonElement name = call.api().get("overview?columns=node").get("node");
+    return call.api().get("quorate/v1/cluster").getAsJsonArray("nodes").asList().stream()
+        .map(JsonElement::getAsJsonObject)
+        .filter(node -> node.get("name").equals(name))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new CommandFailure(
+                    CommandFailure.UNAVAILABLE, "the node is no member of its cluster"));
+  }
+
+  /** Only as JSON: the script prints the text, for health checks. */
+  private static void status(Invocation call) {
+    JsonObject status =
+        call.api()
+            .get("overview?columns=rabbitmq_version,product_name,product_version,node,listeners");
+    status
+        .getAsJsonArray("listeners")
+        .asList()
+        .removeIf(one -> !status.get("node").equals(one.getAsJsonObject().get("node")));
+    status.addProperty(
+        "is_under_maintenance", self(call).get("state").getAsString().equals("draining"));
+    call.printer().println(status);
+  }
+
+  private static void enable(Invocation call) {
+    call.announce("Enabling feature flag", call.argument(1));
+    call.api().put(path("feature-flags", call.argument(1), "enable"), Map.of());
+  }
+
+  private static void drain(Invocation call) {
+    changeState(call, "active", "draining");
+    call.printer().warn("the node gives up its leaders, but serves its clients until it stops");
+  }
+
+  /** A node that is being removed, or is a standby, must stay so. */
+  private static void changeState(Invocation call, String from, String to) {
+    JsonObject node = self(call);
+    String state = node.get("state").getAsString();
+    if (!state.equals(from) && !state.equals(to)) {
+      throw new CommandFailure(
+          CommandFailure.REFUSED, "the node is " + state + "; see 'quorate node --help'");
+    }
+    call.announce("Setting the state of the node to", to);
+    call.api()
+        .put(path("quorate/v1/nodes", node.get("id").getAsString(), "state"), Map.of("state", to));
+  }
+
+  private static void awaitSpareReplicas(Invocation call) {
+    call.printer().announce("Waiting until all queues have a majority without this node");
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.line().timeoutMs());
+    while (true) {
+      NodeApi.Response check =
+          call.api().send("GET", "health/checks/node-is-quorum-critical", null);
+      if (check.status() != 503 || System.nanoTime() - end > 0) {
+        check.require();
+        return;
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package io.quorate.admin.cli.rabbitmq;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import io.quorate.admin.cli.Table;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Prints results as RabbitMQ does, since scripts split them at tabs and skip lines by count. */
+record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
+
+  boolean isJson() {
+    return line.option("--formatter", "").equals("json");
+  }
+
+  private boolean isCsv() {
+    return line.option("--formatter", "").equals("csv");
+  }
+
+  /** The line that says what a command is about to do. */
+  void announce(String text) {
+    if (!line.has("--quiet") && !line.has("--silent") && !isJson() && !isCsv()) {
+      out.println(Table.printable(text) + " ...");
+    }
+  }
+
+  void warn(String text) {
+    err.println("Warning: " + Table.printable(text));
+  }
+
+  void println(Object result) {
+    out.println(result);
+  }
+
+  /** A table without rows has no header either. */
+  void table(List<JsonObject> rows, String columnNames) {
+    List<String> columns = List.of(columnNames.split(" ", -1));
+    if (isJson()) {
+      printJson(rows, columns);
+      return;
+    }
+    if (!rows.isEmpty() && !line.has("--silent") && !line.has("--no-table-headers")) {
+      printRow(columns.stream());
+    }
+    rows.forEach(row -> printRow(columns.stream().map(column -> cell(value(row, column)))));
+  }
+
+  private void printRow(Stream<String> cells) {
+    out.println(
+        cells
+            .map(Table::printable)
+            .map(cell -> isCsv() ? '"' + cell.replace("\"", "\"\"") + '"' : cell)
+            .collect(Collectors.joining(isCsv() ? "," : "\t")));
+  }
+
+  private void printJson(List<JsonObject> rows, List<String> columns) {
+    out.println("[");
+    String separator = "";
+    for (JsonObject row : rows) {
+      JsonObject shown = new JsonObject();
+      columns.forEach(column -> shown.add(column, value(row, column)));
+      out.println(separator + shown);
+      separator = ",";
+    }
+    out.println("]");
+  }
+
+  private static JsonElement value(JsonObject row, String column) {
+    return row.has(column) ? row.get(column) : new JsonPrimitive("");
+  }
+
+  private static String cell(JsonElement value) {
+    if (value instanceof JsonArray items) {
+      return items.asList().stream().map(Printer::cell).collect(Collectors.joining(", ", "[", "]"));
+    } else if (value instanceof JsonObject table) {
+      return table.entrySet().stream()
+          .map(entry -> "{\"" + entry.getKey() + "\"," + entry.getValue() + "}")
+          .collect(Collectors.joining(",", "[", "]"));
+    }
+    return value.isJsonNull() ? "" : value.getAsString();
+  }
+}

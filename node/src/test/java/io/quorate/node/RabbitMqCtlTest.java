@@ -1,0 +1,155 @@
+package io.quorate.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.DefaultConsumer;
+import io.quorate.admin.cli.rabbitmq.RabbitMqCtl;
+import io.quorate.node.config.NodeSettings;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The output and the exit codes of rabbitmqctl, which scripts and Ansible parse. */
+@Tag("nodes")
+@Timeout(180)
+class RabbitMqCtlTest {
+
+  private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^ '])+");
+
+  @TempDir static Path directory;
+
+  private static TestNodes nodes;
+  private static ApiCalls api;
+  private static String key;
+
+  private final StringWriter errors = new StringWriter();
+
+  @BeforeAll
+  static void start() throws Exception {
+    nodes = TestNodes.start(directory, 1, Map.of("bridge.allow", "127.0.0.1"));
+    api = new ApiCalls(nodes.api(1), "guest:guest");
+    key =
+        QuorateBroker.configurations(directory, 1, Map.of())
+            .get(0)
+            .get(NodeSettings.DATA_DIR)
+            .resolve(NodeAssembly.OPERATOR_KEY)
+            .toString();
+  }
+
+  @AfterAll
+  static void stop() {
+    nodes.close();
+  }
+
+  @Test
+  void commandsAnswerAsInRabbitMq() throws Exception {
+    List<String> steps =
+        List.of(
+            Files.readString(Path.of("src/test/resources/rabbitmqctl.txt")).split("\n\\$ ", -1));
+    assertThat(steps).hasSizeGreaterThan(50);
+    for (String step : steps.subList(1, steps.size())) {
+      List<String> lines = step.lines().toList();
+      assertThat(run("-q " + lines.get(0)))
+          .as("%s: %s", lines.get(0), errors)
+          .isEqualTo(lines.subList(1, lines.size()));
+    }
+  }
+
+  @Test
+  void listsHaveTheChosenColumns() throws Exception {
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("a\tb", false, true, false, Map.of("x-max-length", 5));
+      channel.basicConsume("a\tb", false, "tag", new DefaultConsumer(channel));
+      String name = run("list_queues -s name").get(0);
+      assertThat(name).matches("a[^\t]+b");
+      assertThat(run("list_queues consumers,arguments"))
+          .containsExactly(
+              "Timeout: 60.0 seconds ...",
+              "Listing queues for vhost / ...",
+              "consumers\targuments",
+              "1\t[{\"x-max-length\",5}]");
+      assertThat(run("list_bindings -s"))
+          .containsExactly("\texchange\t%1$s\tqueue\t%1$s\t[]".formatted(name));
+      assertThat(run("list_consumers -s queue_name consumer_tag")).containsExactly(name + "\ttag");
+      assertThat(run("list_channels -s").get(0)).endsWith("\tguest\t1\t0");
+      assertThat(run("list_connections user --formatter csv"))
+          .containsExactly("\"user\"", "\"guest\"");
+      assertThat(run("list_exchanges")).contains("amq.topic\ttopic");
+      assertThat(run("list_feature_flags")).contains("khepri_db\tenabled");
+    }
+  }
+
+  @Test
+  void aPasswordCanComeFromTheInput() {
+    assertThat(run("-q add_user typed")).isEmpty();
+    assertThat(run("-q authenticate_user typed from-the-input")).containsExactly("Success");
+    assertThat(run("-q delete_user typed")).isEmpty();
+  }
+
+  @Test
+  void globalParametersAreKeptAndExported() throws Exception {
+    run("set_global_parameter rack [4]");
+    run("set_cluster_name shop");
+    assertThat(errors.toString()).contains("cluster.name");
+    assertThat(api.get("overview").get("cluster_name").getAsString()).isEqualTo("shop");
+    String file =
+        "{'global_parameters': %s}".formatted(api.get("definitions").get("global_parameters"));
+    assertThat(run("-q clear_global_parameter rack")).isEmpty();
+    api.succeed("POST", "definitions", file);
+    assertThat(run("-s list_global_parameters"))
+        .containsExactly("cluster_name\t\"shop\"", "rack\t[4]");
+  }
+
+  @Test
+  void aScriptForRabbitMqKeepsTheQuotaOfBytes() throws Exception {
+    api.succeed("PUT", "vhost-limits/%2F/max-bytes", "{'value': 1000000000}");
+    assertThat(run("-q clear_vhost_limits")).isEmpty();
+    assertThat(run("-q list_vhost_limits")).containsExactly("{\"max-bytes\":1000000000}");
+  }
+
+  @Test
+  void whatCannotBeDoneFailsWithAdvice() {
+    Map.of(
+            "join_cluster rabbit@a",
+            "--cluster-join",
+            "forget_cluster_node a",
+            "quorate node remove",
+            "trace_on",
+            "otel.endpoint",
+            "clear_topic_permissions guest ''",
+            "expected a name",
+            "clear_policy ..",
+            "expected a name")
+        .forEach(
+            (command, advice) -> {
+              assertThat(run(command)).containsExactly("exit 64");
+              assertThat(errors.toString()).contains(advice);
+            });
+  }
+
+  /** The lines of the output, or the exit code of a failure. */
+  private List<String> run(String command) {
+    List<String> words = new ArrayList<>(List.of(nodes.api(1).replace("/api/", ""), key));
+    WORD.matcher(command).results().forEach(word -> words.add(word.group().replace("'", "")));
+    StringWriter out = new StringWriter();
+    errors.getBuffer().setLength(0);
+    int code =
+        RabbitMqCtl.run(
+            words, () -> "from-the-input", new PrintWriter(out), new PrintWriter(errors));
+    return code == 0 ? out.toString().lines().toList() : List.of("exit " + code);
+  }
+}
