@@ -350,6 +350,9 @@ public final class InMemoryCluster {
 
   private volatile Membership membership = threeNodes();
 
+  /** So many changes of the membership will each find that another one came first. */
+  volatile int overtakingChanges;
+
   private volatile List<QueueMove> moves = List.of();
   private volatile String balance = "";
 
@@ -512,6 +515,14 @@ public final class InMemoryCluster {
         } else if (command instanceof CatalogChange.DeleteVhost delete) {
           vhosts.remove(delete.vhost());
         } else if (command instanceof CatalogChange.PutMembership put) {
+          if (overtakingChanges > 0) {
+            overtakingChanges--;
+            membership = membership.withLevel(membership.level());
+          }
+          if (put.membership().version() != membership.version() + 1) {
+            return RefusedException.future(
+                Reason.PRECONDITION_FAILED, "the membership has changed");
+          }
           membership = put.membership();
         } else {
           throw new UnsupportedOperationException("use declare");

@@ -203,6 +203,23 @@ class QuorateTest {
   }
 
   @Test
+  void aChangeThatTheClustersOwnChangesOvertakeIsDecidedAgain() {
+    cluster.state.overtakingChanges = 3;
+    assertThat(cluster.quorate("node", "drain", "2").out()).startsWith("node 2 is draining\n");
+    assertThat(cluster.quorate("node", "list").out()).contains("up, draining");
+
+    for (int node = 1; node <= 3; node++) {
+      cluster.state.runs(node, new Release("9.1.0", 1, 2));
+    }
+    cluster.state.overtakingChanges = 3;
+    assertThat(cluster.quorate("cluster", "upgrade").out())
+        .isEqualTo("the cluster has level 2 now\n");
+
+    cluster.state.overtakingChanges = Integer.MAX_VALUE;
+    assertThat(cluster.quorate("node", "resume", "2").err()).contains("the membership has changed");
+  }
+
+  @Test
   void nodesAreDrainedResumedAndRemoved() {
     assertThat(cluster.quorate("node", "drain", "2", "--plan").out())
         .isEqualTo(

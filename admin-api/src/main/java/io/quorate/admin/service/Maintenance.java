@@ -21,11 +21,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Changes what nodes are to do, which replicas lead, and the feature level. */
 public final class Maintenance {
+
+  private static final int MAX_ATTEMPTS = 20;
 
   private final GroupViews groups;
   private final Broker broker;
@@ -37,10 +40,39 @@ public final class Maintenance {
     this.status = status;
   }
 
+  /**
+   * Decides on the present membership. The cluster changes the membership too, at each step of a
+   * move of replicas, so a decision that such a change has overtaken is made again.
+   */
+  private <T> CompletableFuture<T> onMembership(
+      Function<Membership, CompletableFuture<T>> decision, int attempts) {
+    Membership seen = broker.catalog().membership();
+    return decision
+        .apply(seen)
+        .exceptionallyCompose(
+            failure -> {
+              if (attempts == 1 || !RefusedException.is(failure, Reason.PRECONDITION_FAILED)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              return broker
+                  .refreshCatalog()
+                  .thenCompose(
+                      refreshed ->
+                          broker.catalog().membership().version() == seen.version()
+                              ? CompletableFuture.failedFuture(failure)
+                              : onMembership(decision, attempts - 1));
+            });
+  }
+
   // ---- nodes
 
   /** Activates, drains or removes a node. Completes when the cluster has stored the change. */
   public CompletableFuture<SetNodeStateResponse> setNodeState(SetNodeStateRequest request) {
+    return onMembership(current -> setNodeState(request, current), MAX_ATTEMPTS);
+  }
+
+  private CompletableFuture<SetNodeStateResponse> setNodeState(
+      SetNodeStateRequest request, Membership current) {
     if (!request.hasNode()) {
       throw new RefusedException(Reason.COMMAND_INVALID, "missing node: expected its number");
     }
@@ -53,7 +85,6 @@ public final class Maintenance {
               throw new RefusedException(
                   Reason.COMMAND_INVALID, "invalid state: expected active, draining or leaving");
         };
-    Membership current = broker.catalog().membership();
     Membership.Node node = current.nodes().get(request.getNode());
     if (node == null) {
       throw new RefusedException(
@@ -241,7 +272,10 @@ public final class Maintenance {
 
   /** Raises the level to the highest one that all nodes support. */
   public CompletableFuture<UpgradeResponse> upgrade(boolean plan) {
-    Membership current = broker.catalog().membership();
+    return onMembership(current -> upgrade(plan, current), MAX_ATTEMPTS);
+  }
+
+  private CompletableFuture<UpgradeResponse> upgrade(boolean plan, Membership current) {
     Upgrade upgrade = Upgrade.of(current.level(), status.nodes());
     UpgradeResponse response =
         UpgradeResponse.newBuilder()
