@@ -295,7 +295,7 @@ final class GroupStateMachine extends BaseStateMachine {
         && guard.admitElection(
             last.getTerm() > 0 ? last.getIndex() : -1,
             request.getPreVote(),
-            group.voting().hasVoted())
+            group.voting()::hasVoted)
         && group.cutLog().admits(TermIndex.valueOf(last))
         && !lacksInstalledSnapshot(request);
   }

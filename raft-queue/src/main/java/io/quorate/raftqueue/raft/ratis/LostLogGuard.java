@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,8 +100,10 @@ final class LostLogGuard {
    * @param hasVoted whether this disk has a vote. A founder that restarts before it gets the first
    *     entry has one, and an emptied member has none
    */
-  synchronized boolean admitElection(long candidateIndex, boolean isPreVote, boolean hasVoted) {
-    hasSeenLog |= mayHaveLostLog() && candidateIndex > (hasVoted ? FIRST_ENTRY : NONE);
+  synchronized boolean admitElection(
+      long candidateIndex, boolean isPreVote, BooleanSupplier hasVoted) {
+    hasSeenLog |=
+        mayHaveLostLog() && candidateIndex > (hasVoted.getAsBoolean() ? FIRST_ENTRY : NONE);
     // Also against an empty candidate: two emptied members would found the group anew.
     if (lacksLog() || (mayHaveLostLog() && hasSeenLog)) {
       return false;

@@ -34,6 +34,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.util.ExitUtils;
@@ -215,10 +216,7 @@ public final class RatisNode implements RaftNode {
                   false));
     } catch (IOException e) {
       // Ratis says only that it has failed, and leaves the damage of a log to the first cause.
-      Throwable first = e;
-      while (first.getCause() != null) {
-        first = first.getCause();
-      }
+      Throwable first = Throwables.getRootCause(e);
       throw new IOException(
           "cannot start the replica in " + directory(group) + ": " + first.getMessage(), e);
     }

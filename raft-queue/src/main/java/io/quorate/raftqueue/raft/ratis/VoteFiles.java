@@ -58,23 +58,22 @@ final class VoteFiles {
   }
 
   static boolean hasSeveralMembers(Path directory) throws IOException {
-    Path file = directory.resolve(MEMBERS);
-    return Files.exists(file)
-        && LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry().getPeersCount()
-            > 1;
+    return readMembers(directory).getPeersCount() > 1;
   }
 
   /** Returns the stored voters, old and new ones. */
   static Set<Integer> storedVoters(Path directory) throws IOException {
-    Path file = directory.resolve(MEMBERS);
-    Set<Integer> voters = new TreeSet<>();
-    if (Files.exists(file)) {
-      RaftConfigurationProto stored =
-          LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
-      voters.addAll(ReplicaFiles.nodes(stored.getPeersList()));
-      voters.addAll(ReplicaFiles.nodes(stored.getOldPeersList()));
-    }
+    RaftConfigurationProto stored = readMembers(directory);
+    Set<Integer> voters = new TreeSet<>(ReplicaFiles.nodes(stored.getPeersList()));
+    voters.addAll(ReplicaFiles.nodes(stored.getOldPeersList()));
     return voters;
+  }
+
+  private static RaftConfigurationProto readMembers(Path directory) throws IOException {
+    Path file = directory.resolve(MEMBERS);
+    return Files.exists(file)
+        ? LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry()
+        : RaftConfigurationProto.getDefaultInstance();
   }
 
   private static boolean isVote(byte[] content) {

@@ -14,9 +14,9 @@ class LostLogGuardTest {
   @Test
   void twoEmptiedMembersDoNotFoundTheGroupAnewBesideASurvivor() throws IOException {
     LostLogGuard guard = new LostLogGuard(directory, () -> lastIndex);
-    assertThat(guard.admitElection(-1, true, false)).isTrue();
-    assertThat(guard.admitElection(400, true, false)).isFalse();
-    assertThat(guard.admitElection(-1, true, false)).isFalse();
+    assertThat(guard.admitElection(-1, true, () -> false)).isTrue();
+    assertThat(guard.admitElection(400, true, () -> false)).isFalse();
+    assertThat(guard.admitElection(-1, true, () -> false)).isFalse();
   }
 
   @Test
@@ -26,14 +26,14 @@ class LostLogGuardTest {
     lastIndex = 5;
     guard.onAppend(2, 400);
     lastIndex = 10;
-    assertThat(guard.admitElection(10, true, false)).isFalse();
+    assertThat(guard.admitElection(10, true, () -> false)).isFalse();
     lastIndex = 400;
-    assertThat(guard.admitElection(400, true, false)).isTrue();
+    assertThat(guard.admitElection(400, true, () -> false)).isTrue();
   }
 
   @Test
   void onlyAMemberThatHasVotedElectsACandidateWithTheFirstEntry() throws IOException {
-    assertThat(new LostLogGuard(directory, () -> -1).admitElection(0, true, true)).isTrue();
-    assertThat(new LostLogGuard(directory, () -> -1).admitElection(0, true, false)).isFalse();
+    assertThat(new LostLogGuard(directory, () -> -1).admitElection(0, true, () -> true)).isTrue();
+    assertThat(new LostLogGuard(directory, () -> -1).admitElection(0, true, () -> false)).isFalse();
   }
 }
