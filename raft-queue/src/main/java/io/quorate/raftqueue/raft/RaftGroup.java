@@ -84,6 +84,13 @@ public interface RaftGroup {
   long bytesSinceSnapshot();
 
   /**
+   * Whether a snapshot is due for the number of entries. Each takes memory, however small it is.
+   */
+  default boolean hasLongLog() {
+    return false;
+  }
+
+  /**
    * Transfers leadership to another member. Only the leader accepts it. During the transfer the
    * group accepts no proposals and the lease is not valid. Fails with {@link NotProposedException}
    * if the member is not level with the leader within 3 s, or is not elected within another 3 s; a

@@ -78,4 +78,9 @@ public interface ReplicatedState {
 
   /** The log cannot be written, for example because the disk is full. The node must stop. */
   void onLogFailed(Throwable cause);
+
+  /**
+   * Blocks for a bounded time while earlier entries take too much memory. The caller holds no lock.
+   */
+  default void awaitRoom() {}
 }

@@ -31,9 +31,9 @@ public final class EntryWindow {
     return costs.isEmpty();
   }
 
-  /** Whether any entry may be proposed. */
+  /** Whether any entry may be proposed. Behind a huge one it would only wait, as a second copy. */
   public boolean hasRoom() {
-    return costs.size() < usualEntries;
+    return costs.size() < usualEntries && (costs.isEmpty() || costs.getLast() < MAX_COST);
   }
 
   /** Whether a full entry that has waited for this time may be proposed without room. */

@@ -2,11 +2,16 @@ package io.quorate.raftqueue.shard;
 
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 
 /** Maximum bytes of messages that the replicas of a node keep in memory. Thread-safe. */
 public final class PageBudget {
+
+  private static final long MIN_HUGE_BYTES = 2 << 20;
+  private static final long HUGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final long readAheadBytes;
   private final long readingBytes;
@@ -14,6 +19,8 @@ public final class PageBudget {
   private final long maxBytes;
   private final IntSupplier replicas;
   private final AtomicLong loaded = new AtomicLong();
+  private volatile long lastHugeNanos;
+  private volatile boolean hasHugeMessages;
 
   /**
    * @param replicas supplies the number of replicas that share the budget, at least 1
@@ -37,13 +44,37 @@ public final class PageBudget {
     loaded.addAndGet(bytes);
   }
 
+  /**
+   * Notes the largest message of a burst. One that is huge for this node needs room for its copies
+   * on links and in the log, in one piece each. So the queues keep only an eighth for a while.
+   */
+  void onLargest(long bytes, LongSupplier nanoClock) {
+    if (bytes > Math.max(MIN_HUGE_BYTES, maxBytes / 16)) {
+      lastHugeNanos = nanoClock.getAsLong();
+      hasHugeMessages = true;
+    } else if (hasHugeMessages && nanoClock.getAsLong() - lastHugeNanos > HUGE_NANOS) {
+      hasHugeMessages = false;
+    }
+  }
+
+  private long limit() {
+    return hasHugeMessages ? maxBytes / 8 : maxBytes;
+  }
+
   boolean isExceeded() {
-    return loaded.get() > maxBytes;
+    return loaded.get() > limit();
+  }
+
+  /**
+   * Whether the node would exceed its budget by more than {@link #writingBytes} with so many more.
+   */
+  boolean isFarExceededWith(long bytes) {
+    return loaded.get() + bytes - writingBytes > limit();
   }
 
   /** Whether the node exceeds its budget, and a replica with {@code bytes} exceeds its share. */
   boolean isExceededBy(long bytes) {
-    return bytes > maxBytes / replicas.getAsInt() && isExceeded();
+    return bytes > limit() / replicas.getAsInt() && isExceeded();
   }
 
   /** Bytes at the head of each queue that are read ahead, and paged out last. */

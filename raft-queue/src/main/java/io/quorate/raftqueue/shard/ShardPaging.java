@@ -3,10 +3,13 @@ package io.quorate.raftqueue.shard;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 /**
  * Keeps the loaded messages of one replica within the node's {@link PageBudget}. Event loop only,
- * except {@link Restore}.
+ * except {@link Restore}, {@link #onEntryQueued} and {@link #awaitRoom}.
  */
 final class ShardPaging {
 
@@ -16,6 +19,14 @@ final class ShardPaging {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int RETRY_RECORDS = 1_000;
 
+  /** Of the entries that wait for the event loop, or that it has applied in the current burst. */
+  private static final long MAX_UNCOUNTED_BYTES = 8 << 20;
+
+  private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+  private final AtomicLong uncountedBytes = new AtomicLong();
+  private final LongSupplier nanoClock;
   private final EventLoop loop;
   private final PageBudget budget;
 
@@ -27,13 +38,62 @@ final class ShardPaging {
 
   private long retryAt;
 
+  private long bytesOfBurst;
+  private long largestOfBurst;
+  private volatile boolean isDiskBehind;
+
   ShardPaging(EventLoop loop, PageBudget budget) {
     this.loop = loop;
+    this.nanoClock = loop::nanoTime;
     this.budget = budget;
+  }
+
+  void onEntryQueued(int bytes) {
+    uncountedBytes.addAndGet(bytes);
+  }
+
+  void onEntryApplied(int bytes) {
+    bytesOfBurst += bytes;
+    largestOfBurst = Math.max(largestOfBurst, bytes);
+  }
+
+  /** Whether the event loop and the page files keep up with the entries. */
+  boolean hasRoom() {
+    return uncountedBytes.get() <= MAX_UNCOUNTED_BYTES && !isDiskBehind;
+  }
+
+  /** No alarm stops a replica that catches up, or that reads its log after a start. */
+  void awaitRoom() {
+    for (long waited = 0; !hasRoom() && waited < MAX_WAIT_NANOS; waited += LOOK_NANOS) {
+      LockSupport.parkNanos(LOOK_NANOS);
+    }
+  }
+
+  /** A replica that has failed discards its entries. */
+  void endFailedBurst() {
+    isDiskBehind = false;
+    forgetBurst();
+  }
+
+  private void forgetBurst() {
+    if (bytesOfBurst > 0) {
+      uncountedBytes.addAndGet(-bytesOfBurst);
+      bytesOfBurst = 0;
+      largestOfBurst = 0;
+    }
   }
 
   /** Pages out messages beyond the budget. */
   void endBurst(MessageStore store) {
+    budget.onLargest(Math.max(largestOfBurst, store.pollLargestRead()), nanoClock);
+    pageOut(store);
+    isDiskBehind =
+        store.writingBytes() >= budget.writingBytes()
+            && budget.isFarExceededWith(store.writingBytes());
+    forgetBurst();
+  }
+
+  private void pageOut(MessageStore store) {
     count(store);
     store.limitReadAhead(budget.isExceeded() ? 0 : budget.readAheadBytes(), budget.readingBytes());
     if (store.pollWriteFailure()) {

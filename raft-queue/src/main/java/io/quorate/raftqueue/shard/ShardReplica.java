@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.shard;
 
-import com.google.protobuf.CodedInputStream;
 import io.quorate.link.v1.ShardCost;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
@@ -160,6 +159,7 @@ public final class ShardReplica implements ReplicatedState {
 
   private void endBurst() {
     if (failed) {
+      paging.endFailedBurst();
       return;
     }
     LeadingReplica leader = leadership.leader();
@@ -371,8 +371,9 @@ public final class ShardReplica implements ReplicatedState {
   @Override
   public CompletableFuture<Void> apply(
       long term, long index, ByteBuffer entry, @Nullable Object context) {
+    int bytes = entry.remaining();
     Proposal proposal = context instanceof Proposal own ? own : null;
-    Batch batch = proposal == null ? parse(entry) : proposal.batch();
+    Batch batch = proposal == null ? EntryParser.parse(entry) : proposal.batch();
     BatchPipeline proposer = proposal == null ? null : proposal.pipeline();
     ShardLeadership.Start start = context instanceof ShardLeadership.Start own ? own : null;
     CompletableFuture<Void> done = new CompletableFuture<>();
@@ -380,16 +381,18 @@ public final class ShardReplica implements ReplicatedState {
       loop.awaitRoom();
       streams.awaitRoom();
     }
-    loop.execute(() -> applyOnLoop(term, index, batch, proposer, start, done));
+    paging.onEntryQueued(bytes);
+    loop.execute(
+        () -> {
+          paging.onEntryApplied(bytes);
+          applyOnLoop(term, index, batch, proposer, start, done);
+        });
     return done;
   }
 
-  private static Batch parse(ByteBuffer entry) {
-    try {
-      return Batch.parseFrom(CodedInputStream.newInstance(entry));
-    } catch (IOException e) {
-      throw new UncheckedIOException("invalid log entry", e);
-    }
+  @Override
+  public void awaitRoom() {
+    paging.awaitRoom();
   }
 
   /**

@@ -52,6 +52,7 @@ final class SnapshotFiles {
    */
   boolean isDue(RaftGroup group, Pages pages) {
     return group.bytesSinceSnapshot() > Math.max(minLogBytes, lastBytes)
+        || group.hasLongLog()
         || pages.snapshotOnlyBytes()
             > Math.max(MAX_SNAPSHOT_ONLY_FACTOR * minLogBytes, pages.usedBytes() / 4);
   }

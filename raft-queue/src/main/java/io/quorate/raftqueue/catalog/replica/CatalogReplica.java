@@ -329,7 +329,7 @@ public final class CatalogReplica implements ReplicatedState {
     callbacks.onApplied(index);
     lease.onApplied(index);
     RaftGroup current = group;
-    if (current != null && current.bytesSinceSnapshot() > snapshotBytes) {
+    if (current != null && (current.bytesSinceSnapshot() > snapshotBytes || current.hasLongLog())) {
       current.takeSnapshot();
     }
     return CompletableFuture.completedFuture(null);

@@ -211,6 +211,11 @@ public final class MessageStore {
     reader.limitReadAhead(bytesPerQueue, bytesInFlight);
   }
 
+  /** The bytes of the largest chunk whose read has begun since the last call. */
+  public long pollLargestRead() {
+    return reader.pollLargestRead();
+  }
+
   // ---- reading without paging in
 
   /** Receives messages that are read without being loaded. */

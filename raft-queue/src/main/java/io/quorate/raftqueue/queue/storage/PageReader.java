@@ -27,6 +27,7 @@ final class PageReader {
   private MessageStore.DamageListener listener = (queue, first, positions, failure) -> {};
   private long maxAheadBytes = 1 << 20;
   private long maxReadingBytes = 8 << 20;
+  private long largestRead;
 
   PageReader(Pages pages, Totals totals) {
     this.pages = pages;
@@ -50,6 +51,12 @@ final class PageReader {
     read(queue, chunk);
   }
 
+  long pollLargestRead() {
+    long bytes = largestRead;
+    largestRead = 0;
+    return bytes;
+  }
+
   /** As {@link MessageStore#limitReadAhead}. */
   void limitReadAhead(long bytesPerQueue, long bytesInFlight) {
     maxAheadBytes = bytesPerQueue;
@@ -67,7 +74,8 @@ final class PageReader {
     Chunk chunk = queue.index().after(current.first);
     while (chunk != null && left > 0 && totals.readingBytes < maxReadingBytes) {
       left -= chunk.bytes;
-      if (!chunk.resident) {
+      // A larger message is read when its consumer has room for it.
+      if (!chunk.resident && chunk.bytes <= maxReadingBytes + Chunk.FULL_BYTES) {
         read(queue, chunk);
       }
       chunk = queue.index().after(chunk.first);
@@ -90,6 +98,7 @@ final class PageReader {
     }
     chunk.reading = true;
     totals.readingBytes += chunk.bytes;
+    largestRead = Math.max(largestRead, chunk.bytes);
     List<Extent> extents = new ArrayList<>();
     List<SharedMessage> shared = new ArrayList<>();
     Extent own = chunk.page;

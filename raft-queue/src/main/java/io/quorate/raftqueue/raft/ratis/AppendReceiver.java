@@ -60,7 +60,19 @@ final class AppendReceiver implements AppendService {
         .appendTurns()
         .append(
             group.machine()::lastStoredIndex,
-            () -> group.appends().append(request, passed -> appendAndReply(current, passed)));
+            () -> group.appends().append(request, passed -> appendAndReply(current, passed)))
+        .thenCompose(reply -> afterRoom(group, request, reply));
+  }
+
+  private static CompletableFuture<AppendEntriesReplyProto> afterRoom(
+      RatisGroup group, AppendEntriesRequestProto request, AppendEntriesReplyProto reply) {
+    return reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS
+        ? group
+            .machine()
+            .unapplied()
+            .onAppended(reply.getMatchIndex(), request.getSerializedSize())
+            .thenApply(room -> reply)
+        : CompletableFuture.completedFuture(reply);
   }
 
   private static CompletableFuture<AppendEntriesReplyProto> appendAndReply(

@@ -18,9 +18,15 @@ import org.apache.ratis.util.function.CheckedConsumer;
 /** Starts the replicas of a node side by side: each restores its snapshot and reads its log. */
 final class GroupStarter {
 
-  /** Each start holds a log segment or two in memory, and waits for the disk part of its time. */
+  /** While Ratis reads a log with the largest entries, it takes half of this. */
+  private static final long HEAP_OF_A_START = 192 << 20;
+
+  /** A start waits for the disk part of its time. */
   private static final int THREADS =
-      Math.min(8, Math.max(2, Runtime.getRuntime().availableProcessors()));
+      (int)
+          Math.min(
+              Math.max(1, Runtime.getRuntime().maxMemory() / HEAP_OF_A_START),
+              Math.min(8, Math.max(2, Runtime.getRuntime().availableProcessors())));
 
   private GroupStarter() {}
 

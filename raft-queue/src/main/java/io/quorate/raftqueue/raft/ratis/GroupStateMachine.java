@@ -35,6 +35,11 @@ final class GroupStateMachine extends BaseStateMachine {
   private final SnapshotStore snapshots;
   private final CatchUp catchUp = new CatchUp();
   private final RunningChecksum checksum = new RunningChecksum();
+  private final UnappliedAppends unapplied =
+      new UnappliedAppends(
+          this::updaterIndex,
+          () -> division().getRaftLog().getLastCommittedIndex(),
+          RatisProperties.REQUEST_TIMEOUT_MS / 2);
 
   /** Results of entries that the state has not applied yet. Closing must not wait for them. */
   private final Set<CompletableFuture<Message>> pendingResults = ConcurrentHashMap.newKeySet();
@@ -47,6 +52,7 @@ final class GroupStateMachine extends BaseStateMachine {
 
   private volatile RaftServer.@Nullable Division division;
   private volatile @Nullable LostLogGuard lostLog;
+  private volatile @Nullable LogCache logCache;
   private volatile boolean closing;
   private volatile @Nullable Throwable startFailure;
 
@@ -160,9 +166,13 @@ final class GroupStateMachine extends BaseStateMachine {
     LogEntryProto entry = transaction.getLogEntry();
     ProposedEntry proposed =
         transaction.getStateMachineContext() instanceof ProposedEntry own ? own : null;
+    if (!closing) {
+      group.state().awaitRoom();
+    }
     CompletableFuture<Void> applied = group.applier().apply(entry, proposed);
     addToChecksum(entry);
     updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+    releaseMemory(entry);
     if (applied.isDone() && !applied.isCompletedExceptionally()) {
       return CompletableFuture.completedFuture(Message.EMPTY);
     }
@@ -184,6 +194,22 @@ final class GroupStateMachine extends BaseStateMachine {
     return result;
   }
 
+  private void releaseMemory(LogEntryProto applied) {
+    LogCache cache = logCache;
+    if (cache != null && !closing) {
+      cache.onApplied(applied.getIndex(), applied.getStateMachineLogEntry().getLogData().size());
+    }
+    unapplied.onApplied();
+  }
+
+  void onLogOpened() {
+    logCache = LogCache.afterStart(division().getRaftLog());
+  }
+
+  UnappliedAppends unapplied() {
+    return unapplied;
+  }
+
   /** The updater also brings the entries of the short path, so no confirm waits for this. */
   private void addToChecksum(LogEntryProto entry) {
     ByteBuffer bytes = EntryBytes.of(entry.getStateMachineLogEntry().getLogData()).duplicate();
@@ -199,6 +225,7 @@ final class GroupStateMachine extends BaseStateMachine {
   public void notifyTermIndexUpdated(long term, long index) {
     checksum.advance(term, index);
     super.notifyTermIndexUpdated(term, index);
+    unapplied.onApplied();
   }
 
   RunningChecksum checksum() {

@@ -349,6 +349,7 @@ final class RatisGroup implements RaftGroup {
       shortCommit = new ShortCommit(current, updater, leadership, followers, applier);
     }
     RatisInternals.wrapFlushListener(current, ratis -> ShortCommit.onForce(shortCommit, ratis));
+    machine.onLogOpened();
     started = true;
     cutLog.watch();
   }
@@ -519,6 +520,16 @@ final class RatisGroup implements RaftGroup {
   @Override
   public long bytesSinceSnapshot() {
     return Math.max(0, applier.passedBytes() - snapshotBytes);
+  }
+
+  @Override
+  public boolean hasLongLog() {
+    return entriesSinceSnapshot() > LogCache.SNAPSHOT_ENTRIES;
+  }
+
+  long entriesSinceSnapshot() {
+    GroupSnapshot latest = machine.getLatestSnapshot();
+    return machine.updaterIndex() - (latest == null ? 0 : latest.getIndex());
   }
 
   @Override

@@ -34,6 +34,9 @@ final class SnapshotTaker {
    */
   static final long MAX_LOG_FOR_FOLLOWER = 4L << 30;
 
+  /** Their records take about a quarter of the heap. */
+  private static final long MAX_ENTRIES_FOR_FOLLOWER = 16 * LogCache.SNAPSHOT_ENTRIES;
+
   static final long MIN_USABLE_BYTES = 1L << 30;
 
   private static final long TURN_CHECK_MS = 20;
@@ -109,6 +112,7 @@ final class SnapshotTaker {
     return group.followers().isAnyCatchingUp()
         && group.leaseValid()
         && bytes < MAX_LOG_FOR_FOLLOWER
+        && group.entriesSinceSnapshot() < MAX_ENTRIES_FOR_FOLLOWER
         && group.usableBytes() > MIN_USABLE_BYTES + bytes;
   }
 

@@ -358,6 +358,7 @@ class CatalogSimulationTest {
                         case "awaken" -> CompletableFuture.completedFuture(null);
                         case "status" -> status();
                         case "bytesSinceSnapshot" -> 0L;
+                        case "hasLongLog" -> false;
                         default -> null;
                       }));
     }

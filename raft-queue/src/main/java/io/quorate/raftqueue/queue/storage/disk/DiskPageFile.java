@@ -1,9 +1,12 @@
 package io.quorate.raftqueue.queue.storage.disk;
 
+import io.quorate.log.v1.PageRecord;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
+import java.io.BufferedOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
@@ -146,14 +149,43 @@ final class DiskPageFile implements Pages.PageFile {
    */
   long write(byte[] records, int length) throws IOException {
     long start = end;
-    FileChannel out = handle();
-    int done = 0;
-    while (done < length) {
-      ByteBuffer slice = ByteBuffer.wrap(records, done, Math.min(SLICE, length - done));
-      done += out.write(slice, start + done);
-    }
+    new Tail().write(records, 0, length);
     end = start + length;
     return start;
+  }
+
+  /** As {@link #write(byte[], int)}, for records that are too large for a buffer. */
+  long write(List<PageRecord> records) throws IOException {
+    long start = end;
+    Tail tail = new Tail();
+    OutputStream out = new BufferedOutputStream(tail, SLICE);
+    for (PageRecord record : records) {
+      PageFormat.encode(record, out);
+    }
+    out.flush();
+    end = tail.position;
+    return start;
+  }
+
+  /** Writes behind the last complete record. */
+  private final class Tail extends OutputStream {
+    private long position = end;
+
+    @Override
+    public void write(int octet) throws IOException {
+      write(new byte[] {(byte) octet}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      FileChannel out = handle();
+      int done = 0;
+      while (done < length) {
+        ByteBuffer slice = ByteBuffer.wrap(bytes, offset + done, Math.min(SLICE, length - done));
+        done += out.write(slice, position + done);
+      }
+      position += length;
+    }
   }
 
   byte[] read(Extent extent) throws IOException {

@@ -30,8 +30,8 @@ final class PageDirectory {
 
   private static final Logger LOG = LoggerFactory.getLogger(PageDirectory.class);
 
-  /** A larger buffer is not kept for the next write. */
-  private static final int MAX_KEPT_BUFFER = 2 << 20;
+  /** Larger writes bypass the buffer. */
+  private static final int MAX_BUFFER_BYTES = 2 << 20;
 
   private static final Pattern NAME = Pattern.compile("(\\d{1,18})\\.page");
 
@@ -96,13 +96,11 @@ final class PageDirectory {
       length += PageFormat.size(record);
     }
     try {
-      byte[] bytes = buffer(Math.toIntExact(length));
-      int end = 0;
-      for (PageRecord record : records) {
-        end = PageFormat.encode(record, bytes, end);
-      }
       DiskPageFile file = currentFile();
-      long offset = file.write(bytes, end);
+      long offset =
+          length > MAX_BUFFER_BYTES
+              ? file.write(records)
+              : file.write(encode(records, (int) length), (int) length);
       List<Extent> extents = new ArrayList<>(records.size());
       for (PageRecord record : records) {
         int size = PageFormat.size(record);
@@ -123,12 +121,15 @@ final class PageDirectory {
     }
   }
 
-  private byte[] buffer(int length) {
-    byte[] bytes = length <= buffer.length ? buffer : new byte[length];
-    if (length <= MAX_KEPT_BUFFER) {
-      buffer = bytes;
+  private byte[] encode(List<PageRecord> records, int length) throws IOException {
+    if (buffer.length < length) {
+      buffer = new byte[length];
     }
-    return bytes;
+    int end = 0;
+    for (PageRecord record : records) {
+      end = PageFormat.encode(record, buffer, end);
+    }
+    return buffer;
   }
 
   private DiskPageFile currentFile() throws IOException {

@@ -6,8 +6,10 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.log.v1.PageRecord;
 import io.quorate.raftqueue.queue.storage.Pages;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 
 /** Format of a record in a page file: {@code length:4 crc32c:4 record}. */
 final class PageFormat {
@@ -34,6 +36,18 @@ final class PageFormat {
     out.flush();
     ByteBuffer.wrap(buffer, at, HEADER).putInt(length).putInt(crc(buffer, start, length));
     return start + length;
+  }
+
+  /** Writes a record without a copy of it, at the price of a second pass for the checksum. */
+  static void encode(PageRecord record, OutputStream out) throws IOException {
+    CRC32C crc = new CRC32C();
+    record.writeTo(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
+    out.write(
+        ByteBuffer.allocate(HEADER)
+            .putInt(record.getSerializedSize())
+            .putInt((int) crc.getValue())
+            .array());
+    record.writeTo(out);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.raft.ratis.SpareSegments;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
+import java.util.zip.CheckedOutputStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
@@ -124,16 +126,33 @@ public class SegmentedRaftLogOutputStream implements Closeable {
       encode(entry, checkedBytes, buffer);
       return;
     }
-    ByteBuffer large = ByteBuffer.allocate(total);
-    encode(entry, checkedBytes, large);
-    large.flip();
+
     // A full disk fails before a part of the entry is written.
     extendTo(position + total + BLOCK_BYTES);
-    while (large.hasRemaining()) {
-      writeBuffer();
-      int count = Math.min(large.remaining(), buffer.remaining() - Long.BYTES);
-      buffer.put(large.array(), large.position(), count);
-      large.position(large.position() + count);
+    OutputStream parts = new Parts();
+    checksum.reset();
+    entry.writeDelimitedTo(new CheckedOutputStream(parts, checksum));
+    parts.write(ByteBuffer.allocate(CHECKSUM_BYTES).putInt((int) checksum.getValue()).array());
+  }
+
+  /** Passes an entry through the buffer, so that it needs no copy of its own size. */
+  private final class Parts extends OutputStream {
+    @Override
+    public void write(int octet) throws IOException {
+      write(new byte[] {(byte) octet}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      int done = 0;
+      while (done < length) {
+        if (buffer.remaining() == Long.BYTES) {
+          writeBuffer();
+        }
+        int count = Math.min(length - done, buffer.remaining() - Long.BYTES);
+        buffer.put(bytes, offset + done, count);
+        done += count;
+      }
     }
   }
 
