@@ -19,6 +19,7 @@ import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -228,6 +230,8 @@ final class ConsumerLink extends Link {
     isDraining = true;
     deliveredWhileDraining = 0;
     boolean isWanted = isDrainWanted;
+    long startNanos = System.nanoTime();
+    boolean wasShort = isMemoryShort();
     if (isWanted) {
       subscription().grantAll(room());
     }
@@ -241,18 +245,29 @@ final class ConsumerLink extends Link {
                     if (error != null) {
                       throw Refusals.of(error);
                     }
-                    onDrained(isWanted);
+                    onDrained(isWanted && !hasLackedMemory(startNanos, wasShort));
                   }
                 }));
   }
 
+  private boolean isMemoryShort() {
+    return context.broker().memory().output().isUsedUp();
+  }
+
+  /** Whether the queue may have given up waiting for memory. An empty one answers at once. */
+  private boolean hasLackedMemory(long startNanos, boolean wasShort) {
+    return (wasShort || isMemoryShort())
+        && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos)
+            > MemoryBudget.DRAIN_WAIT_MS / 2;
+  }
+
   /**
-   * @param wasWanted whether the queue could use all of the credit
+   * @param wasServed whether the queue could use all of the credit
    */
-  private void onDrained(boolean wasWanted) {
+  private void onDrained(boolean wasServed) {
     subscription().window().drained();
     // there may be more than the window had room for
-    boolean mayHaveMore = !wasWanted || deliveredWhileDraining > 0;
+    boolean mayHaveMore = !wasServed || deliveredWhileDraining > 0;
     if (isDrainWanted && credit > 0 && mayHaveMore) {
       drain();
       return;

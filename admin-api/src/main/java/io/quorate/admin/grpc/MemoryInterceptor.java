@@ -19,8 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * calls never wait for it, so that an operator can look at a node whose budget is used up.
  */
 record MemoryInterceptor(Services services) implements ServerInterceptor {
+  private static final String IMPORT = "ImportDefinitions";
   private static final Set<String> LARGE_REQUESTS =
-      Set.of("PublishMessage", "GetTransformedMessage", "ImportDefinitions");
+      Set.of("PublishMessage", "GetTransformedMessage", IMPORT);
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -65,7 +66,10 @@ record MemoryInterceptor(Services services) implements ServerInterceptor {
 
     CountedCall(ServerCall<Q, R> call, Services services) {
       super(call);
-      this.memory = new CallMemory(services.broker().memory());
+      this.memory =
+          new CallMemory(
+              services.broker().memory(),
+              IMPORT.equals(call.getMethodDescriptor().getBareMethodName()));
       this.maxRequestBytes = services.settings().get(AdminSettings.REQUEST_BYTES);
     }
 

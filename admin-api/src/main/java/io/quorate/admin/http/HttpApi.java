@@ -220,7 +220,7 @@ public final class HttpApi implements AutoCloseable {
   /** A large body stays in its socket until the node has memory for it. */
   private void reserve(RoutingContext context, Endpoint endpoint) {
     HttpServerRequest request = context.request();
-    CallMemory memory = new CallMemory(services.broker().memory());
+    CallMemory memory = new CallMemory(services.broker().memory(), endpoint.isFile());
     context.put(MEMORY, memory);
     // An import goes on when its client has left.
     context.addEndHandler(

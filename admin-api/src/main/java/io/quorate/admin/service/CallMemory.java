@@ -34,7 +34,11 @@ public final class CallMemory {
       MemoryPool.Account account, long bytes, LongSupplier moved, Runnable close) {}
 
   public CallMemory(MemoryBudget budget) {
-    this.request = budget.input().newAccount();
+    this(budget, false);
+  }
+
+  public CallMemory(MemoryBudget budget, boolean isImport) {
+    this.request = (isImport ? budget.imports() : budget.input()).newAccount();
     this.reply = budget.output().newAccount();
   }
 

@@ -30,4 +30,16 @@ class CallMemoryTest {
     other.end();
     assertThat(budget.input().usedBytes()).isZero();
   }
+
+  @Test
+  void aLargeImportMakesOnlyOtherImportsWait() {
+    MemoryBudget budget = new MemoryBudget(1_000, 1_000);
+    CallMemory first = new CallMemory(budget, true);
+    assertThat(first.reserve(500)).isCompleted();
+    CompletableFuture<Void> second = new CallMemory(budget, true).reserve(500);
+    assertThat(second).isNotDone();
+    assertThat(budget.input().usedBytes()).isZero();
+    first.end();
+    assertThat(second).isCompleted();
+  }
 }

@@ -2,6 +2,7 @@ package io.quorate.frontend.core;
 
 import io.quorate.frontend.message.Publication;
 import io.quorate.frontend.message.PublishHeaders;
+import io.quorate.raftqueue.api.BoundedRouting;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CurrentCatalog;

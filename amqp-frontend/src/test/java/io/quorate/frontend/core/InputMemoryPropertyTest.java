@@ -39,7 +39,9 @@ class InputMemoryPropertyTest {
 
   private static void run(int seed) {
     Random random = new Random(seed);
-    MemoryPool pool = new MemoryPool(100_000 + random.nextInt(2 * MAX_MESSAGE));
+    long wholeBytes = 100_000 + random.nextInt(2 * MAX_MESSAGE);
+    MemoryBudget budget = new MemoryBudget(wholeBytes, 0);
+    MemoryPool pool = budget.input();
     List<Runnable> timers = new ArrayList<>();
     List<Client> clients =
         Stream.generate(() -> new Client(pool, random, timers)).limit(CLIENTS).toList();
@@ -49,13 +51,16 @@ class InputMemoryPropertyTest {
       mostHeld = Math.max(mostHeld, clients.stream().mapToLong(Client::held).sum());
       if (step % STEPS_PER_LOOK == 0) {
         runAll(timers);
+        if (seed % 2 == 1) {
+          budget.shareAmong(3, random.nextInt(2) * (long) MAX_MESSAGE);
+        }
       }
     }
     assertThat(clients).as("starved or closed, seed %d", seed).noneMatch(Client::hasWork);
     // The overdrawn client has two messages, and may read on for one step of that size.
     assertThat(mostHeld)
         .as("seed %d", seed)
-        .isLessThan(pool.limitBytes() + 4L * MAX_MESSAGE + 3L * READ * CLIENTS);
+        .isLessThan(wholeBytes + 4L * MAX_MESSAGE + 3L * READ * CLIENTS);
     clients.forEach(Client::close);
     runAll(timers);
     assertThat(pool.usedBytes()).as("seed %d", seed).isZero();

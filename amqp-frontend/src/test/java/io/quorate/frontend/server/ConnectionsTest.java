@@ -22,7 +22,9 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
@@ -83,6 +85,54 @@ class ConnectionsTest {
       Channel next = connection.createChannel();
       assertThat(next.messageCount(queue)).isEqualTo(1);
       next.exchangeDelete("multiplying");
+    }
+  }
+
+  @Test
+  void a_dead_letter_whose_keys_and_bindings_multiply_waits_for_simpler_bindings()
+      throws Exception {
+    try (Connection connection = broker.factory().newConnection()) {
+      Channel channel = connection.createChannel();
+      String target = channel.queueDeclare().getQueue();
+      channel.exchangeDeclare("costly", "fanout");
+      channel.queueBind(target, "costly", "");
+      for (String template : List.of("a{key}", "b{key}")) {
+        channel.exchangeBind("costly", "costly", "", Map.of("x-forward-key", template));
+      }
+      String source =
+          channel
+              .queueDeclare(
+                  "",
+                  false,
+                  true,
+                  false,
+                  Map.of("x-message-ttl", 0, "x-dead-letter-exchange", "costly"))
+              .getQueue();
+      BlockingQueue<String> received = new LinkedBlockingQueue<>();
+      channel.basicConsume(
+          target,
+          true,
+          (tag, letter) -> received.add(letter.getProperties().getMessageId()),
+          tag -> {});
+      List<String> keys = IntStream.range(0, 5_000).mapToObj(Integer::toString).toList();
+
+      channel.basicPublish(
+          "",
+          source,
+          new AMQP.BasicProperties.Builder()
+              .messageId("costly")
+              .headers(Map.of("CC", keys))
+              .build(),
+          new byte[0]);
+      channel.basicPublish(
+          "", source, new AMQP.BasicProperties.Builder().messageId("plain").build(), new byte[0]);
+
+      assertThat(received.poll(30, TimeUnit.SECONDS)).isEqualTo("plain");
+      for (String template : List.of("a{key}", "b{key}")) {
+        channel.exchangeUnbind("costly", "costly", "", Map.of("x-forward-key", template));
+      }
+      assertThat(received.poll(30, TimeUnit.SECONDS)).isEqualTo("costly");
+      channel.exchangeDelete("costly");
     }
   }
 

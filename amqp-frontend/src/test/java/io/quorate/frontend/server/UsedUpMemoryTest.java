@@ -204,7 +204,7 @@ class UsedUpMemoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"quorum", "stream"})
-  void drainWaitsForMemoryButNotForever(String type) throws Exception {
+  void drainWaitsForMemoryUnlessTheQueueIsEmpty(String type) throws Exception {
     String queue = type + "-drained";
     declare(queue, type);
     MemoryPool.Account others = useUp(budget.output());
@@ -217,15 +217,34 @@ class UsedUpMemoryTest {
                   new ConnectionOptions().user("guest").password("guest"))
               .openReceiver("/queues/" + queue, new ReceiverOptions().creditWindow(0));
       receiver.openFuture().get();
-      publish(queue, LARGE, 1);
       receiver.addCredit(2).drain().get();
       assertThat(receiver.queuedDeliveries()).isZero();
+      publish(queue, LARGE, 1);
 
       Future<Receiver> drained = receiver.addCredit(2).drain();
-      Thread.sleep(200);
+      Thread.sleep(MemoryBudget.DRAIN_WAIT_MS + 300);
+      assertThat(drained).isNotDone();
       others.clear();
       drained.get();
       assertThat(receiver.queuedDeliveries()).isOne();
+    } finally {
+      others.clear();
+    }
+  }
+
+  @Test
+  void fullQueueTakesWhatItsConsumerHasCreditForAndNoMore() throws Exception {
+    channel.queueDeclare(
+        "full", true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    MemoryPool.Account others = useUp(budget.output());
+    try {
+      channel.basicQos(3);
+      channel.basicConsume("full", false, (tag, delivery) -> {}, tag -> {});
+      publish("full", LARGE, 1);
+      until(() -> budget.output().waiting() == 1);
+      publish("full", LARGE, 3);
+      channel.basicPublish("", "full", null, new byte[LARGE]);
+      assertThat(channel.waitForConfirms()).isFalse();
     } finally {
       others.clear();
     }

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryPool {
   private final long wholeBytes;
+  private volatile long shareBytes;
+  // the limit falls to this as reservations end
+  private long targetBytes;
   private volatile long limitBytes;
   private final TreeSet<Account> line = new TreeSet<>(Comparator.comparingLong(one -> one.turn));
   private long usedBytes;
@@ -31,17 +34,38 @@ public final class MemoryPool {
 
   public MemoryPool(long limitBytes) {
     this.wholeBytes = limitBytes;
+    this.shareBytes = limitBytes;
+    this.targetBytes = limitBytes;
     this.limitBytes = limitBytes;
   }
 
   /**
-   * Sets the limit to a part of the first one. It is to be called regularly, because it does
-   * nothing while more than either limit is in use: no account would be the overdrawn one.
+   * Sets the limit to a part of the first one and some extra bytes, but not above the first one.
    */
-  public synchronized void divideBy(int parts) {
-    if (!isUsedUp && usedBytes <= wholeBytes / parts) {
-      limitBytes = wholeBytes / parts;
+  void divideBy(int parts, long extraBytes) {
+    List<Runnable> granted;
+    synchronized (this) {
+      shareBytes = wholeBytes / parts;
+      targetBytes = shareBytes + Math.min(extraBytes, wholeBytes - shareBytes);
+      settle();
+      granted = serve();
     }
+    granted.forEach(Runnable::run);
+  }
+
+  /** The limit never falls below the reservations, since no account would be the overdrawn one. */
+  private void settle() {
+    long limit = Math.max(targetBytes, Math.min(limitBytes, usedBytes));
+    if (limit != limitBytes) {
+      limitBytes = limit;
+    }
+    isUsedUp = usedBytes > limit;
+    overdrawn = isUsedUp ? overdrawn : null;
+  }
+
+  /** The limit without any extra bytes. */
+  public long shareBytes() {
+    return shareBytes;
   }
 
   public long limitBytes() {
@@ -151,8 +175,7 @@ public final class MemoryPool {
       bytes += more;
       usedBytes += more;
       stalledBytes += isStalled ? more : 0;
-      isUsedUp = usedBytes > limitBytes;
-      overdrawn = isUsedUp ? overdrawn : null;
+      settle();
     }
 
     /** Counts bytes that are in memory already. Their release must not depend on a reservation. */

@@ -55,6 +55,9 @@ final class LeaderMessages {
     }
     if (message.getAppliedSequence() > 0) {
       operations.confirm(message.getAppliedSequence(), message.getRefusedList(), callbacks);
+      if (operations.anyUnsent(requests.lastBeforePurge())) {
+        connection.scheduleSender(); // they may have waited for this confirm
+      }
     }
     message.getRepliesList().forEach(reply -> replied(reply, callbacks));
     message.getDeliveriesList().forEach(deliveries -> delivered(deliveries, callbacks));

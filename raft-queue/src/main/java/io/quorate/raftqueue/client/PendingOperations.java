@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * The operations of a session without a confirm, by number, and which of them were not sent yet.
@@ -38,7 +39,13 @@ final class PendingOperations {
   private final TurnedAway turnedAway;
   private final LongConsumer inFlightBytes;
   private final ArrayDeque<Pending> unconfirmed = new ArrayDeque<>();
-  private final ArrayDeque<Operation> unsent = new ArrayDeque<>();
+  private final ArrayDeque<Pending> unsent = new ArrayDeque<>();
+
+  /** Sending pauses while more than this is sent and not confirmed. */
+  LongSupplier windowBytes = () -> Long.MAX_VALUE;
+
+  private long unconfirmedBytes;
+  private long unsentBytes;
   private long lastSequence;
   private long lastUrgentSequence;
 
@@ -65,8 +72,11 @@ final class PendingOperations {
       List<Release> releases,
       boolean urgent) {
     Operation numbered = operation.setSequence(++lastSequence).build();
-    unconfirmed.add(new Pending(numbered, bytes, completion, releases));
-    unsent.add(numbered);
+    Pending pending = new Pending(numbered, bytes, completion, releases);
+    unconfirmed.add(pending);
+    unconfirmedBytes += bytes;
+    unsent.add(pending);
+    unsentBytes += bytes;
     this.urgent |= urgent;
     if (urgent) {
       lastUrgentSequence = lastSequence;
@@ -105,7 +115,9 @@ final class PendingOperations {
   }
 
   boolean anyUnsent(long limit) {
-    return !unsent.isEmpty() && unsent.peek().getSequence() <= limit;
+    return !unsent.isEmpty()
+        && unsent.element().operation().getSequence() <= limit
+        && unconfirmedBytes - unsentBytes <= windowBytes.getAsLong();
   }
 
   /**
@@ -121,7 +133,9 @@ final class PendingOperations {
     urgent = false;
     long bytes = 0;
     while (anyUnsent(limit) && bytes < maxBytes) {
-      Operation operation = unsent.remove();
+      Pending next = unsent.remove();
+      unsentBytes -= next.bytes();
+      Operation operation = next.operation();
       bytes += operation.getSerializedSize();
       work.addOperations(operation);
     }
@@ -130,6 +144,7 @@ final class PendingOperations {
   /** A new leader is known: nothing is sent before it reports the last operation applied. */
   void holdBack() {
     unsent.clear();
+    unsentBytes = 0;
   }
 
   /** The unconfirmed acks and requeues, by consumer. */
@@ -159,9 +174,10 @@ final class PendingOperations {
 
   /** A new leader has applied operations up to a number: the others are sent again. */
   void resend(long appliedSequence, List<RefusedOperation> refused, List<Runnable> callbacks) {
-    unsent.clear();
+    holdBack();
     confirm(appliedSequence, refused, callbacks);
-    unconfirmed.forEach(pending -> unsent.add(pending.operation()));
+    unsent.addAll(unconfirmed);
+    unsentBytes += unconfirmedBytes;
     urgent = true;
   }
 
@@ -180,6 +196,7 @@ final class PendingOperations {
     while ((pending = unconfirmed.peek()) != null
         && pending.operation().getSequence() <= sequence) {
       unconfirmed.remove();
+      unconfirmedBytes -= pending.bytes();
       RefusedOperation refusal = refusals.get(pending.operation().getSequence());
       if (refusal != null && refusal.getMovedQueueIdsCount() > 0) {
         inFlightBytes.accept(-pending.bytes());
@@ -204,7 +221,7 @@ final class PendingOperations {
    */
   void restart(long sequence, List<Runnable> callbacks) {
     finishAll(Outcome.REJECTED, callbacks);
-    unsent.clear();
+    holdBack();
     lastSequence = sequence;
     lastUrgentSequence = sequence;
   }
@@ -215,6 +232,7 @@ final class PendingOperations {
       finish(pending, outcome, callbacks);
     }
     unconfirmed.clear();
+    unconfirmedBytes = 0;
   }
 
   private void finish(Pending pending, Outcome outcome, List<Runnable> callbacks) {

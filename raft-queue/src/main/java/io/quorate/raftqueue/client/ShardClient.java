@@ -30,6 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +107,14 @@ public final class ShardClient {
    */
   public void limitDeliveries(MemoryPool pool, BooleanSupplier isUnderstood) {
     connection.grants = new DeliveryGrants(this, pool, isUnderstood);
+  }
+
+  /**
+   * Spares a leader from getting at once all that has waited for it. To be called before the first
+   * one is found.
+   */
+  public void limitSending(LongSupplier unconfirmedBytes) {
+    operations.windowBytes = unconfirmedBytes;
   }
 
   /** Numbers a message that a consumer receives. The caller holds the lock. */

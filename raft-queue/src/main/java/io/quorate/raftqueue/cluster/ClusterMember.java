@@ -409,6 +409,7 @@ public final class ClusterMember implements AutoCloseable {
               shard < 0 ? null : moved);
       client.limitDeliveries(
           flowControl.memory().output(), () -> catalog.membership().level() >= Release.LEVEL_3);
+      client.limitSending(flowControl.memory().input()::shareBytes);
       clients.put(shard, client);
       leaders.repeat(shard);
     }

@@ -100,7 +100,7 @@ final class MaintenanceTasks {
         Math.max(1, member.config.settings().millis(ClusterSettings.REQUEST_TIMEOUT) / TICK_MS);
     member.clients.values().forEach(client -> client.tick(limit));
     member.moved.tick(limit);
-    member.flowControl.memory().shareAmong(member.catalog.membership().nodes().size());
+    member.flowControl.shareMemoryAmong(member.catalog.membership().nodes().size());
   }
 
   /** Both steps may wait for the disk, and together they take only one of the threads. */

@@ -73,6 +73,11 @@ public final class PublisherFlowControl {
     return memory;
   }
 
+  /** See {@link MemoryBudget#shareAmong}. To be called each second. */
+  public void shareMemoryAmong(int nodes) {
+    memory.shareAmong(nodes, budgets.values().stream().mapToLong(ShardBudget::lookForStall).sum());
+  }
+
   public ShardBudget budget(int shard) {
     return budgets.computeIfAbsent(
         shard, key -> new ShardBudget(this::nodeBytes, inFlight, nanoClock));
@@ -82,7 +87,7 @@ public final class PublisherFlowControl {
    * What is in flight holds memory for input, and a stalled shard must leave some to the others.
    */
   private long nodeBytes() {
-    return Math.min(maxInFlightBytes, memory.input().limitBytes());
+    return Math.min(maxInFlightBytes, memory.input().shareBytes());
   }
 
   /** By shard. */

@@ -24,6 +24,9 @@ public final class ShardBudget {
   /** A publisher with no more than this in flight does not wait for a turn. */
   static final long LIGHT_COST = 16 << 10;
 
+  /** More than a usual failover takes. */
+  private static final int LOOKS_OF_A_STALL = 3;
+
   private final LongSupplier nodeBytes;
   private final AtomicLong nodeInFlight;
   private final LongSupplier nanoClock;
@@ -40,6 +43,7 @@ public final class ShardBudget {
   private long servedRank;
 
   private long turns;
+  private long looksWithoutConfirm;
 
   /**
    * @param nodeBytes for all shards together
@@ -65,9 +69,16 @@ public final class ShardBudget {
         return;
       }
       rate.onConfirmed(-cost);
+      looksWithoutConfirm = 0;
       begun = beginTurns();
     }
     announce(begun);
+  }
+
+  /** Returns what is in flight if the shard has confirmed nothing during the last calls; else 0. */
+  synchronized long lookForStall() {
+    looksWithoutConfirm = rate.inFlight() == 0 ? 0 : looksWithoutConfirm + 1;
+    return looksWithoutConfirm >= LOOKS_OF_A_STALL ? rate.inFlight() : 0;
   }
 
   /** See {@link ConfirmRate#shorten}. */

@@ -11,6 +11,7 @@ import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -122,5 +123,50 @@ class ShardPagingTest {
     assertThat(queue.get(300)).as("read ahead").isNotNull();
     assertThat(queue.get(MESSAGES / 2)).as("beyond the limit").isNull();
     assertThat(queue.get(MESSAGES)).as("a consumer waits for it").isNotNull();
+  }
+
+  @Test
+  void entriesWaitForTheLoopAndAfterAHugeOneForTheDisk() {
+    ShardPaging paging =
+        createPaging(
+            SettingValues.DEFAULTS
+                .with(PagingSettings.PAGE_OUT_BYTES, 16 * LIMIT)
+                .with(PagingSettings.WRITING_BYTES, LIMIT));
+    paging.endBurst(store);
+    assertThat(paging.hasRoom()).isTrue();
+    assertThat(store.writingBytes()).isZero();
+
+    paging.onEntryQueued(9 << 20);
+    assertThat(paging.hasRoom()).isFalse();
+    paging.onEntryApplied(9 << 20);
+    paging.endBurst(store);
+    assertThat(paging.hasRoom()).isFalse();
+
+    while (!tasks.isEmpty()) {
+      runTasks();
+      paging.endBurst(store);
+    }
+    assertThat(paging.hasRoom()).isTrue();
+    assertThat(store.pageableBytes()).isLessThanOrEqualTo(2 * LIMIT);
+  }
+
+  @Test
+  void aHugeMessageComesBackWholeButIsNotReadAhead() {
+    byte[] body = new byte[3 << 20];
+    new Random(1).nextBytes(body);
+    Message huge = Message.newBuilder().setBody(ByteString.copyFrom(body)).build();
+    QueueMessages own = store.createQueue(2, 1);
+    own.append(MessageStore.content(huge, 1));
+    own.append(MessageStore.content(huge, 1));
+    while (store.pageOut(0)) {
+      runTasks();
+    }
+
+    store.limitReadAhead(LIMIT, LIMIT);
+    store.readAhead(own, 1);
+    assertThat(store.readingBytes()).isZero();
+    store.load(own, 2, () -> {});
+    runTasks();
+    assertThat(own.get(2).message()).isEqualTo(huge);
   }
 }

@@ -108,4 +108,16 @@ class BoundedBurstsTest {
         .hasSize(10);
     assertThat(run("ack c2 m17")).contains("c2 receives m27");
   }
+
+  @Test
+  void atTheLimitOfUnackedMessagesOnlyGetsWithAutoAckGoOn() {
+    script.add("bounds unacked=12");
+    publish(14, "");
+    for (int i = 0; i < 11; i++) {
+      script.add("get n1 g" + i);
+    }
+    assertThat(run("get n1 g11")).anyMatch(event -> event.contains("m11"));
+    assertThat(run("get n1 g12")).anyMatch(event -> event.contains("refused, too many"));
+    assertThat(run("get n1 g13 auto-ack")).anyMatch(event -> event.contains("m12"));
+  }
 }

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster.replica;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.LetterRoute;
 import io.quorate.message.v1.MessageKeys;
+import io.quorate.raftqueue.api.BoundedRouting;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.CurrentCatalog;
@@ -24,12 +25,15 @@ import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +46,12 @@ public final class DeadLetterForwarder {
   private static final Logger LOG = LoggerFactory.getLogger(DeadLetterForwarder.class);
   private static final long LOG_INTERVAL_MS = 60_000;
 
+  // After a letter with too much work, those of its queue get few steps for some time, because
+  // hundreds of them are tried again each second.
+  private static final long SLOWED_MS = 10_000;
+  private static final long SLOWED_STEPS = 100_000;
+
+  private final Map<Long, Long> slowedSinceMs = new ConcurrentHashMap<>();
   private final LongAdder lost = new LongAdder();
   private final AtomicLong lastLogged = new AtomicLong();
   private final LocalCatalog catalog;
@@ -131,9 +141,11 @@ public final class DeadLetterForwarder {
                 exchange,
                 route.hasRoutingKey() ? route.getRoutingKey() : null,
                 letter.number()));
-    List<QueueRef> bound =
-        current.route(source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
-    List<QueueRef> queues = bound == null ? List.of() : bound;
+    List<QueueRef> queues = route(current, source, exchange, formatted);
+    if (queues == null) {
+      done.accept(Fate.UNWANTED);
+      return;
+    }
     List<QueueRef> targets = queues.stream().filter(to -> !isCycle(to, formatted)).toList();
     if (targets.isEmpty() && !refreshed) {
       afterRefresh(() -> forward(letter, current, done, true), done);
@@ -195,6 +207,36 @@ public final class DeadLetterForwarder {
                         source, exchange, Fate.REFUSED, "its queue is full, set aside or deleted"));
               }
             });
+  }
+
+  /** Null if that takes too much work. No publisher can be refused, so the letter has to wait. */
+  private @Nullable List<QueueRef> route(
+      CurrentCatalog current,
+      QueueDefinition source,
+      String exchange,
+      DeadLetterFormat.Letter letter) {
+    long now = clock.millis();
+    slowedSinceMs.values().removeIf(since -> now - since > SLOWED_MS || now < since);
+    long maxSteps =
+        slowedSinceMs.containsKey(source.ref().id()) ? SLOWED_STEPS : BoundedRouting.MAX_STEPS;
+    try {
+      List<QueueRef> bound =
+          current.route(
+              source.vhost(),
+              exchange,
+              letter.routingKeys(),
+              new BoundedRouting(letter.properties(), steps -> {}, maxSteps));
+      return bound == null ? List.of() : bound;
+    } catch (RefusedException e) {
+      if (slowedSinceMs.putIfAbsent(source.ref().id(), clock.millis()) == null && isTimeToLog()) {
+        LOG.warn(
+            "queue '{}': a dead letter for exchange '{}' stays in its queue: {}",
+            source.declaredName(),
+            exchange,
+            e.getMessage());
+      }
+      return null;
+    }
   }
 
   /** An acked message goes to the stream of its queue's policy as it was published. */

@@ -108,6 +108,11 @@ final class Consumer {
         : 0;
   }
 
+  /** The credit that it uses now, or when a shortage of the broker ends. */
+  long usableCredit() {
+    return canReceive() ? credit : heldCredit();
+  }
+
   /** Whether it gets a small message whatever the memory of its node. */
   boolean isCaughtUp() {
     // One without a window never reports what it has handled.

@@ -85,7 +85,7 @@ interface Dispatch {
     @Override
     public long credit(QueueContext queue) {
       Consumer active = active(queue);
-      return active != null && active.canReceive() ? active.credit : 0;
+      return active == null ? 0 : active.usableCredit();
     }
 
     @Override
@@ -96,7 +96,8 @@ interface Dispatch {
 
     @Override
     public boolean anyCanReceive(QueueContext queue) {
-      return credit(queue) > 0;
+      Consumer active = active(queue);
+      return active != null && active.canReceive();
     }
 
     @Override

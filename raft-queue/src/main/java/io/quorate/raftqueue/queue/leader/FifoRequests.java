@@ -47,11 +47,7 @@ final class FifoRequests {
         }
         drain(queue, frontend, id, request.getDrain());
       }
-      case GET -> {
-        Get get = request.getGet();
-        queue.renewLease();
-        queue.deliverer.addGet(new PendingGet(frontend, id, get.getConsumer(), get.getAutoAck()));
-      }
+      case GET -> get(queue, frontend, id, request.getGet());
       case REDECLARE -> {
         queue.onRedeclared();
         frontend.reply(Reply.newBuilder().setId(id).setStats(queue.statistics().ofQueue()));
@@ -84,6 +80,21 @@ final class FifoRequests {
           frontend.refuse(id, Reason.UNAVAILABLE, "request of unknown kind");
     }
     return true;
+  }
+
+  private static void get(FifoLeader queue, FrontendSession frontend, long requestId, Get get) {
+    queue.renewLease();
+    Consumer earlier = get.getAutoAck() ? null : frontend.consumers().get(get.getConsumer());
+    if (earlier != null && frontend.unackedLimit.isReachedBy(earlier)) {
+      // Its client cannot ack while it waits, and "empty" would not be true.
+      frontend.refuse(
+          requestId,
+          Reason.PRECONDITION_FAILED,
+          "too many unacknowledged messages in the shard of this queue: acknowledge some before the next get");
+    } else {
+      queue.deliverer.addGet(
+          new PendingGet(frontend, requestId, get.getConsumer(), get.getAutoAck()));
+    }
   }
 
   private static void refuseAsNoStream(FrontendSession frontend, long requestId) {

@@ -88,10 +88,14 @@ final class QueueConsumers {
 
   /** How many messages the consumers could receive now. */
   long credit() {
-    return creditFrom(Long.MIN_VALUE);
+    long credit = 0;
+    for (Consumer consumer : consumers) {
+      credit += consumer.usableCredit();
+    }
+    return credit;
   }
 
-  /** As {@link #credit}, of the consumers with this priority or a higher one. */
+  /** What the consumers with this priority or a higher one can receive now. */
   long creditFrom(long priority) {
     long credit = 0;
     for (Consumer consumer : consumers) {

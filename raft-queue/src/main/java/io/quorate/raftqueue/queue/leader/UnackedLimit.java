@@ -26,11 +26,15 @@ final class UnackedLimit {
 
   /** After a no, the consumer's queue is touched when there is room again. */
   boolean allowsMoreFor(Consumer consumer) {
-    if (consumer.unacked < ALWAYS_ALLOWED || count < limit.getAsLong() || consumer.autoAck()) {
+    if (!isReachedBy(consumer)) {
       return true;
     }
     waitingQueues.add(consumer.queueId());
     return false;
+  }
+
+  boolean isReachedBy(Consumer consumer) {
+    return consumer.unacked >= ALWAYS_ALLOWED && count >= limit.getAsLong() && !consumer.autoAck();
   }
 
   void onAdded() {

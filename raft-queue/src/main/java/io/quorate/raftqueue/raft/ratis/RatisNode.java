@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.api.system.FileHandles;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -117,6 +118,7 @@ public final class RatisNode implements RaftNode {
     }
     StreamNegotiator streams =
         new StreamNegotiator(receiver, RatisProperties.MAX_MESSAGE_BYTES, key, protocols);
+    streams.fitTo(FileHandles.limitOfProcess());
     if (config.isMigrated()) {
       streams.refuseOldBuilds();
     }

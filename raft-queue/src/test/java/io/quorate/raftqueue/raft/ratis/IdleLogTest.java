@@ -3,12 +3,16 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +41,38 @@ class IdleLogTest {
       TestCluster.Member added = cluster.start(2, List.of());
       leader.changeMembers(List.of(1), List.of(1, 2)).join();
       cluster.awaitSizeEverywhere(3);
+      assertThat(added.state().entries()).isEqualTo(cluster.running.get(1).state().entries());
+    }
+  }
+
+  @Test
+  void appliedEntriesLeaveTheHeapSinglyAndFewOfThemEndASegment() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 2)) {
+      cluster.start(1, List.of(1));
+      RatisGroup leader = (RatisGroup) cluster.leading().group();
+      await(() -> cluster.tryPropose("first"));
+      RaftLog log = leader.machine().division().getRaftLog();
+      await(() -> leader.machine().updaterIndex() == log.getNextIndex() - 1);
+      LogCache cache = new LogCache(log, 0, 8);
+      Random random = new Random(1);
+
+      for (int i = 0; i < 30; i++) {
+        String text = i + "x".repeat(i == 20 ? 3 << 20 : random.nextInt(300));
+        cluster.propose(text, null);
+        long index = log.getNextIndex() - 1;
+        await(() -> log.getFlushIndex() >= index);
+        LogEntryProto cached = log.get(index);
+        cache.onApplied(index, text.length());
+        LogEntryProto read = log.get(index);
+        assertThat(read).isNotSameAs(cached).isEqualTo(cached).isNotSameAs(log.get(index));
+      }
+
+      assertThat(DurableFiles.list(leader.machine().getStateMachineStorage().logDirectory()))
+          .filteredOn(file -> OpenSegment.firstIndex(file) != Long.MAX_VALUE)
+          .hasSizeBetween(3, 5);
+      TestCluster.Member added = cluster.start(2, List.of());
+      leader.changeMembers(List.of(1), List.of(1, 2)).join();
+      cluster.awaitSizeEverywhere(31);
       assertThat(added.state().entries()).isEqualTo(cluster.running.get(1).state().entries());
     }
   }

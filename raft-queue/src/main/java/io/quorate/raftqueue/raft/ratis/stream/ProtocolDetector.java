@@ -26,6 +26,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
   private final Function<Channel, @Nullable SslContext> tls;
   private final ChannelHandler grpc;
+  private final UnknownConnections unknown;
   private final Map<String, Supplier<ChannelHandler>> streams;
 
   /**
@@ -53,7 +54,9 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   ProtocolDetector(
       Function<Channel, @Nullable SslContext> tls,
       ChannelHandler grpc,
-      Map<String, Supplier<ChannelHandler>> streams) {
+      Map<String, Supplier<ChannelHandler>> streams,
+      UnknownConnections unknown) {
+    this.unknown = unknown;
     this.tls = tls;
     this.grpc = grpc;
     this.streams = streams;
@@ -62,6 +65,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   /** One TLS handshake serves both protocols: their first bytes are encrypted too. */
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
+    unknown.add(context.channel());
     SslContext encryption = tls.apply(context.channel());
     if (encryption != null) {
       context.pipeline().addBefore(context.name(), null, encryption.newHandler(context.alloc()));
@@ -120,6 +124,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
   @Override
   public void handlerRemoved(ChannelHandlerContext context) {
+    unknown.remove(context.channel());
     if (received != null) { // the connection closed before the protocol was known
       received.release();
       received = null;

@@ -34,6 +34,7 @@ public final class StreamNegotiator
       InternalProtocolNegotiators.serverPlaintext();
 
   private final @Nullable ClusterKey key;
+  private final UnknownConnections unknown = new UnknownConnections();
 
   /** The connections of all protocols that have TLS. */
   private final Set<Channel> encrypted = ConcurrentHashMap.newKeySet();
@@ -67,7 +68,7 @@ public final class StreamNegotiator
   }
 
   /** Closes past the handlers, since gRPC would let running calls go on. */
-  private static void abort(Channel channel) {
+  static void abort(Channel channel) {
     ChannelHandlerContext first = channel.pipeline().firstContext();
     if (first != null) {
       first.close();
@@ -84,6 +85,11 @@ public final class StreamNegotiator
     return NodeTls.server(key);
   }
 
+  /** Allows as many {@link UnknownConnections} as suit the handles of this process. */
+  public void fitTo(int fileHandles) {
+    unknown.fitTo(fileHandles);
+  }
+
   /** From now on closes the streams that a leader of release 0.1.0 or earlier opens. */
   public void refuseOldBuilds() {
     AtomicBoolean isReported = new AtomicBoolean();
@@ -97,7 +103,7 @@ public final class StreamNegotiator
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
-    return new ProtocolDetector(this::tlsFor, grpc.newHandler(grpcHandler), protocols);
+    return new ProtocolDetector(this::tlsFor, grpc.newHandler(grpcHandler), protocols, unknown);
   }
 
   /** Closes all streams. */

@@ -11,7 +11,12 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -437,6 +442,28 @@ class StreamTest {
       assertThatThrownBy(() -> sending.get(10, TimeUnit.SECONDS))
           .hasRootCauseInstanceOf(IOException.class);
       answers.awaitEnd();
+    }
+  }
+
+  @Test
+  void idleConnectionsPushEachOtherOutAndLeaveStreamsAlone() throws Exception {
+    List<SocketChannel> idle = new ArrayList<>();
+    try (LeaderStream stream = open();
+        Selector closed = Selector.open()) {
+      stream.send(request(1, 1));
+      assertThat(answers.appends.poll(30, TimeUnit.SECONDS)).isNotNull();
+      for (int i = 0; i <= UnknownConnections.LEAST_LIMIT; i++) {
+        SocketChannel next = SocketChannel.open(address());
+        idle.add(next);
+        next.configureBlocking(false).register(closed, SelectionKey.OP_READ);
+      }
+      assertThat(closed.select(30_000)).isPositive();
+      stream.send(request(2, 1));
+      assertThat(answers.appends.poll(30, TimeUnit.SECONDS)).isNotNull();
+    } finally {
+      for (SocketChannel one : idle) {
+        one.close();
+      }
     }
   }
 }

@@ -1,25 +1,28 @@
-package io.quorate.frontend.core;
+package io.quorate.raftqueue.api;
 
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RoutedMessage;
 import java.util.Map;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A published message while it is routed. Its routing keys, the bindings and the keys that bindings
- * derive multiply, so it is refused beyond a number of steps: to stop silently would keep a
- * confirmed message from some of its queues.
+ * A message while it is routed. Its routing keys, the bindings and the keys that bindings derive
+ * multiply, so it is refused beyond a number of steps: to stop silently would keep a confirmed
+ * message from some of its queues.
  */
-final class BoundedRouting implements RoutedMessage {
-  private static final long MAX_STEPS = 10_000_000;
+public final class BoundedRouting implements RoutedMessage {
+  public static final long MAX_STEPS = 10_000_000;
 
   private final RoutedMessage message;
   private final LongConsumer counter;
+  private final long maxSteps;
   private long steps;
 
-  BoundedRouting(RoutedMessage message, LongConsumer counter) {
+  public BoundedRouting(RoutedMessage message, LongConsumer counter) {
+    this(message, counter, MAX_STEPS);
+  }
+
+  public BoundedRouting(RoutedMessage message, LongConsumer counter, long maxSteps) {
+    this.maxSteps = maxSteps;
     this.counter = counter;
     this.message = message;
   }
@@ -28,11 +31,11 @@ final class BoundedRouting implements RoutedMessage {
   public void onSteps(long more) {
     counter.accept(more);
     steps += more;
-    if (steps > MAX_STEPS) {
-      throw Refusals.refusal(
+    if (steps > maxSteps) {
+      throw new RefusedException(
           RefusedException.Reason.PRECONDITION_FAILED,
-          "too many routing keys and bindings for one message: expected at most %d steps",
-          MAX_STEPS);
+          "too many routing keys and bindings for one message: expected at most %d steps"
+              .formatted(maxSteps));
     }
   }
 
