@@ -9,6 +9,7 @@ import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.amqp10.protocol.Transfer;
 import io.quorate.frontend.core.Refusals;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.nio.ByteBuffer;
@@ -217,10 +218,15 @@ abstract class Link {
 
   // ---- detach
 
-  /** Runs a part of the link's work; an error ends what it names. */
+  /**
+   * Runs a part of the link's work; an error ends what it names. It is repeated if it has to wait
+   * for a right.
+   */
   void run(Runnable task) {
     try {
       task.run();
+    } catch (AnswerPendingException pending) {
+      await(session.connection().endpoint().awaitArrival(pending), arrived -> task.run());
     } catch (RuntimeException e) {
       onFailure(e);
     }

@@ -4,6 +4,8 @@ import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.frontend.message.Amqp10Message;
+import io.quorate.raftqueue.api.AnswerPendingException;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayDeque;
 import java.util.Objects;
 
@@ -48,7 +50,13 @@ final class RequestLink extends CommandLink {
     session
         .events()
         .post(
-            session.management().handle(request),
+            AnswerPendingException.repeat(
+                () ->
+                    session.connection().endpoint().isOpen()
+                        ? session.management().handle(request)
+                        : RefusedException.<byte[]>future(
+                            RefusedException.Reason.UNAVAILABLE, "the connection has ended"),
+                session.events()::post),
             (response, error) ->
                 run(
                     () -> {

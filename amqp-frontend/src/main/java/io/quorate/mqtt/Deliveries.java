@@ -250,7 +250,7 @@ final class Deliveries {
   private boolean isUnsubscribed(SessionConsumer consumer, Message stored) {
     String key = MqttFormat.routingKey(stored);
     try {
-      connection.owner().access().subscribe(Addresses.TOPIC_EXCHANGE, key);
+      connection.owner().access().ongoing().subscribe(Addresses.TOPIC_EXCHANGE, key);
     } catch (RefusedException e) {
       return false;
     }

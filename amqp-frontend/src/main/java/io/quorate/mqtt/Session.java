@@ -127,6 +127,11 @@ final class Session {
     return connection.owner().vhost();
   }
 
+  /** RabbitMQ has a second queue for QoS 0, and backends give rights by its names. */
+  String queueNameInRabbitMq(int qos) {
+    return qos == 0 ? PREFIX + clientId + "qos0" : queueName();
+  }
+
   private String queueName() {
     return PREFIX + clientId + SUFFIX;
   }
@@ -151,7 +156,7 @@ final class Session {
             connection.await(
                 new EarlierWills(connection).settle(clientId, isResumed),
                 settled -> then.accept(isResumed));
-    claim.take(() -> openClaimed(isClean, opened));
+    claim.take(() -> connection.endpoint().runChecked(() -> openClaimed(isClean, opened)));
   }
 
   private void openClaimed(boolean isClean, Consumer<Boolean> then) {
@@ -264,8 +269,14 @@ final class Session {
   }
 
   private void resume(QueueDefinition earlier, Consumer<Boolean> then) {
+    subscriber.resume(
+        earlier,
+        SharedSubscriptions.ofText(earlier.arguments().get(SHARED)),
+        () -> restore(earlier, then));
+  }
+
+  private void restore(QueueDefinition earlier, Consumer<Boolean> then) {
     claim.require();
-    subscriber.resume(earlier);
     connection.await(
         keep(earlier).restore(),
         restored ->

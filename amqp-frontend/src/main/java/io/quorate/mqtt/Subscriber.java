@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,13 +46,16 @@ final class Subscriber {
   }
 
   /** The subscriptions that an earlier connection of the client has left, if it still may. */
-  void resume(QueueDefinition queue) {
+  void resume(QueueDefinition queue, List<Subscription> ofGroups, Runnable then) {
     for (BindingDefinition binding : connection.context().broker().catalog().bindings(queue)) {
       if (binding.source().equals(Addresses.TOPIC_EXCHANGE)) {
         subscriptions.put(Subscription.of(binding));
       }
     }
-    requireRights();
+    List<String> topics = new ArrayList<>();
+    subscriptions.filters().forEach(topics::add);
+    ofGroups.forEach(one -> topics.add(String.valueOf(SharedSubscriptions.topics(one.filter()))));
+    connection.endpoint().checkEach(topics, this::requireRight, then);
   }
 
   /** Fails if the client may not read one of its topics any more. */
@@ -72,6 +76,19 @@ final class Subscriber {
    * @param then receives the granted QoS or the reason of a refusal, for each request
    */
   void subscribe(List<Subscribe> packets, Consumer<List<Integer>> then) {
+    Map<Subscribe.Request, ReasonCode> checked = new HashMap<>();
+    connection
+        .endpoint()
+        .checkEach(
+            packets.stream().flatMap(packet -> packet.requests().stream()).toList(),
+            request -> checked.put(request, check(request)),
+            () -> subscribe(packets, checked, then));
+  }
+
+  private void subscribe(
+      List<Subscribe> packets,
+      Map<Subscribe.Request, ReasonCode> checked,
+      Consumer<List<Integer>> then) {
     List<Integer> results = new ArrayList<>();
     Map<String, Subscription> own = new LinkedHashMap<>();
     List<Subscription> ofGroups = new ArrayList<>();
@@ -82,7 +99,10 @@ final class Subscriber {
         String filter = request.filter();
         boolean isNew =
             !subscriptions.has(filter) && !shared.has(filter) && !added.contains(filter);
-        ReasonCode refusal = refusal(filter, isNew, added.size());
+        ReasonCode refusal = checked.getOrDefault(request, ReasonCode.NOT_AUTHORIZED);
+        if (refusal == ReasonCode.SUCCESS) {
+          refusal = checkRoom(isNew, added.size());
+        }
         Subscription subscription = Subscription.of(request, packet.identifier());
         if (refusal != ReasonCode.SUCCESS) {
           results.add(refusal.code());
@@ -174,7 +194,8 @@ final class Subscriber {
   }
 
   /** SUCCESS if the client may subscribe. */
-  private ReasonCode refusal(String filter, boolean isNew, int more) {
+  private ReasonCode check(Subscribe.Request request) {
+    String filter = request.filter();
     String topics =
         SharedSubscriptions.isShared(filter) ? SharedSubscriptions.topics(filter) : filter;
     if (topics == null || !Topics.isFilter(topics) || !connection.node().isSupported(filter)) {
@@ -182,12 +203,20 @@ final class Subscriber {
     }
     try {
       requireRight(topics);
+      connection
+          .owner()
+          .access()
+          .useSessionQueue(session.queueNameInRabbitMq(Subscription.of(request, 0).qos()));
     } catch (RefusedException e) {
       if (e.reason() != RefusedException.Reason.ACCESS_REFUSED) {
         throw e; // the connection ends
       }
       return ReasonCode.NOT_AUTHORIZED;
     }
+    return ReasonCode.SUCCESS;
+  }
+
+  private ReasonCode checkRoom(boolean isNew, int more) {
     int max = connection.context().settings().get(MqttSettings.MAX_SUBSCRIPTIONS);
     return !isNew || subscriptions.count() + shared.count() + more < max
         ? ReasonCode.SUCCESS

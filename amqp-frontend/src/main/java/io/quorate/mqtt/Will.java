@@ -18,6 +18,7 @@ import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.HashMap;
 import java.util.List;
@@ -85,7 +86,7 @@ final class Will {
   /** Fails unless the client may leave this will. */
   void check() {
     connection.node().requireSupported(message.topic());
-    requireRights();
+    requireRights(connection.owner().access());
   }
 
   /** Stores the will. Completes when it is going to be published. */
@@ -114,17 +115,14 @@ final class Will {
     connection.requireClaim();
   }
 
-  private void requireRights() {
-    connection
-        .owner()
-        .access()
-        .publish(Addresses.TOPIC_EXCHANGE, () -> List.of(Topics.swap(message.topic())));
+  private void requireRights(Access access) {
+    access.publish(Addresses.TOPIC_EXCHANGE, () -> List.of(Topics.swap(message.topic())));
   }
 
   /** The user may have lost its rights since it connected. */
   private boolean isAllowed() {
     try {
-      requireRights();
+      requireRights(connection.owner().access().ongoing());
       return true;
     } catch (RefusedException e) {
       connection.log("will not published: " + e.getMessage());

@@ -10,6 +10,7 @@ import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.core.Publishing;
 import io.quorate.frontend.core.Transaction;
 import io.quorate.frontend.wire.OctetText;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
@@ -102,9 +103,12 @@ public final class StompConnection implements ClientEndpoint.Protocol {
     endpoint.await(answer, value -> attempt(() -> then.accept(value)));
   }
 
-  private void attempt(Runnable step) {
+  /** Runs a step that checks its rights first, and repeats it if it has to wait for one. */
+  void attempt(Runnable step) {
     try {
       step.run();
+    } catch (AnswerPendingException pending) {
+      await(endpoint.awaitArrival(pending), arrived -> step.run());
     } catch (RuntimeException e) {
       onFailure(e);
     }
@@ -150,7 +154,7 @@ public final class StompConnection implements ClientEndpoint.Protocol {
         if (frame == null) {
           return;
         }
-        onFrame(frame);
+        attempt(() -> onFrame(frame));
       } catch (RuntimeException e) {
         onFailure(e);
       }

@@ -76,7 +76,12 @@ final class Subscriptions {
       queues.declareIfNamed(from, frame, () -> consume(tag, from, from.key(), frame, finish));
       return;
     }
-    String name = queues.nameFor(from, frame);
+    String name = queues.nameFor(from, frame); // once, since a backend is asked about it
+    connection.attempt(() -> declareAndConsume(tag, from, name, frame, finish));
+  }
+
+  private void declareAndConsume(
+      String tag, Destination from, String name, Frame frame, Runnable finish) {
     CompletableFuture<Declared> declaration = queues.declare(name, from, frame);
     boolean isRandom = !Queues.isDurable(frame) && frame.header(Queues.NAME, "").isEmpty();
     unconsumed = isRandom ? declaration : null;

@@ -8,6 +8,7 @@ import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.core.StreamTraffic;
 import io.quorate.frontend.wire.OctetText;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Streams;
@@ -19,6 +20,7 @@ import io.quorate.streams.protocol.FieldReader;
 import io.quorate.streams.protocol.FrameException;
 import io.quorate.streams.protocol.FrameReader;
 import io.quorate.streams.protocol.FrameWriter;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -220,6 +222,18 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
     if (command != Command.PUBLISH && command != Command.CREDIT) {
       publishers.flush();
     }
+    ByteBuffer fields = in.rest();
+    try {
+      handle(command, version, in);
+    } catch (AnswerPendingException pending) {
+      ByteBuffer copy = ByteBuffer.allocate(fields.remaining()).put(fields).flip();
+      endpoint.await(
+          endpoint.awaitArrival(pending),
+          arrived -> dispatch(command, version, new FieldReader(copy)));
+    }
+  }
+
+  private void handle(Command command, int version, FieldReader in) {
     switch (command) {
       case PUBLISH -> publishers.publish(in, version);
       case CREDIT -> subscriptions.onCredit(in.uint8(), in.uint16());

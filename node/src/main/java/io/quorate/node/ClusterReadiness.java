@@ -123,13 +123,13 @@ final class ClusterReadiness {
   }
 
   private CompletableFuture<Void> importDefinitions() {
-    boolean reloads = settings.get(NodeSettings.DEFINITIONS_RELOAD).equals("true");
+    String reload = settings.get(NodeSettings.DEFINITIONS_RELOAD);
     // Users are imported last: a cluster with a user has everything.
-    if (!reloads && !member.catalog().users().isEmpty()) {
+    if (reload.equals("false") && !member.catalog().users().isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     Path file = Path.of(settings.get(NodeSettings.DEFINITIONS_FILE));
-    return DefinitionsFiles.importAll(file, member.broker(), bridges)
+    return DefinitionsFiles.importAll(file, reload.equals("changed"), member.broker(), bridges)
         .thenRun(
             () -> {
               if (member.catalog().users().isEmpty()) {

@@ -1,11 +1,16 @@
 package io.quorate.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -13,7 +18,13 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
@@ -26,17 +37,56 @@ final class DefinitionsFiles {
 
   private static final Logger LOG = LoggerFactory.getLogger("Node");
 
+  /**
+   * The parameter with the digest of the last import. It is replicated, so a new node knows it too.
+   */
+  private static final String COMPONENT = "definitions-file";
+
+  private static final String NAME = "imported";
+
   private DefinitionsFiles() {}
 
   /** Fails with {@link StartException} if a file is at fault, else with the cluster's refusal. */
-  static CompletableFuture<Void> importAll(Path path, Broker broker, Bridges bridges) {
+  static CompletableFuture<Void> importAll(
+      Path path, boolean skipsUnchanged, Broker broker, Bridges bridges) {
+    Map<Path, String> contents = new LinkedHashMap<>();
+    filesAt(path).forEach(file -> contents.put(file, read(file)));
+    List<String> digest = List.of(digest(contents.values()));
+    ParameterDefinition last = broker.catalog().parameter("", COMPONENT, NAME);
+    if (skipsUnchanged && last != null && last.value().equals(digest)) {
+      LOG.info("{} is not imported, since it has not changed", path);
+      return CompletableFuture.completedFuture(null);
+    }
     Definitions definitions =
         new Definitions(broker, bridges, task -> DaemonThreads.of(task, "definitions").start());
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-    for (Path file : filesAt(path)) {
-      done = done.thenCompose(previous -> importOne(file, definitions));
+    for (Map.Entry<Path, String> file : contents.entrySet()) {
+      done = done.thenCompose(previous -> importOne(file.getKey(), file.getValue(), definitions));
     }
-    return done;
+    return skipsUnchanged || last != null
+        ? done.thenCompose(imported -> remember(digest, broker))
+        : done;
+  }
+
+  private static CompletableFuture<Void> remember(List<String> digest, Broker broker) {
+    if (broker.catalog().membership().level() < Release.LEVEL_2) {
+      LOG.warn(
+          "definitions.reload = changed needs feature level 2, so the next start imports again");
+      return CompletableFuture.completedFuture(null);
+    }
+    ParameterDefinition imported =
+        new ParameterDefinition("", COMPONENT, NAME, digest, "", false, ParameterDefinition.ANY);
+    return broker.changeCatalog(new CatalogChange.PutParameter(imported)).thenRun(() -> {});
+  }
+
+  private static String digest(Collection<String> contents) {
+    try {
+      MessageDigest sha = MessageDigest.getInstance("SHA-256");
+      contents.forEach(content -> sha.update(content.getBytes(UTF_8)));
+      return HexFormat.of().formatHex(sha.digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this Java has no SHA-256", e);
+    }
   }
 
   /** A directory without such files is most likely a failed mount, which reading it will say. */
@@ -52,14 +102,17 @@ final class DefinitionsFiles {
     }
   }
 
-  private static CompletableFuture<Void> importOne(Path file, Definitions definitions) {
-    String content;
+  private static String read(Path file) {
     try {
-      content = TextFile.read(file);
+      return TextFile.read(file);
     } catch (TextFile.UnreadableException e) {
       throw new CompletionException(
           new StartException(ExitCode.CONFIGURATION, "definitions.file " + e.getMessage()));
     }
+  }
+
+  private static CompletableFuture<Void> importOne(
+      Path file, String content, Definitions definitions) {
     return definitions
         .importFrom(new StringReader(content), new Definitions.Options(null, false, false))
         .handle(

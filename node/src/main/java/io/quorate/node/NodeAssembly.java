@@ -14,6 +14,7 @@ import io.quorate.frontend.core.MonitoringSettings;
 import io.quorate.frontend.message.DeathHeaders;
 import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.transform.Transformation;
+import io.quorate.logins.Backends;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
@@ -211,7 +212,10 @@ final class NodeAssembly implements AutoCloseable {
     DeathHeaders deaths = new DeathHeaders(MonitoringSettings.arrivalTimes(settings.settings()));
     ClusterMember member =
         ClusterMember.open(
-            cluster, metrics.registry(), tracer == null ? deaths : tracer.tracing(deaths));
+            cluster,
+            metrics.registry(),
+            tracer == null ? deaths : tracer.tracing(deaths),
+            Backends.of(settings.settings()));
     started("cluster member", member);
     member.checkTransformations(Transformation::problem);
     EventExchange events =

@@ -1,5 +1,7 @@
 package io.quorate.node;
 
+import io.quorate.logins.Backends;
+import io.quorate.logins.OpenIdClient;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.ExitCode;
@@ -8,9 +10,6 @@ import io.quorate.raftqueue.api.tls.CertificateNames;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
-import io.quorate.raftqueue.cluster.login.Directory;
-import io.quorate.raftqueue.cluster.login.OpenIdClient;
-import io.quorate.raftqueue.cluster.login.Tokens;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -32,9 +31,9 @@ final class NodeKeys {
       throw refuse("cluster.key cannot be used: ", e);
     }
     try {
-      Tokens.of(settings.settings());
+      Backends.of(settings.settings());
       OpenIdClient.of(settings.settings());
-      Directory.of(settings.settings());
+
     } catch (IOException e) {
       throw refuse("", e);
     }

@@ -29,6 +29,8 @@ import java.util.Collection;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +70,7 @@ final class SpanExport implements AutoCloseable {
     for (String header : settings.get(MonitoringSettings.OTEL_HEADERS).split(",", -1)) {
       if (!header.isEmpty()) {
         String[] parts = header.split("=", 2);
-        http.addHeader(parts[0].strip(), parts[1].strip());
+        http.addHeader(parts[0].strip(), decode(parts[1].strip()));
       }
     }
     this.provider =
@@ -187,5 +189,17 @@ final class SpanExport implements AutoCloseable {
   @Override
   public void close() {
     provider.shutdown().join(DELAY.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * As in OpenTelemetry's variable, {@code %20} is a space. What is no printable character stays as
+   * it is.
+   */
+  static String decode(String value) {
+    return Pattern.compile("(?i)%(?!7f)([2-7][0-9a-f])")
+        .matcher(value)
+        .replaceAll(
+            code ->
+                Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 16))));
   }
 }

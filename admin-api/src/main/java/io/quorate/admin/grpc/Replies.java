@@ -9,6 +9,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.Right;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.RefusedException;
@@ -70,7 +71,16 @@ final class Replies {
       stream.setOnCancelHandler(() -> ended.complete(null));
     }
     Call call = newCall();
-    CompletableFuture<T> future = limited(() -> action.apply(call), ended);
+    CompletableFuture<T> future =
+        limited(
+            () ->
+                AnswerPendingException.repeat(
+                    () ->
+                        ended.isDone()
+                            ? CompletableFuture.<T>failedFuture(new TimeoutException())
+                            : action.apply(call),
+                    Context.current().fixedContextExecutor(executor)),
+            ended);
     Consumer<@Nullable Throwable> audit = Authorization.audit();
     future.whenComplete((value, error) -> audit.accept(error));
     future

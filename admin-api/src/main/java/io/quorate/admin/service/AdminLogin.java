@@ -4,8 +4,10 @@ import io.quorate.admin.Credentials;
 import io.quorate.admin.OperatorKey;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.access.ClientNetwork;
 import io.quorate.raftqueue.api.tls.ServerTls;
@@ -188,13 +190,19 @@ public final class AdminLogin {
           : refuseForNow(client, call);
     }
     return broker
-        .authenticate(login[0], isElsewhere ? "" : login[1], client.network())
+        .authenticate(
+            new LoginRequest(
+                login[0], isElsewhere ? "" : login[1], client.network(), client.host(), true, null))
         .thenCompose(
             answer -> {
               UserDefinition user = answer.user();
               // a directory may spell the name otherwise
               if (user != null && (answer.isToken() || !isElsewhere(user.name(), client))) {
-                return CompletableFuture.completedFuture(user);
+                // Lists show the virtual hosts of a user, so a backend is asked about each.
+                return answer.authority() == null || !Right.MANAGEMENT.isOf(user)
+                    ? CompletableFuture.completedFuture(user)
+                    : answer.enter(
+                        broker.catalog().vhosts().stream().map(VhostDefinition::name).toList());
               }
               String reason =
                   login[0].isEmpty() && Login.isToken(login[1])

@@ -5,8 +5,10 @@ import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.core.AckSender;
+import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.InboundFlowControl;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -29,6 +31,7 @@ final class MethodQueue {
 
   private record PendingReply(Runnable write, Runnable onClosed) {}
 
+  private final ClientEndpoint endpoint;
   private final EventQueue events;
   private final InboundFlowControl flowControl;
   private final ChannelOutput output;
@@ -50,6 +53,7 @@ final class MethodQueue {
       ChannelOutput output,
       AckSender acks,
       Consumer<ProtocolException> onError) {
+    this.endpoint = connection.endpoint();
     this.events = connection.events();
     this.flowControl = connection.flowControl();
     this.output = output;
@@ -76,6 +80,8 @@ final class MethodQueue {
   private void run(Runnable command) {
     try {
       command.run();
+    } catch (AnswerPendingException pending) {
+      awaitDone(endpoint.awaitArrival(pending), command);
     } catch (ProtocolException e) {
       fail(e);
     } catch (RefusedException | CompletionException e) {

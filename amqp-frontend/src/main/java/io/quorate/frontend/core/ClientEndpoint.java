@@ -1,11 +1,14 @@
 package io.quorate.frontend.core;
 
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -126,6 +129,12 @@ public final class ClientEndpoint {
 
   /** Answers of the broker that later input waits for. */
   private int awaited;
+
+  /** Steps that wait for a backend's answer about a right. */
+  private int asking;
+
+  /** The client's close, while steps that it has sent before are {@link #asking}. */
+  private @Nullable Runnable deferredLeave;
 
   public ClientEndpoint(
       FrontendContext context, ClientSocket socket, Peer peer, Protocol protocol) {
@@ -300,6 +309,56 @@ public final class ClientEndpoint {
     }
   }
 
+  // ---- waiting for a backend that decides rights
+
+  /**
+   * Completes when the step that has thrown can be repeated. A close of the client waits for the
+   * step.
+   */
+  public CompletableFuture<Boolean> awaitArrival(AnswerPendingException pending) {
+    CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+    asking++;
+    events.post(
+        pending.arrival(),
+        (done, error) -> {
+          arrived.complete(true);
+          events.post(
+              () -> { // behind the step, which may ask again
+                if (--asking == 0 && deferredLeave != null) {
+                  deferredLeave.run();
+                }
+              });
+        });
+    return arrived;
+  }
+
+  /**
+   * Runs a step that checks rights first, and again after each answer that it needs. Later input
+   * waits.
+   */
+  public void runChecked(Runnable step) {
+    try {
+      step.run();
+    } catch (AnswerPendingException pending) {
+      await(awaitArrival(pending), arrived -> runChecked(step));
+    }
+  }
+
+  /**
+   * As {@link #runChecked} for one name after the other: there may be more than answers are kept.
+   */
+  public <T> void checkEach(List<T> names, Consumer<T> check, Runnable then) {
+    Queue<T> left = new ArrayDeque<>(names);
+    runChecked(
+        () -> {
+          while (!left.isEmpty()) {
+            check.accept(left.element());
+            left.remove();
+          }
+          then.run();
+        });
+  }
+
   // ---- bursts
 
   /** Runs a task once at the end of the current burst. */
@@ -402,7 +461,9 @@ public final class ClientEndpoint {
       run(
           () -> {
             owner.access();
-            protocol.onAccessChanged();
+            if (!owner.isExternal()) {
+              protocol.onAccessChanged();
+            }
           });
       endBurst();
     }
@@ -421,6 +482,16 @@ public final class ClientEndpoint {
    * @param reason for the log
    */
   public void leave(String reason, Runnable answer) {
+    if (asking == 0) {
+      leaveNow(reason, answer);
+    } else if (deferredLeave == null) {
+      Runnable later = () -> leaveNow(reason, answer);
+      deferredLeave = later;
+      socket.schedule(closeTimeoutMs(), () -> events.post(later));
+    }
+  }
+
+  private void leaveNow(String reason, Runnable answer) {
     if (isReceiving()) {
       events.post(release(State.LEAVING), (done, error) -> answerClose(reason, answer));
       socket.schedule(closeTimeoutMs(), () -> answerClose(reason, answer));
@@ -481,7 +552,7 @@ public final class ClientEndpoint {
    */
   public void onDisconnected(String reason) {
     outputMemory.close();
-    if (isOpen() && gate.isHolding()) {
+    if (isOpen() && (gate.isHolding() || asking > 0)) {
       // A WebSocket closes although it is not read, and so can overtake its last messages.
       socket.scheduleBeyondClose(HELD_INPUT_MS, () -> endDisconnected(reason));
     } else {

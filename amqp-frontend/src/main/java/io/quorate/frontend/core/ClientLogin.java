@@ -1,6 +1,7 @@
 package io.quorate.frontend.core;
 
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.AuditLog;
@@ -40,6 +41,8 @@ public final class ClientLogin {
   /** Null in MQTT, which has no SASL. */
   private @Nullable List<String> offered;
 
+  private LoginRequest.@Nullable Mqtt mqtt;
+
   ClientLogin(ClientEndpoint endpoint, FrontendContext context, Peer peer) {
     this.endpoint = endpoint;
     this.context = context;
@@ -61,6 +64,11 @@ public final class ClientLogin {
   }
 
   // ---- user
+
+  /** Tells backends what an MQTT client has sent with its password; call it before the login. */
+  public void setMqttClient(String clientId, String vhost) {
+    mqtt = new LoginRequest.Mqtt(clientId, vhost);
+  }
 
   /** Checks a login, and passes the result. */
   public void start(String chosen, byte[] octets, Consumer<Result> then) {
@@ -119,7 +127,14 @@ public final class ClientLogin {
     boolean isHopeless = isElsewhere && !Login.isToken(response.password());
     return context
         .broker()
-        .authenticate(user, isHopeless ? "" : response.password(), peer.network())
+        .authenticate(
+            new LoginRequest(
+                user,
+                isHopeless ? "" : response.password(),
+                peer.network(),
+                peer.ip(),
+                false,
+                mqtt))
         .thenApply(
             login -> {
               // a directory may spell the name otherwise
@@ -180,6 +195,20 @@ public final class ClientLogin {
    * @param then receives why it is refused; null if it is not
    */
   public void enter(String vhost, Consumer<@Nullable RefusedException> then) {
+    CompletableFuture<UserDefinition> asked = endpoint.owner().askBackend(vhost);
+    if (asked == null) {
+      enterByPermissions(vhost, then);
+      return;
+    }
+    endpoint.await(
+        asked,
+        user -> {
+          endpoint.owner().onOpenedByBackend(user);
+          enterByPermissions(vhost, then);
+        });
+  }
+
+  private void enterByPermissions(String vhost, Consumer<@Nullable RefusedException> then) {
     ConnectionUser owner = endpoint.owner();
     if (owner.enter(vhost) == null) {
       then.accept(null);

@@ -39,8 +39,14 @@ public final class ConnectionUser {
 
   private long watchedExpiryMs = Long.MAX_VALUE;
 
-  /** For a user of a directory, the user of the catalog whose rights and limits it has. */
-  private @Nullable String role;
+  /** For a user of a directory, the users of the catalog whose rights and limits it has. */
+  private List<String> roles = List.of();
+
+  /**
+   * The login of a user whose rights a backend decides, with the virtual host once that has opened
+   * it.
+   */
+  private @Nullable Login external;
 
   /** Whether a new token is checked. */
   private boolean isRenewing;
@@ -76,8 +82,9 @@ public final class ConnectionUser {
   /** The client has logged in. */
   public void onLogin(String user, Login login) {
     name = user;
-    if (!Objects.equals(role, login.role())) {
-      role = login.role();
+    external = login.authority() == null ? null : login;
+    if (!roles.equals(login.roles())) {
+      roles = login.roles();
       accessVersion = -1;
     }
     if (login.isToken()) {
@@ -133,7 +140,7 @@ public final class ConnectionUser {
       return;
     }
     UserDefinition renewed = login == null ? null : login.user();
-    if (login == null || renewed == null || !renewed.name().equals(name)) {
+    if (login == null || renewed == null || !login.isToken() || !renewed.name().equals(name)) {
       throw Refusals.secretRefused(name);
     }
     onLogin(name, login);
@@ -158,6 +165,21 @@ public final class ConnectionUser {
     return current;
   }
 
+  /** Null unless a backend decides the rights. Then {@link #onOpenedByBackend} takes the result. */
+  @Nullable CompletableFuture<UserDefinition> askBackend(String virtualHost) {
+    return external == null ? null : external.enter(List.of(virtualHost));
+  }
+
+  void onOpenedByBackend(UserDefinition user) {
+    external =
+        new Login(user, Login.NEVER, List.of(), Objects.requireNonNull(external).authority());
+  }
+
+  /** Whether a backend decides the rights, so that no change of the catalog alters them. */
+  boolean isExternal() {
+    return external != null;
+  }
+
   /** The client names its virtual host; returns why it may not use it. */
   public @Nullable RefusedException enter(String virtualHost) {
     vhost = virtualHost;
@@ -168,7 +190,7 @@ public final class ConnectionUser {
   private @Nullable RefusedException load() {
     Catalog catalog = context.broker().catalog();
     accessVersion = catalog.accessVersion(); // first: what follows is as new, or newer
-    Login current = token;
+    Login current = external != null ? external : token;
     UserDefinition known = current == null ? findInCatalog() : current.user();
     access = Access.of(catalog, known, vhost, clientId);
     if (access != null && catalog.vhost(vhost) != null) {
@@ -182,13 +204,13 @@ public final class ConnectionUser {
     return catalog.vhost(vhost) == null
         ? Refusals.deleted("vhost", vhost)
         : known == null
-            ? Refusals.deleted("user", role == null ? name : role)
+            ? Refusals.deleted("user", roles.isEmpty() ? name : roles.get(0))
             : Refusals.vhostRefused(vhost, name);
   }
 
   private @Nullable UserDefinition findInCatalog() {
-    UserDefinition known = context.broker().catalog().user(role == null ? name : role);
-    return known == null || role == null ? known : known.withName(name);
+    Catalog catalog = context.broker().catalog();
+    return roles.isEmpty() ? catalog.user(name) : UserDefinition.ofRoles(name, roles, catalog);
   }
 
   // ---- limits

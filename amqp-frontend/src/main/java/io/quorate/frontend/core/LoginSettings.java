@@ -34,6 +34,13 @@ public final class LoginSettings {
           "PLAIN,ANONYMOUS,EXTERNAL",
           "How MQTT clients may log in: with a password, as guest, or by a certificate.");
 
+  public static final Setting<Long> INITIAL_FRAME_MAX =
+      GROUP.declare(
+          "amqp.initial-frame-max",
+          ValueTypes.bytes(4 << 10, 64 << 10),
+          "8KiB",
+          "Maximum size of a frame before the login. A token has to fit into it.");
+
   private LoginSettings() {}
 
   public static List<Setting<?>> all() {

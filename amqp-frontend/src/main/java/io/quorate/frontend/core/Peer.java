@@ -18,4 +18,10 @@ public record Peer(
     String address,
     boolean loopback,
     boolean encrypted,
-    Supplier<@Nullable String> certifiedUser) {}
+    Supplier<@Nullable String> certifiedUser) {
+
+  /** The address without its port. */
+  String ip() {
+    return address.substring(0, Math.max(0, address.lastIndexOf(':')));
+  }
+}

@@ -3,6 +3,7 @@ package io.quorate.frontend.core;
 import io.quorate.frontend.message.ArrivalTimes;
 import io.quorate.frontend.message.Publication;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
@@ -40,6 +41,12 @@ public final class Publishing {
   private final @Nullable MessageTracer tracer;
   private final boolean hasCredit;
   private boolean isCounted;
+
+  /** Why the last {@link #route} has returned null, unless that was the catalog. */
+  private @Nullable AnswerPendingException pending;
+
+  /** Whether the last {@link #refresh} has waited for a backend, and so has refreshed nothing. */
+  private boolean hasAskedBackend;
 
   /**
    * @param hasCredit whether the protocol holds its publishers back by credit while the broker is
@@ -85,11 +92,19 @@ public final class Publishing {
         () -> RefusedException.noExchange(name, user.vhost()));
   }
 
-  /** See {@link Router#route}. */
+  /** See {@link Router#route}. Also returns null while a backend is asked for a right. */
   public @Nullable List<QueueRef> route(Publication message, boolean isRefreshed) {
+    pending = null;
     try {
       return router.route(
-          endpoint.gate().catalog(), user.access(), user.name(), message, isRefreshed);
+          endpoint.gate().catalog(),
+          user.access(),
+          user.name(),
+          message,
+          isRefreshed && !hasAskedBackend);
+    } catch (AnswerPendingException e) {
+      pending = e;
+      return null;
     } finally {
       flowControl.chargeRouting(router.takeSteps());
     }
@@ -97,7 +112,10 @@ public final class Publishing {
 
   /** Completes when {@link #route} can be certain. */
   public CompletableFuture<Boolean> refresh() {
-    return broker.refreshCatalog().thenApply(refreshed -> true);
+    hasAskedBackend = pending != null;
+    return pending != null
+        ? endpoint.awaitArrival(pending)
+        : broker.refreshCatalog().thenApply(refreshed -> true);
   }
 
   /** What a routed message demands of its queues. Throws if a header is invalid. */
@@ -256,7 +274,7 @@ public final class Publishing {
       boolean isConfirmable,
       Consumer<Transaction.HeldMessage> onUnroutable) {
     List<Transaction.HeldMessage> messages = transaction.takeMessages();
-    Access access = user.access();
+    Access access = user.access().ongoing();
     for (Transaction.HeldMessage held : messages) {
       access.publish(held.message().getExchange(), () -> List.of(held.message().getRoutingKey()));
       if (held.options().isCancellation()) {

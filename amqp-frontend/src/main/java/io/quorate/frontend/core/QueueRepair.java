@@ -6,6 +6,8 @@ import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.frontend.message.DeathOrigin;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
+import io.quorate.raftqueue.api.AnswerPendingException;
+import io.quorate.raftqueue.api.Answers;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.MessageSize;
@@ -20,11 +22,13 @@ import io.quorate.raftqueue.api.Repair.Action;
 import io.quorate.raftqueue.api.Repair.Skipped;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -158,7 +162,7 @@ public final class QueueRepair {
     if (next > last) {
       return completedFuture(result());
     }
-    return read(new Part())
+    return AnswerPendingException.repeat(() -> read(new Part()), executor)
         .thenCompose(this::commit)
         .thenComposeAsync(
             ended -> hasTime.getAsBoolean() ? step(hasTime) : completedFuture(result()), executor);
@@ -199,6 +203,10 @@ public final class QueueRepair {
     final Map<Integer, List<Copy>> copies = new LinkedHashMap<>();
 
     final Map<Long, Skipped> left = new TreeMap<>();
+
+    /** The targets. A backend that decides rights is asked about each. */
+    final Set<String> queues = new HashSet<>();
+
     List<Copy> committing = List.of();
     long end = next;
     long bytes;
@@ -210,7 +218,8 @@ public final class QueueRepair {
         if (position <= last && following(position) == position) {
           bytes += MessageSize.inFlight(peeked.getDelivery().getMessage());
           if ((bytes > MAX_BYTES && !deliveryCounts.isEmpty())
-              || done + deliveryCounts.size() >= limit) {
+              || done + deliveryCounts.size() >= limit
+              || queues.size() >= Answers.MAX_NAMES) {
             end = position;
             return false;
           }
@@ -274,6 +283,7 @@ public final class QueueRepair {
                 .setRoutingKey(origin.routingKey())
                 .build();
       }
+      queues.add(name);
       try {
         Admitted admitted = copier.copy(message, name);
         copies

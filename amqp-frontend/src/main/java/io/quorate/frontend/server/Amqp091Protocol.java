@@ -6,9 +6,9 @@ import io.quorate.amqp.connection.Transport;
 import io.quorate.amqp.protocol.FrameDecoder;
 import io.quorate.amqp.protocol.FrameWriter;
 import io.quorate.amqp.protocol.ProtocolException;
-import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.LoginSettings;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
@@ -16,11 +16,11 @@ import java.nio.ByteBuffer;
 /** AMQP 0-9-1, and clients that have not said yet what they speak. */
 final class Amqp091Protocol implements ClientProtocol {
 
-  // frames before tune-ok are small
-  private final FrameDecoder decoder = FrameDecoder.forServer(AmqpSettings.INITIAL_FRAME_MAX_BYTES);
+  private final FrameDecoder decoder;
   private final Connection connection;
 
   Amqp091Protocol(FrontendContext context, Transport socket, Peer peer) {
+    this.decoder = FrameDecoder.forServer(context.settings().size(LoginSettings.INITIAL_FRAME_MAX));
     this.connection = new Connection(context, socket, peer, decoder, Channel::new);
   }
 

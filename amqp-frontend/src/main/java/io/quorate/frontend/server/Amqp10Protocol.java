@@ -4,10 +4,10 @@ import io.quorate.amqp10.Amqp10Connection;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.FrameReader;
 import io.quorate.amqp10.protocol.Frames;
-import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.ClientSocket;
 import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.LoginSettings;
 import io.quorate.frontend.core.Peer;
 import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
@@ -15,11 +15,11 @@ import java.nio.ByteBuffer;
 /** AMQP 1.0. */
 final class Amqp10Protocol implements ClientProtocol {
 
-  // frames before open are small
-  private final FrameReader reader = new FrameReader(AmqpSettings.INITIAL_FRAME_MAX_BYTES);
+  private final FrameReader reader;
   private final Amqp10Connection connection;
 
   Amqp10Protocol(FrontendContext context, ClientSocket socket, Peer peer) {
+    this.reader = new FrameReader(context.settings().size(LoginSettings.INITIAL_FRAME_MAX));
     this.connection = new Amqp10Connection(context, socket, peer, reader);
   }
 

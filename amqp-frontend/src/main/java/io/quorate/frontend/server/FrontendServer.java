@@ -195,7 +195,9 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
       throws IOException {
     int port = settings.get(setting);
     SslContext tls = keys == null ? null : context(keys);
-    ProxyProtocol proxies = new ProxyProtocol(settings, kind, pendingLogins);
+    boolean isForWebSockets =
+        setting.equals(MqttSettings.WEBSOCKET_PORT) || setting.equals(StompSettings.WEBSOCKET_PORT);
+    ProxyProtocol proxies = new ProxyProtocol(settings, kind, isForWebSockets, pendingLogins);
     ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(acceptor, loops)

@@ -40,9 +40,13 @@ final class ProxyProtocol {
   /**
    * @param port a value of {@link ProxySettings#PORTS}
    */
-  ProxyProtocol(SettingValues settings, String port, PendingLogins pendingLogins) {
+  ProxyProtocol(
+      SettingValues settings, String port, boolean isForWebSockets, PendingLogins pendingLogins) {
     this.proxies =
         settings.get(ProxySettings.PORTS).contains(port)
+                || settings
+                    .get(ProxySettings.PORTS)
+                    .contains(port + (isForWebSockets ? "-websocket" : "-tcp"))
             ? settings.get(ProxySettings.PROXIES)
             : List.of();
     this.timeoutMs = settings.millis(AmqpSettings.HANDSHAKE_TIMEOUT);

@@ -70,9 +70,18 @@ public final class ProxySettings {
           "amqp.proxy-ports",
           ValueTypes.list(
               "amqp, mqtt, stream or stomp, with commas",
-              ValueTypes.oneOf("amqp", "mqtt", "stream", "stomp")::parse),
+              ValueTypes.oneOf(
+                      "amqp",
+                      "mqtt",
+                      "stream",
+                      "stomp",
+                      "mqtt-tcp",
+                      "mqtt-websocket",
+                      "stomp-tcp",
+                      "stomp-websocket")
+                  ::parse),
           "amqp,mqtt,stream,stomp",
-          "The ports, with and without TLS, to which amqp.proxies applies.");
+          "The ports, with and without TLS, to which amqp.proxies applies. With -tcp or -websocket after it, mqtt or stomp names only these ports of the protocol.");
 
   private ProxySettings() {}
 

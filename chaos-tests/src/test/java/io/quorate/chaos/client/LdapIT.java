@@ -1,5 +1,7 @@
 package io.quorate.chaos.client;
 
+import static io.quorate.chaos.client.OpenLdap.account;
+import static io.quorate.chaos.client.OpenLdap.group;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -109,44 +111,7 @@ class LdapIT {
             + group("ops", "Alice")
             + "member: uid=%s,dc=example\n\n".formatted(ODD.replace(",", "\\,"))
             + group("apps", "bob");
-    Files.writeString(directory.resolve("slapd.conf"), SERVER);
-    Files.writeString(directory.resolve("entries"), entries);
-    Command.of(
-            "sh",
-            "-ec",
-            "PATH=$PATH:/usr/sbin; openssl ecparam -name prime256v1 -noout -genkey -out key;"
-                + " openssl req -x509 -key key -subj /CN=directory -out crt"
-                + " -addext subjectAltName=IP:127.0.0.1;"
-                + " mkdir data; slapadd -f slapd.conf -l entries")
-        .withDirectory(directory)
-        .runSuccessfully();
-    Path log = directory.resolve("slapd.log");
-    String line = "PATH=$PATH:/usr/sbin; exec slapd -d none -f slapd.conf -h ldap://127.0.0.1:";
-    slapd =
-        new ProcessBuilder("sh", "-c", line + port)
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-    Await.until(
-        "slapd listens",
-        LIMIT,
-        () -> {
-          new Socket("127.0.0.1", port).close();
-          return true;
-        },
-        () -> Files.readString(log));
-  }
-
-  private static String account(String inDn, String name) {
-    return "dn: uid=%s,dc=example\nobjectClass: account\nobjectClass: simpleSecurityObject\n"
-            .formatted(inDn)
-        + "uid: %s\nuserPassword: %s-secret\n\n".formatted(name, name);
-  }
-
-  private static String group(String name, String member) {
-    return "dn: cn=%s,dc=example\nobjectClass: groupOfNames\ncn: %s\nmember: uid=%s,dc=example\n"
-        .formatted(name, name, member);
+    slapd = OpenLdap.start(directory, SERVER, entries, port);
   }
 
   @AfterAll

@@ -56,7 +56,7 @@ class TracingIT {
             ClusterOptions.named("tracing")
                 .withNodes(1)
                 .with("otel.endpoint", endpoint)
-                .with("otel.headers", "x-key=a=b, x-team=shop")
+                .with("otel.headers", "x-key=a=b, x-team=sh%6Fp")
                 .with("otel.max-spans", "100000")); // the test expects every span
   }
 

@@ -1,10 +1,10 @@
 package io.quorate.node.config;
 
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.logins.TokenSettings;
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.node.config.rabbitmq.Translation;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
-import io.quorate.raftqueue.cluster.login.TokenSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.nio.file.Path;

@@ -83,9 +83,9 @@ public final class NodeSettings {
   public static final Setting<String> DEFINITIONS_RELOAD =
       GROUP.declare(
           "definitions.reload",
-          ValueTypes.oneOf("false", "true"),
+          ValueTypes.oneOf("false", "true", "changed"),
           "false",
-          "Whether every start imports definitions.file.");
+          "Whether every start imports definitions.file. With changed, a start imports it only if it differs from what the cluster has imported last.");
   public static final Setting<String> RABBITMQ_DIR =
       GROUP.declare(
           "rabbitmq.dir",

@@ -7,10 +7,11 @@ import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.LoginSettings;
 import io.quorate.frontend.core.MonitoringSettings;
 import io.quorate.frontend.server.ProxySettings;
+import io.quorate.logins.BackendSettings;
+import io.quorate.logins.LdapSettings;
+import io.quorate.logins.TokenSettings;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
-import io.quorate.raftqueue.cluster.login.LdapSettings;
-import io.quorate.raftqueue.cluster.login.TokenSettings;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.link.LinkSettings;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
@@ -40,6 +41,7 @@ public final class Settings {
           new Area("Proxies", ProxySettings.all()),
           new Area("Events and traces", MonitoringSettings.all()),
           new Area("Flow control and alarms", LimitSettings.all()),
+          new Area("Backends of logins", BackendSettings.all()),
           new Area("Tokens", TokenSettings.all()),
           new Area("LDAP", LdapSettings.all()),
           new Area("Bridges", BridgeSettings.all()),

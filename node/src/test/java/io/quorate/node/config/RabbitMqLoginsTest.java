@@ -83,8 +83,8 @@ class RabbitMqLoginsTest {
           mqtt.listeners.tcp.1 = 1883;mqtt.vhost = /;mqtt.exchange = amq.topic|mqtt.port|1883
           proxy_protocol = false|amqp.proxies|[]
           proxy_protocol = true|amqp.proxy-ports|[amqp]
-          mqtt.proxy_protocol = true|amqp.proxy-ports|[mqtt]
-          stomp.proxy_protocol = true|amqp.proxy-ports|[stomp]
+          mqtt.proxy_protocol = true|amqp.proxy-ports|[mqtt-tcp]
+          stomp.proxy_protocol = true|amqp.proxy-ports|[stomp-tcp]
           stomp.listeners.tcp.1 = 61613;stomp.default_vhost = shop;stomp.default_user = guest|stomp.default-vhost|shop
           VERIFY;stomp.listeners.ssl.1 = 61614|stomp.tls-port|61614
           auth_oauth2.issuer = https://a|oauth.issuer|``
@@ -131,6 +131,20 @@ class RabbitMqLoginsTest {
           DIRECTORY;auth_ldap.dn_lookup_attribute = mail;auth_ldap.dn_lookup_base = dc=a;auth_ldap.dn_lookup_bind = anon|ldap.user-dn|``
           DIRECTORY;auth_ldap.dn_lookup_bind.user_dn = cn=s;auth_ldap.dn_lookup_bind.password = p|ldap.bind-password|p
           DIRECTORY;auth_ldap.timeout = 2000|ldap.timeout|PT2S
+          DIRECTORY|ldap.remember|PT0S
+          DIRECTORY;auth_backends.2 = internal|auth.backends|[]
+          DIRECTORY;auth_ldap.user_bind_pattern = ${ad_user}@a|ldap.user-dn|${ad_user}@a
+          DIRECTORY;auth_ldap.user_dn_pattern = ${username}@a;auth_ldap.dn_lookup_attribute = mail;auth_ldap.dn_lookup_base = dc=a;auth_ldap.dn_lookup_bind = anon|ldap.user-value|${username}@a
+          DIRECTORY;auth_ldap.user_bind_pattern = ${username}@a;auth_ldap.dn_lookup_attribute = mail;auth_ldap.dn_lookup_base = dc=a;auth_ldap.other_bind.user_dn = cn=s|ldap.user-dn|${username}@a
+          auth_backends.1 = ldap;auth_ldap.servers.1 = a|ldap.vhost-query|{constant, true}
+          auth_backends.1 = ldap;auth_ldap.servers.1 = a;auth_ldap.queries.vhost_access = ''';{constant, false};'''|ldap.vhost-query|{constant, false}
+          auth_backends.10 = internal;auth_backends.9.authn = http;auth_backends.9.authz = internal|auth.backends|[http+internal, internal]
+          auth_backends.1 = http|auth-http.remember|PT0S
+          auth_backends.1 = cache;auth_cache.cached_backend = http|auth-http.remember|PT15S
+          http_dispatch.auth_backends.1 = http|auth.admin-backends|[http]
+          http_dispatch.auth_backends.1 = http|auth.backends|[internal]
+          web_mqtt.proxy_protocol = true;proxy_protocol = true|amqp.proxy-ports|[amqp, mqtt-websocket]
+          load_definitions = /d;definitions.skip_if_unchanged = true|definitions.reload|changed
           auth_backends.1 = cache;auth_cache.cached_backend.authn = ldap;auth_cache.cached_backend.authz = internal;auth_cache.cache_ttl = 5000;auth_ldap.servers.1 = a|ldap.remember|PT5S
           """)
   void aKeyHasItsEffect(String lines, String setting, String expected) throws Exception {
@@ -163,9 +177,8 @@ class RabbitMqLoginsTest {
           SIGN_ON;management.oauth_initiated_logon_type = idp_initiated|oauth_initiated_logon_type cannot be ignored
           SIGN_ON;management.oauth_response_type = token|oauth_response_type cannot be ignored
           SIGN_ON;management.oauth_resource_servers.1.id = a|management.oauth_resource_servers.1.id cannot be ignored
-          auth_backends.1 = ldap;auth_ldap.servers.1 = a|get their rights from ldap.roles
           auth_backends.1.authn = internal;auth_backends.1.authz = ldap|auth_backends.1.authn cannot be ignored
-          DIRECTORY;auth_ldap.user_bind_pattern = ${ad_user}|user_bind_pattern cannot be ignored
+          DIRECTORY;auth_ldap.user_bind_pattern = ${username}${vhost}|user_bind_pattern cannot be ignored
           DIRECTORY;auth_ldap.ssl_options.crl_check = true|crl_check cannot be ignored
           DIRECTORY;auth_ldap.ssl_options.password = a|auth_ldap.ssl_options.password cannot be ignored
           """)
@@ -213,7 +226,7 @@ class RabbitMqLoginsTest {
   }
 
   @Test
-  void aDirectoryInTermsNeedsRolesInPlaceOfQueries() throws Exception {
+  void aDirectoryInTermsHasRolesOrQueries() throws Exception {
     String terms =
         """
         [{rabbit, [{auth_backends, [rabbit_auth_backend_ldap,
@@ -236,6 +249,12 @@ class RabbitMqLoginsTest {
         .singleElement()
         .asString()
         .contains("auth_ldap.tag_queries cannot be ignored");
+
+    Configuration withQueries = load("auth_backends.3 = internal");
+    assertThat((Object) withQueries.get(Settings.named("ldap.tag-queries")))
+        .isEqualTo("[{a, {constant, true}}, {b, {in_group, \"c\"}}]");
+    assertThat((Object) withQueries.get(Settings.named("auth.backends")))
+        .hasToString("[ldap, ldap+internal]");
   }
 
   @Test

@@ -117,6 +117,11 @@ public interface Broker {
    */
   CompletableFuture<Login> authenticate(String user, String password, String address);
 
+  /** As {@link #authenticate(String, String, String)}, with all that a backend may want to know. */
+  default CompletableFuture<Login> authenticate(LoginRequest request) {
+    return authenticate(request.user(), request.password(), request.network());
+  }
+
   /** A shard for a new replicated queue: of all shards, or with a preferred leader on this node. */
   int placeQueue(boolean balanced);
 

@@ -1,5 +1,14 @@
 package io.quorate.raftqueue.api;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -9,20 +18,74 @@ import org.jspecify.annotations.Nullable;
  * @param user null if it was refused
  * @param expiresMs when the token of the user ends, in milliseconds since 1970; {@link #NEVER} for
  *     passwords
- * @param role for a user of a directory, the user of the catalog whose rights it has; else null
+ * @param roles for a user of a directory, the users of the catalog whose rights it has; else empty
+ * @param authority null unless a backend decides each right. Then {@link #enter} gives the user its
+ *     virtual hosts
  */
-public record Login(@Nullable UserDefinition user, long expiresMs, @Nullable String role) {
+public record Login(
+    @Nullable UserDefinition user,
+    long expiresMs,
+    List<String> roles,
+    @Nullable Authority authority) {
 
   public static final long NEVER = Long.MAX_VALUE;
 
   public static final Login REFUSED = new Login(null, NEVER);
+
+  private static final int QUESTIONS_AT_ONCE = 4;
 
   /** A header in base64 that has white space after its brace, and two more parts. */
   private static final Pattern SPACED_TOKEN =
       Pattern.compile("e[wy][\\w-]{16,}(\\.[\\w-]{16,}){2}\\s*");
 
   public Login(@Nullable UserDefinition user, long expiresMs) {
-    this(user, expiresMs, null);
+    this(user, expiresMs, List.of(), null);
+  }
+
+  /** For a user whose rights a backend decides. */
+  public static Login of(String name, Set<String> tags, Authority authority) {
+    return new Login(
+        new UserDefinition(name, null, tags, Map.of(), Map.of(), UserDefinition.NEW),
+        NEVER,
+        List.of(),
+        authority);
+  }
+
+  /**
+   * The user, with those of these virtual hosts that its authority opens. Fails with UNAVAILABLE.
+   */
+  public CompletableFuture<UserDefinition> enter(List<String> vhosts) {
+    UserDefinition known = Objects.requireNonNull(user);
+    Authority backend = authority;
+    if (backend == null) {
+      return completedFuture(known);
+    }
+    Permissions decided = Permissions.decidedBy(new Answers(backend, System::nanoTime));
+    Map<String, Permissions> open = new ConcurrentHashMap<>();
+    CompletableFuture<?>[] lanes = new CompletableFuture<?>[QUESTIONS_AT_ONCE];
+    Arrays.fill(lanes, completedFuture(true));
+    for (int i = 0; i < vhosts.size(); i++) {
+      String vhost = vhosts.get(i);
+      lanes[i % lanes.length] =
+          lanes[i % lanes.length]
+              .thenCompose(before -> backend.mayEnter(vhost))
+              .thenAccept(
+                  isOpen -> {
+                    if (isOpen) {
+                      open.put(vhost, decided);
+                    }
+                  });
+    }
+    return CompletableFuture.allOf(lanes)
+        .thenApply(
+            all ->
+                new UserDefinition(
+                    known.name(),
+                    null,
+                    known.tags(),
+                    Map.copyOf(open),
+                    Map.of(),
+                    UserDefinition.NEW));
   }
 
   /**

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.pattern.NamePattern;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,13 +15,17 @@ import org.jspecify.annotations.Nullable;
  *     to
  * @param topics by topic exchange
  * @param otherTopics for topic exchanges without an entry; null permits all routing keys
+ * @param added those of further roles or scopes. What one of them permits is permitted
+ * @param answers null unless a backend decides in place of the patterns
  */
 public record Permissions(
     NamePattern configure,
     NamePattern write,
     NamePattern read,
     Map<String, TopicPermissions> topics,
-    @Nullable TopicPermissions otherTopics) {
+    @Nullable TopicPermissions otherTopics,
+    List<Permissions> added,
+    @Nullable Answers answers) {
 
   public static final Permissions ALL =
       new Permissions(NamePattern.ALL, NamePattern.ALL, NamePattern.ALL, Map.of(), null);
@@ -32,6 +37,33 @@ public record Permissions(
       NamePattern read,
       Map<String, TopicPermissions> topics) {
     this(configure, write, read, topics, null);
+  }
+
+  public Permissions(
+      NamePattern configure,
+      NamePattern write,
+      NamePattern read,
+      Map<String, TopicPermissions> topics,
+      @Nullable TopicPermissions otherTopics) {
+    this(configure, write, read, topics, otherTopics, List.of(), null);
+  }
+
+  public static Permissions decidedBy(Answers answers) {
+    return new Permissions(
+        NamePattern.NONE, NamePattern.NONE, NamePattern.NONE, Map.of(), null, List.of(), answers);
+  }
+
+  /** Permits what one of the parts permits. They are patterns, and no sums themselves. */
+  public static Permissions sum(List<Permissions> parts) {
+    Permissions first = parts.get(0);
+    return new Permissions(
+        first.configure,
+        first.write,
+        first.read,
+        first.topics,
+        first.otherTopics,
+        List.copyOf(parts.subList(1, parts.size())),
+        null);
   }
 
   /**

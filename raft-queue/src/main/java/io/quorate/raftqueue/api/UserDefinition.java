@@ -1,8 +1,12 @@
 package io.quorate.raftqueue.api;
 
 import io.quorate.raftqueue.api.Permissions.TopicPermissions;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -65,9 +69,30 @@ public record UserDefinition(
     this(name, password, tags, permissions, limits, revision, Map.of());
   }
 
-  /** Another user with the same rights and limits, who has no password in the catalog. */
-  public UserDefinition withName(String other) {
-    return new UserDefinition(other, null, tags, permissions, limits, NEW, dormantTopics);
+  /**
+   * A user with all tags and permissions of some users of the catalog, and the widest of their
+   * limits. Null if none of them exists.
+   */
+  public static @Nullable UserDefinition ofRoles(String name, List<String> roles, Catalog catalog) {
+    List<UserDefinition> found =
+        roles.stream().map(catalog::user).filter(Objects::nonNull).toList();
+    if (found.isEmpty()) {
+      return null;
+    }
+    Set<String> tags = new HashSet<>();
+    Map<String, List<Permissions>> parts = new HashMap<>();
+    Map<String, Long> limits = new HashMap<>(found.get(0).limits);
+    for (UserDefinition role : found) {
+      tags.addAll(role.tags);
+      role.permissions.forEach(
+          (vhost, part) -> parts.computeIfAbsent(vhost, key -> new ArrayList<>()).add(part));
+      limits.keySet().retainAll(role.limits.keySet());
+      limits.replaceAll((limit, value) -> Math.max(value, role.limits.getOrDefault(limit, value)));
+    }
+    Map<String, Permissions> sums = new HashMap<>();
+    parts.forEach((vhost, all) -> sums.put(vhost, Permissions.sum(all)));
+    return new UserDefinition(
+        name, null, Set.copyOf(tags), Map.copyOf(sums), Map.copyOf(limits), NEW);
   }
 
   public UserDefinition withPassword(@Nullable PasswordHash other) {

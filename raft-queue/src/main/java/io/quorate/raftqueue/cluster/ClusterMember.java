@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.RemovedException;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
@@ -33,8 +34,6 @@ import io.quorate.raftqueue.cluster.health.SlowCluster;
 import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.login.Authenticator;
-import io.quorate.raftqueue.cluster.login.Directory;
-import io.quorate.raftqueue.cluster.login.Tokens;
 import io.quorate.raftqueue.cluster.membership.LostNodes;
 import io.quorate.raftqueue.cluster.membership.MembershipTask;
 import io.quorate.raftqueue.cluster.membership.NodeAdmission;
@@ -171,7 +170,17 @@ public final class ClusterMember implements AutoCloseable {
   public static ClusterMember open(
       ClusterConfig config, MeterRegistry registry, DeadLetterFormat deadLetters)
       throws IOException {
-    return open(config, registry, deadLetters, DiskAlarm.usableSpaceOf(config.dataDir()));
+    return open(config, registry, deadLetters, LoginBackends.NONE);
+  }
+
+  /** With backends that check logins outside the cluster. */
+  public static ClusterMember open(
+      ClusterConfig config,
+      MeterRegistry registry,
+      DeadLetterFormat deadLetters,
+      LoginBackends logins)
+      throws IOException {
+    return open(config, registry, deadLetters, DiskAlarm.usableSpaceOf(config.dataDir()), logins);
   }
 
   /**
@@ -191,9 +200,10 @@ public final class ClusterMember implements AutoCloseable {
       ClusterConfig config,
       MeterRegistry registry,
       DeadLetterFormat deadLetters,
-      LongSupplier usableBytes)
+      LongSupplier usableBytes,
+      LoginBackends logins)
       throws IOException {
-    ClusterMember member = new ClusterMember(config, registry, deadLetters, usableBytes);
+    ClusterMember member = new ClusterMember(config, registry, deadLetters, usableBytes, logins);
     try {
       member.start.run(registry);
       member.nodeIdentity.start();
@@ -217,7 +227,8 @@ public final class ClusterMember implements AutoCloseable {
       ClusterConfig given,
       MeterRegistry meters,
       DeadLetterFormat deadLetters,
-      LongSupplier usableBytes)
+      LongSupplier usableBytes,
+      LoginBackends logins)
       throws IOException {
     this.level = StoredLevel.read(given.dataDir(), Release.THIS); // before anything is written
     this.lost = new LostNodes(given, groups.keySet());
@@ -362,7 +373,7 @@ public final class ClusterMember implements AutoCloseable {
             clients,
             moved,
             new QueuePlacement(config, members, leaders),
-            new Authenticator(Tokens.of(config.settings()), Directory.of(config.settings())),
+            new Authenticator(logins),
             usage,
             flowControl,
             new ClusterStreams(clients, streams.reads()::read, haltedReaders::report));

@@ -1,9 +1,15 @@
 package io.quorate.raftqueue.link;
 
+import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,10 +24,21 @@ final class Knocks implements AutoCloseable {
 
   private static final int MAX_PENDING = 8;
 
-  private final ArrayDeque<SocketChannel> pending = new ArrayDeque<>();
+  private static final long LOOKUP_MS = 10;
+  private static final Executor RESOLVERS = DaemonThreads.asNeeded("link-resolver");
 
-  void knock(InetSocketAddress address) {
-    if (address.isUnresolved()) {
+  private final ArrayDeque<SocketChannel> pending = new ArrayDeque<>();
+  private @Nullable CompletableFuture<InetSocketAddress> lookup;
+  private @Nullable InetSocketAddress address;
+
+  void knock(Supplier<InetSocketAddress> resolver) {
+    // If DNS is slow, the attempt takes the address that an earlier one has asked for.
+    if (lookup == null || lookup.isDone()) {
+      InetSocketAddress earlier = lookup == null ? null : lookup.join();
+      lookup = CompletableFuture.supplyAsync(resolver, RESOLVERS);
+      address = lookup.copy().completeOnTimeout(earlier, LOOKUP_MS, TimeUnit.MILLISECONDS).join();
+    }
+    if (address == null || address.isUnresolved()) {
       return;
     }
     if (pending.size() == MAX_PENDING) {

@@ -35,9 +35,10 @@ final class LinkProtocol {
 
   private LinkProtocol() {}
 
-  /** A channel to the Raft port of another node. */
+  /** A channel to the Raft port of another node. A proxy for the issuer of tokens is not for it. */
   static NettyChannelBuilder channel(String host, int port, @Nullable ClusterKey key) {
-    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(host, port);
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forAddress(host, port).proxyDetector(any -> null);
     return key == null ? builder.usePlaintext() : builder.sslContext(NodeTls.client(key));
   }
 

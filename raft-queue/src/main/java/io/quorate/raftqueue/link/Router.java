@@ -178,7 +178,7 @@ public final class Router implements Problem.Source, AutoCloseable {
     peers.forEach(
         (node, peer) -> {
           if (knockAt.contains(node)) {
-            peer.knocks.knock(peer.link.directRoute().resolve());
+            peer.knocks.knock(peer.link.directRoute()::resolve);
           } else {
             peer.knocks.close();
           }

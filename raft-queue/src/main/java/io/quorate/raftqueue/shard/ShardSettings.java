@@ -128,13 +128,21 @@ public final class ShardSettings {
               + " several shards commits. If the commit has not succeeded after this time, the"
               + " transaction is cancelled and its messages are requeued.");
 
+  public static final Setting<Duration> CONSUMER_TIMEOUT =
+      GROUP.declare(
+          "shard.consumer-timeout",
+          ValueTypes.duration(Duration.ZERO, Duration.ofDays(3650)),
+          "0s",
+          "How long a consumer may leave a message unacknowledged, unless it, its queue or a policy has a timeout. 0s is no limit.");
+
   static LeaderContext.Options leaderOptions(SettingValues settings) {
     return new LeaderContext.Options(
         settings.get(WATERMARK_MIN_STEP),
         settings.get(WATERMARK_MAX_STEP),
         settings.millis(HANDOVER_TIMEOUT),
         settings.millis(RECONNECT_GRACE),
-        settings.millis(HOLD_TIMEOUT));
+        settings.millis(HOLD_TIMEOUT),
+        settings.get(CONSUMER_TIMEOUT).toMillis());
   }
 
   private ShardSettings() {}

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.cluster.backup.BackupRestore;
@@ -270,7 +271,12 @@ final class TestCluster implements AutoCloseable {
     registries.put(id, registry);
     members.put(
         id,
-        ClusterMember.open(config, registry, DeadLetterFormat.PLAIN, () -> freeSpace(id).get()));
+        ClusterMember.open(
+            config,
+            registry,
+            DeadLetterFormat.PLAIN,
+            () -> freeSpace(id).get(),
+            LoginBackends.NONE));
   }
 
   /** The simulated free disk space of a node, in bytes; unlimited by default. */

@@ -1,93 +1,165 @@
 package io.quorate.node.config.rabbitmq;
 
-import java.util.LinkedHashMap;
+import io.quorate.logins.BackendSettings;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * What RabbitMQ's list of backends means here.
  *
  * @param hasOwnUsers whether the users of the cluster log in without a token or a directory
- * @param needsToken whether only tokens log in
+ * @param hasOtherUsers whether clients log in through a directory or an HTTP service
+ * @param needsToken whether only tokens log in to the HTTP API
  */
-record RabbitMqBackends(boolean hasOwnUsers, boolean needsToken) {
+record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean needsToken) {
 
   private static final String INTERNAL = "internal";
-  private static final String TOKENS = "oauth2?";
+  private static final String TOKENS = "oauth2";
+  private static final String HTTP = "http";
   private static final String LDAP = "ldap";
-
-  /** The directory checks the password, and the user of the cluster has the rights. */
-  private static final String LDAP_FOR_OWN_USERS = "ldap\\+internal";
 
   /**
    * An element of the list.
    *
    * @param name of its module; two with a plus between them if another one gives the rights
    */
-  private record Backend(Entry entry, String name) {}
+  private record Backend(Entry entry, String name, boolean isCached) {}
 
   static RabbitMqBackends translate(Translation to) {
-    List<Backend> backends = read(to);
-    boolean hasInternal = find(backends, INTERNAL).isPresent();
-    Optional<Entry> tokens = find(backends, TOKENS);
-    Optional<Entry> withRights = find(backends, LDAP);
-    Optional<Entry> forOwnUsers = find(backends, LDAP_FOR_OWN_USERS);
-    Optional<Entry> directory = withRights.or(() -> forOwnUsers);
-    boolean hasOther = tokens.isPresent() || directory.isPresent();
-    for (Backend backend : backends) {
-      if (Stream.of(INTERNAL, TOKENS, LDAP, LDAP_FOR_OWN_USERS).anyMatch(backend.name()::matches)) {
-        continue;
-      }
-      if (hasInternal || hasOther) {
-        to.warn(backend.entry(), "has no effect here: its users cannot log in");
-      } else {
-        to.refuse(backend.entry(), "the users of the cluster could log in without this backend");
-      }
+    List<Backend> forClients = read(to, "auth_backends");
+    List<Backend> forAdmins = read(to, "http_dispatch.auth_backends");
+    if (forClients.isEmpty() && forAdmins.isEmpty()) {
+      return new RabbitMqBackends(true, false, false);
+    } else if (forClients.isEmpty()) {
+      forClients = List.of(new Backend(forAdmins.get(0).entry(), INTERNAL, false));
     }
-    boolean needsToken = tokens.isPresent() && !hasInternal && directory.isEmpty();
-    tokens.ifPresent(
+    List<Backend> all = Stream.concat(forClients.stream(), forAdmins.stream()).toList();
+    Optional<Entry> http = find(all, name -> name.contains(HTTP));
+    boolean hasDirectoryRights = find(all, name -> name.endsWith(LDAP)).isPresent();
+    // The other lists work as in release 0.2.0, so that an upgrade gives no user a second password.
+    boolean isOrdered =
+        http.isPresent()
+            || !forAdmins.isEmpty()
+            || to.isSet("auth.backends")
+            || (hasDirectoryRights && !to.isSet("ldap.roles"))
+            || find(all, "internal+ldap"::equals).isPresent();
+    if (isOrdered) {
+      setOrder(to, "auth.backends", forClients);
+      setOrder(to, "auth.admin-backends", forAdmins);
+    }
+    find(all, TOKENS::equals)
+        .ifPresent(
+            one -> {
+              RabbitMqTokens.translate(to, one);
+              to.set("oauth.required", Boolean.toString(hasOnlyTokens(all)), one);
+            });
+    find(all, name -> name.contains(LDAP))
+        .ifPresent(
+            one -> {
+              RabbitMqLdap.translate(to, one, hasDirectoryRights, isOrdered);
+              translateCache(to, all, LDAP, "ldap.remember", one);
+              if (!isOrdered) {
+                translateUnordered(to, all, one);
+              }
+            });
+    http.ifPresent(
         one -> {
-          RabbitMqTokens.translate(to, one);
-          to.set("oauth.required", Boolean.toString(needsToken), one);
+          RabbitMqHttp.translate(to, one);
+          translateCache(to, all, HTTP, "auth-http.remember", one);
         });
-    directory.ifPresent(
-        one -> {
-          RabbitMqLdap.translate(to, one, withRights.isPresent());
-          to.set("ldap.required", Boolean.toString(!hasInternal), one);
-          to.take("auth_cache.cache_ttl")
-              .ifPresent(time -> to.set("ldap.remember", time.value() + "ms", time));
-        });
-    forOwnUsers.ifPresent(one -> to.set("ldap.cluster-users", "true", one));
-    return new RabbitMqBackends(hasInternal || !hasOther, needsToken);
+    boolean hasOwnUsers =
+        forClients.stream()
+            .map(Backend::name)
+            .filter(name -> name.startsWith(INTERNAL))
+            .findFirst()
+            .filter(INTERNAL::equals)
+            .isPresent();
+    return new RabbitMqBackends(
+        hasOwnUsers,
+        find(forClients, name -> name.contains(LDAP) || name.contains(HTTP)).isPresent(),
+        hasOnlyTokens(forAdmins.isEmpty() ? forClients : forAdmins));
   }
 
-  private static Optional<Entry> find(List<Backend> backends, String names) {
-    return backends.stream()
-        .filter(one -> one.name().matches(names))
-        .map(Backend::entry)
-        .findFirst();
+  private static boolean hasOnlyTokens(List<Backend> backends) {
+    return backends.stream().allMatch(one -> one.name().equals(TOKENS));
   }
 
-  private static List<Backend> read(Translation to) {
-    Map<String, Backend> byKey = new LinkedHashMap<>();
-    for (Entry entry : to.takeAll("auth_backends")) {
+  private static String names(List<Backend> backends) {
+    return backends.stream().map(Backend::name).collect(Collectors.joining(","));
+  }
+
+  private static void setOrder(Translation to, String setting, List<Backend> backends) {
+    if (!backends.isEmpty()) {
+      to.set(setting, names(backends), backends.get(0).entry());
+    }
+  }
+
+  private static void translateUnordered(Translation to, List<Backend> all, Entry directory) {
+    boolean hasInternal = find(all, INTERNAL::equals).isPresent();
+    to.set("ldap.required", Boolean.toString(!hasInternal), directory);
+    find(all, "ldap+internal"::equals)
+        .ifPresent(
+            one -> {
+              to.set("ldap.cluster-users", "true", one);
+              if (hasInternal) {
+                to.warn(
+                    one,
+                    "is not asked about users who have a password in the cluster. To accept both passwords, set auth.backends = "
+                        + names(all));
+              }
+            });
+  }
+
+  /** Without its cache, RabbitMQ asks at each login. */
+  private static void translateCache(
+      Translation to, List<Backend> all, String name, String setting, Entry backend) {
+    if (all.stream().anyMatch(one -> one.isCached() && one.name().contains(name))) {
+      Optional<Entry> time = to.take("auth_cache.cache_ttl");
+      to.set(setting, time.map(Entry::value).orElse("15000") + "ms", time.orElse(backend));
+    } else {
+      to.set(setting, "0s", backend);
+    }
+  }
+
+  private static Optional<Entry> find(List<Backend> backends, Predicate<String> byName) {
+    return backends.stream().filter(one -> byName.test(one.name())).map(Backend::entry).findFirst();
+  }
+
+  /** Those that Quorate has, in the order of their numbers. */
+  private static List<Backend> read(Translation to, String list) {
+    Map<String, Backend> byKey =
+        new TreeMap<>(
+            Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
+    for (Entry entry : to.takeAll(list)) {
       String key = entry.key().replaceFirst("\\.auth[nz]$", "");
-      // in advanced.config, the pair {authentication, authorization} has become a key and a value
-      String name =
-          entry.name().startsWith("rabbit_")
-              ? join(entry.name(), entry.value())
-              : findName(to, key);
+      String name = findName(to, key);
       byKey.putIfAbsent(
           key,
           new Backend(
-              entry,
-              name.contains("cache")
-                  ? name.replace("cache", findName(to, "auth_cache.cached_backend"))
-                  : name));
+              entry, name.contains("cache") ? unwrap(to, name) : name, name.contains("cache")));
     }
-    return List.copyOf(byKey.values());
+    List<Backend> known =
+        byKey.values().stream().filter(one -> one.name().matches(BackendSettings.STEP)).toList();
+    for (Backend backend : byKey.values()) {
+      if (known.isEmpty()) {
+        to.refuse(backend.entry(), "the users of the cluster could log in without this backend");
+      } else if (!known.contains(backend)) {
+        to.warn(backend.entry(), "has no effect here: its users cannot log in");
+      }
+    }
+    return known;
+  }
+
+  private static String unwrap(Translation to, String name) {
+    String cached = findName(to, "auth_cache.cached_backend").replace("none", INTERNAL);
+    String[] parts = name.replace("cache", cached).split("\\+", -1);
+    return join(parts[0], parts[parts.length - 1]);
   }
 
   private static String findName(Translation to, String key) {
@@ -97,8 +169,10 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean needsToken) {
   }
 
   private static String join(String authentication, String authorization) {
-    String first = authentication.replace("rabbit_auth_backend_", "");
-    String second = authorization.replace("rabbit_auth_backend_", "");
+    String first =
+        authentication.replace("rabbit_auth_backend_", "").replaceFirst("^oauth$", TOKENS);
+    String second =
+        authorization.replace("rabbit_auth_backend_", "").replaceFirst("^oauth$", TOKENS);
     return first.equals(second) ? first : first + "+" + second;
   }
 }

@@ -25,7 +25,8 @@ public final class RabbitMqConfiguration {
   private static final Pattern BUILT_IN =
       Pattern.compile(
           "rabbitmq_(mqtt|stomp|stream(_management)?|management(_agent)?|web_dispatch|prometheus|amqp1_0|auth_mechanism_ssl"
-              + "|auth_backend_(oauth2|ldap)|(consistent_hash|delayed_message|random)_exchange)");
+              + "|(shovel|federation)(_management)?|(exchange|queue)_federation|federation_common"
+              + "|auth_backend_(oauth2|ldap|http|cache)|(consistent_hash|delayed_message|random)_exchange)");
 
   /** No name of Quorate's settings has an underscore or one of these beginnings. */
   private static final Pattern FOREIGN_KEY =
@@ -119,7 +120,10 @@ public final class RabbitMqConfiguration {
       } else if (plugin.name().equals("rabbitmq_web_stomp")) {
         translateWebSockets(plugin, "stomp", "15674");
         to.copy("stomp.websocket-port", "web_stomp.port");
-        to.take("web_stomp.ws_frame"); // a frame is a text if it can be one
+        to.take("web_stomp.ws_frame")
+            .filter(one -> !one.is("text"))
+            .ifPresent(
+                one -> to.warn(one, "has no effect here: a frame is a text if it can be one"));
       } else if (!BUILT_IN.matcher(plugin.name()).matches()) {
         to.warn(plugin, "has no effect here: Quorate has no such plugin");
       }
@@ -172,6 +176,8 @@ public final class RabbitMqConfiguration {
     translateHosts();
     to.copy("api.port", "management.ssl.port", "management.tcp.port", "management.listener.port");
     to.copy("http.port", "prometheus.tcp.port");
+    to.copy("api.path-prefix", "management.path_prefix");
+    to.copy("metrics.per-object", "prometheus.return_per_object_metrics");
     for (String port :
         List.of(
             "management.tcp",
@@ -272,10 +278,13 @@ public final class RabbitMqConfiguration {
   }
 
   private void translateLimits() {
-    translateTime("heartbeat", "amqp.heartbeat", "s");
-    translateTime("handshake_timeout", "amqp.handshake-timeout", "ms");
-    translateTime("mqtt.max_session_expiry_interval_seconds", "mqtt.max-session-expiry", "s");
-    translateTime("management.login_session_timeout", "api.session", "m");
+    translateTime("heartbeat", "amqp.heartbeat", "s", "0s");
+    translateTime("handshake_timeout", "amqp.handshake-timeout", "ms", "5m");
+    translateTime(
+        "mqtt.max_session_expiry_interval_seconds", "mqtt.max-session-expiry", "s", "5256000m");
+    translateTime("management.login_session_timeout", "api.session", "m", "43200m");
+    translateTime("consumer_timeout", "shard.consumer-timeout", "ms", "0s");
+    translateCount("initial_frame_max", "amqp.initial-frame-max", "64KiB");
     translateCount("channel_max", "amqp.channel-max", "65535");
     translateCount("channel_max_per_node", "amqp.max-channels", "10000000");
     translateCount("connection_max", "amqp.max-connections", "1000000");
@@ -288,10 +297,17 @@ public final class RabbitMqConfiguration {
         .ifPresent(limit -> to.set("disk.free-limit", bytes(limit.value()), limit));
   }
 
-  private void translateTime(String key, String setting, String unit) {
+  /**
+   * @param endless what comes closest to no limit
+   */
+  private void translateTime(String key, String setting, String unit, String endless) {
     to.take(key)
-        .filter(time -> !time.is("infinity"))
-        .ifPresent(time -> to.set(setting, time.value() + unit, time));
+        .ifPresent(
+            time ->
+                to.set(
+                    setting,
+                    time.value().matches("infinity|undefined") ? endless : time.value() + unit,
+                    time));
   }
 
   private void translateCount(String key, String setting, String most) {
@@ -311,7 +327,9 @@ public final class RabbitMqConfiguration {
   }
 
   private void translateLog() {
-    to.take("log.console"); // the log is always on the console
+    to.take("log.console")
+        .filter(one -> one.is("false"))
+        .ifPresent(one -> to.warn(one, "has no effect here: the log is always on the console"));
     to.take("log.console.formatter", "log.file.formatter")
         .ifPresent(format -> to.set("log.format", format.is("json") ? "json" : "text", format));
     to.take("log.console.level", "log.default.level")
@@ -330,7 +348,7 @@ public final class RabbitMqConfiguration {
 
   /** Returns whether RabbitMQ creates its default user: not beside definitions. */
   private boolean translateDefinitions() {
-    to.take("definitions.skip_if_unchanged"); // an import changes only what differs
+    Optional<Entry> skip = to.take("definitions.skip_if_unchanged").filter(one -> one.is("true"));
     to.take("definitions.import_backend")
         .filter(backend -> !backend.value().endsWith("local_filesystem"))
         .ifPresent(backend -> to.refuse(backend, "definitions are read from local files only"));
@@ -339,7 +357,12 @@ public final class RabbitMqConfiguration {
             .filter(path -> !path.is("none"));
     if (file.isPresent() && !to.isSet("definitions.file")) {
       to.set("definitions.file", file.get().value(), file.get());
-      to.set("definitions.reload", "true", file.get());
+      to.set("definitions.reload", skip.isPresent() ? "changed" : "true", skip.orElse(file.get()));
+    } else if (to.isSet("definitions.file")) {
+      skip.ifPresent(
+          one ->
+              to.warn(
+                  one, "has no effect beside definitions.file: set definitions.reload = changed"));
     }
     return file.isEmpty();
   }
@@ -356,6 +379,8 @@ public final class RabbitMqConfiguration {
         .ifPresent(one -> to.refuse(one, "each node would be alone. Set cluster.nodes"));
     List<String> hosts = nodes.stream().map(node -> hostOf(node.value())).sorted().toList();
     if (hosts.size() < 2) {
+      nodes.forEach(
+          only -> to.warn(only, "has no effect here: a cluster needs all its nodes in this list"));
       return;
     }
     String name = environment.getOrDefault("RABBITMQ_NODENAME", "");

@@ -31,6 +31,12 @@ final class RabbitMqFiles {
   private static final Pattern SETTING =
       Pattern.compile("([\\w.\\\\-]+)\\s*=\\s*(?:'([^']*)'|([^#]*?))\\s*(?:#.*)?");
 
+  private static final Pattern ELEMENT =
+      Pattern.compile("(.*auth_backends|auth_mechanisms|auth_ldap\\.servers)\\.[0-9].*");
+
+  /** Around a value with several lines. */
+  private static final String FENCE = "'''";
+
   private static final Pattern INCLUDE = Pattern.compile("include\\s+([\\w.*/-]+)\\s*(?:#.*)?");
   private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
   private static final Pattern ASSIGNMENT =
@@ -131,6 +137,15 @@ final class RabbitMqFiles {
       if (setting.matches()) {
         String key = setting.group(1).replace("\\.", ".");
         String value = Objects.requireNonNullElse(setting.group(2), setting.group(3));
+        if (value.equals(FENCE)) {
+          int length = lines.subList(i + 1, lines.size()).indexOf(FENCE);
+          if (length < 0) {
+            to.problem(source + ": expected a line " + FENCE + " that ends the value");
+            return;
+          }
+          value = String.join("\n", lines.subList(i + 1, i + 1 + length));
+          i += length + 1;
+        }
         String unquoted = LITERAL.contains(key) ? value : value.replaceAll("^\"(.*)\"$", "$1");
         to.add(new Entry(key, interpolate(unquoted, source), source));
       } else if (include.matches() && depth < MAX_INCLUDE_DEPTH) {
@@ -191,7 +206,12 @@ final class RabbitMqFiles {
             .replaceFirst("^rabbit\\.|^rabbitmq_", "")
             .replaceFirst("\\b(tcp|ssl)_listeners", "listeners.$1")
             .replaceFirst("\\b(tcp|ssl)_config", "$1")
+            .replaceFirst("^web_dispatch\\.", "http_dispatch.")
             .replaceFirst("^disk_free_limit$", "disk_free_limit.absolute");
+    Matcher element = ELEMENT.matcher(key);
+    if (element.matches()) {
+      to.replaceList(element.group(1), source);
+    }
     if (key.matches("(loopback_users|default_user_tags)\\.[0-9]+")) {
       to.add(new Entry(key.replaceFirst("[0-9]+$", "") + value, "true", source));
     } else {

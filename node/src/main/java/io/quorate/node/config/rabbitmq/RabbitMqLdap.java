@@ -1,51 +1,43 @@
 package io.quorate.node.config.rabbitmq;
 
-import io.quorate.raftqueue.cluster.login.LdapSettings;
+import io.quorate.logins.LdapSettings;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What the keys of RabbitMQ's plugin for LDAP mean here. */
 final class RabbitMqLdap {
 
   private static final String GROUP = "auth_ldap.";
-  private static final String TLS = GROUP + "ssl_options.";
+  private static final String PLAIN = "${username}";
 
   /** They change neither who may log in, nor with which rights. They get the usual warning. */
   private static final String HARMLESS =
       "auth_ldap\\.(log|(connection_)?pool_size|idle_timeout|group_lookup_base|anon_auth"
-          + "|ssl_hostname_verification|ssl_options(\\.(hostname_verification|sni|dh|dhfile"
-          + "|server_name_indication|fail_if_no_peer_cert|honor_.*|log_alert|reuse_sessions"
-          + "|client_renegotiation|secure_renegotiate|versions\\..*|depth))?)";
+          + "|"
+          + RabbitMqTls.HARMLESS_FOR_CLIENTS
+          + ")";
 
   private RabbitMqLdap() {}
 
   /**
    * @param backend the key that turns the plugin on
    * @param givesRights whether RabbitMQ takes rights from the directory, not from its own users
+   * @param isOrdered whether auth.backends is set, without which no query runs
    */
-  static void translate(Translation to, Entry backend, boolean givesRights) {
+  static void translate(Translation to, Entry backend, boolean givesRights, boolean isOrdered) {
     List<Entry> servers = to.takeAll(GROUP + "servers");
     if (servers.isEmpty() && !to.isSet("ldap.servers")) {
       to.refuse(backend, "it needs auth_ldap.servers");
       return;
     }
     translateServers(to, servers);
-    translateTls(to);
-    translateUsers(to, backend);
-    to.take(GROUP + "timeout")
-        .filter(time -> time.value().matches("[0-9]{1,9}"))
-        .ifPresent(
-            time ->
-                to.set(
-                    "ldap.timeout", Math.min(60_000, Integer.parseInt(time.value())) + "ms", time));
-    refuseQueries(to, givesRights);
-    if (givesRights && !to.isSet("ldap.roles")) {
-      to.refuse(
-          backend,
-          "the directory's users get their rights from ldap.roles here. Set it, as in"
-              + " QUORATE_LDAP_ROLES='cn=ops,dc=example -> USER'");
-    }
+    RabbitMqTls.translateClient(to, GROUP + "ssl_options.", "ldap.");
+    boolean runsQueries = isOrdered && !to.isSet("ldap.roles");
+    translateUsers(to, backend, runsQueries);
+    RabbitMqLogins.translateTimeout(to, GROUP + "timeout", "ldap.timeout");
+    translateQueries(to, backend, givesRights, runsQueries);
     to.refuseOthers(GROUP, HARMLESS);
   }
 
@@ -72,26 +64,11 @@ final class RabbitMqLdap {
     }
   }
 
-  private static void translateTls(Translation to) {
-    to.copy("ldap.ca", TLS + "cacertfile");
-    to.copy("ldap.certificate", TLS + "certfile");
-    to.copy("ldap.key", TLS + "keyfile");
-    to.take(TLS + "verify")
-        .filter(one -> one.is("verify_none"))
-        .ifPresent(
-            one ->
-                to.warn(
-                    one,
-                    "has no effect here: passwords go only to a server with a trusted certificate."
-                        + " Set auth_ldap.ssl_options.cacertfile"));
-    RabbitMqLogins.refuseUnlessFalse(to, TLS + "crl_check");
-  }
-
-  private static void translateUsers(Translation to, Entry backend) {
+  private static void translateUsers(Translation to, Entry backend, boolean runsQueries) {
     Optional<Entry> attribute = takeUnlessNone(to, "dn_lookup_attribute");
     Optional<Entry> base = takeUnlessNone(to, "dn_lookup_base");
     Optional<Entry> dn = takeUnlessNone(to, "user_dn_pattern");
-    Optional<Entry> pattern = takeUnlessNone(to, "user_bind_pattern").or(() -> dn);
+    Optional<Entry> forBind = takeUnlessNone(to, "user_bind_pattern");
     attribute.ifPresent(
         one -> {
           to.set("ldap.user-attribute", one.value(), one);
@@ -99,18 +76,23 @@ final class RabbitMqLdap {
               below -> to.set("ldap.user-base", below.value(), below),
               () -> to.refuse(one, "it needs auth_ldap.dn_lookup_base"));
         });
-    translateAccount(to, "other_bind");
-    translateAccount(to, "dn_lookup_bind"); // one account does both, and the search needs this one
+    Stream.concat(dn.stream(), forBind.stream())
+        .filter(
+            one -> one.value().replaceAll("\\$\\{(username|ad_user|ad_domain)}", "").contains("${"))
+        .forEach(
+            one ->
+                to.refuse(
+                    one, "expected only the variables ${username}, ${ad_user} and ${ad_domain}"));
+    dn.filter(one -> !one.is(PLAIN)).ifPresent(one -> to.set("ldap.user-value", one.value(), one));
+    if (dn.filter(one -> !one.is(PLAIN)).isEmpty() && attribute.isEmpty()) {
+      forBind.ifPresent(one -> to.set("ldap.user-value", PLAIN, one));
+    }
+    translateAccounts(to, backend, attribute.isPresent(), runsQueries);
     boolean isAnonymous =
         to.take(GROUP + "dn_lookup_bind").filter(one -> one.is("anon")).isPresent();
-    if (attribute.isPresent() && (isAnonymous || to.has("ldap.bind-dn"))) {
-      return;
-    }
-    String text = pattern.map(Entry::value).orElse("${username}");
-    if (text.replace("${username}", "").contains("${")) {
-      to.refuse(pattern.orElse(backend), "${username} is the only variable here");
-    } else {
-      to.set("ldap.user-dn", text, pattern.orElse(backend));
+    if (attribute.isEmpty() || (!isAnonymous && !to.has("ldap.bind-dn"))) {
+      Optional<Entry> pattern = forBind.or(() -> dn);
+      to.set("ldap.user-dn", pattern.map(Entry::value).orElse(PLAIN), pattern.orElse(backend));
     }
   }
 
@@ -118,35 +100,67 @@ final class RabbitMqLdap {
     return to.take(GROUP + key).filter(one -> !one.is("none"));
   }
 
+  /** RabbitMQ has one account for the search of a user, and another for all else. */
+  private static void translateAccounts(
+      Translation to, Entry backend, boolean isSearched, boolean runsQueries) {
+    translateAccount(to, "dn_lookup_bind", "ldap.bind-");
+    if (runsQueries) {
+      to.set("ldap.group-bind-dn", "as_user", backend);
+      to.take(GROUP + "other_bind")
+          .filter(one -> one.is("anon"))
+          .ifPresent(one -> to.set("ldap.group-bind-dn", "anon", one));
+    } else if (to.has(
+        "ldap.bind-dn")) { // another account might see more groups, and so give another role
+      to.takeAll(GROUP + "other_bind")
+          .forEach(one -> to.warn(one, "has no effect here: ldap.bind-dn looks up groups too"));
+      return;
+    }
+    translateAccount(
+        to, "other_bind", runsQueries || isSearched ? "ldap.group-bind-" : "ldap.bind-");
+  }
+
   /** In advanced.config an account is a pair, which has become NAME:PASSWORD. */
-  private static void translateAccount(Translation to, String key) {
-    to.copy("ldap.bind-dn", GROUP + key + ".user_dn");
-    to.copy("ldap.bind-password", GROUP + key + ".password");
+  private static void translateAccount(Translation to, String key, String settings) {
+    to.copy(settings + "dn", GROUP + key + ".user_dn");
+    to.copy(settings + "password", GROUP + key + ".password");
     to.take(GROUP + key)
         .filter(one -> one.value().contains(":"))
         .ifPresent(
             pair -> {
               String[] parts = pair.value().split(":", 2);
-              to.set("ldap.bind-dn", parts[0], pair);
-              to.set("ldap.bind-password", parts[1], pair);
+              to.set(settings + "dn", parts[0], pair);
+              to.set(settings + "password", parts[1], pair);
             });
   }
 
-  private static void refuseQueries(Translation to, boolean givesRights) {
-    for (String name : List.of("vhost_access", "resource_access", "topic_access", "tags")) {
-      for (String key :
-          List.of("queries." + name, name.equals("tags") ? "tag_queries" : name + "_query")) {
-        // a term has many keys
-        Optional<Entry> query =
-            to.takeAll(GROUP + key).stream()
-                .findFirst()
-                .map(first -> new Entry(GROUP + key, "", first.source()));
-        if (givesRights) {
-          query.ifPresent(
-              one -> to.refuse(one, "Quorate runs no queries. Replace it with ldap.roles"));
-        } else {
-          query.ifPresent(one -> to.warn(one, "has no effect here"));
-        }
+  private static void translateQueries(
+      Translation to, Entry backend, boolean givesRights, boolean runsQueries) {
+    if (runsQueries) {
+      takeUnlessNone(to, "group_lookup_base")
+          .or(() -> takeUnlessNone(to, "dn_lookup_base"))
+          .ifPresent(base -> to.set("ldap.group-base", base.value(), base));
+    }
+    if (runsQueries && givesRights) {
+      to.set("ldap.vhost-query", "{constant, true}", backend);
+    }
+    for (String subject : List.of("vhost", "resource", "topic", "tags")) {
+      boolean isOfTags = subject.equals("tags");
+      String inTerms = GROUP + (isOfTags ? "tag_queries" : subject + "_access_query");
+      Optional<Entry> query =
+          to.take(inTerms, GROUP + "queries." + (isOfTags ? subject : subject + "_access"));
+      if (runsQueries && (givesRights || isOfTags)) {
+        query.ifPresent(
+            one ->
+                to.set(
+                    isOfTags ? "ldap.tag-queries" : "ldap." + subject + "-query",
+                    one.value(),
+                    one));
+      } else if (givesRights) {
+        query.ifPresent(
+            one ->
+                to.refuse(one, "rights come from ldap.roles. Remove that setting, or the queries"));
+      } else {
+        query.ifPresent(one -> to.warn(one, "has no effect here"));
       }
     }
   }

@@ -3,7 +3,6 @@ package io.quorate.node.config.rabbitmq;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** What RabbitMQ's keys for logins and proxies mean here. */
 final class RabbitMqLogins {
@@ -18,6 +17,15 @@ final class RabbitMqLogins {
     RabbitMqBackends backends = RabbitMqBackends.translate(to);
     boolean hasExternal = translateMechanisms(to);
     RabbitMqTls.translate(to, hasExternal && backends.hasOwnUsers());
+    if (hasExternal && backends.hasOtherUsers()) {
+      to.takeAll("auth_backends").stream()
+          .findFirst()
+          .ifPresent(
+              one ->
+                  to.warn(
+                      one,
+                      "and the other backends are not asked about a login by certificate: it needs a user of the cluster and the backend internal"));
+    }
     translateProxies(to);
     if (backends.needsToken()) {
       to.take("management.disable_basic_auth");
@@ -56,6 +64,12 @@ final class RabbitMqLogins {
     to.take("stomp.ssl_cert_login")
         .filter(one -> one.is("true") && !amqp.contains(EXTERNAL))
         .ifPresent(one -> to.warn(one, "has no effect here: add EXTERNAL to auth_mechanisms"));
+    to.take("stomp.ssl_cert_login")
+        .filter(one -> one.is("false") && amqp.contains(EXTERNAL))
+        .ifPresent(
+            one ->
+                to.warn(
+                    one, "has no effect here: EXTERNAL in auth_mechanisms counts for STOMP too"));
     // the ports of AMQP serve MQTT too, which must not be a way around the list
     List<String> mqtt = new ArrayList<>(hasMqtt ? List.of("PLAIN", ANONYMOUS) : amqp);
     certified.ifPresent(one -> mqtt.add(EXTERNAL));
@@ -69,20 +83,37 @@ final class RabbitMqLogins {
 
   /** RabbitMQ expects a header from every address. */
   private static void translateProxies(Translation to) {
-    List<Entry> wanted = new ArrayList<>();
-    for (String key : List.of("proxy_protocol", "mqtt.proxy_protocol", "stomp.proxy_protocol")) {
-      to.take(key).filter(one -> !one.is("false") && !one.is("off")).ifPresent(wanted::add);
+    List<String> ports = new ArrayList<>();
+    for (String plugin : List.of("", "mqtt", "web_mqtt", "stomp", "web_stomp")) {
+      String port =
+          plugin.isEmpty()
+              ? "amqp"
+              : plugin.replace("web_", "") + (plugin.startsWith("web_") ? "-websocket" : "-tcp");
+      to.take((plugin.isEmpty() ? "" : plugin + ".") + "proxy_protocol")
+          .filter(one -> !one.is("false") && !one.is("off"))
+          .ifPresent(
+              one -> {
+                ports.add(port);
+                to.set("amqp.proxies", "0.0.0.0/0,::/0", one);
+                to.set("amqp.proxy-ports", String.join(",", ports), one);
+              });
     }
-    if (!wanted.isEmpty()) {
-      to.set("amqp.proxies", "0.0.0.0/0,::/0", wanted.get(0));
-      String ports =
-          wanted.stream()
-              .map(
-                  one ->
-                      one.key().contains(".") ? one.key().replace(".proxy_protocol", "") : "amqp")
-              .collect(Collectors.joining(","));
-      to.set("amqp.proxy-ports", ports, wanted.get(0));
-    }
+  }
+
+  /** No wait for a backend is longer than a minute. */
+  static void translateTimeout(Translation to, String key, String setting) {
+    to.take(key)
+        .ifPresent(
+            time -> {
+              boolean isLonger =
+                  time.is("infinity")
+                      || (time.value().matches("[0-9]{1,18}")
+                          && Long.parseLong(time.value()) > 60_000);
+              if (isLonger) {
+                to.warn(time, "is one minute here, the most that " + setting + " permits");
+              }
+              to.set(setting, isLonger ? "1m" : time.value() + "ms", time);
+            });
   }
 
   static void refuseUnlessFalse(Translation to, String key) {

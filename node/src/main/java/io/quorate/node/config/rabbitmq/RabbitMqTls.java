@@ -6,7 +6,32 @@ import java.util.Optional;
 /** What RabbitMQ's keys for TLS mean here. All ports of a node share one certificate. */
 final class RabbitMqTls {
 
+  /**
+   * The keys of a backend's connections that change neither who may log in, nor with which rights.
+   */
+  static final String HARMLESS_FOR_CLIENTS =
+      "ssl_hostname_verification|ssl_options(\\.(hostname_verification|sni|dh|dhfile"
+          + "|server_name_indication|fail_if_no_peer_cert|honor_.*|log_alert|reuse_sessions"
+          + "|client_renegotiation|secure_renegotiate|versions\\..*|depth))?";
+
   private RabbitMqTls() {}
+
+  /** For the connections to a backend, whose keys and settings have these beginnings. */
+  static void translateClient(Translation to, String keys, String settings) {
+    to.copy(settings + "ca", keys + "cacertfile");
+    to.copy(settings + "certificate", keys + "certfile");
+    to.copy(settings + "key", keys + "keyfile");
+    to.take(keys + "verify")
+        .filter(one -> one.is("verify_none"))
+        .ifPresent(
+            one ->
+                to.warn(
+                    one,
+                    "has no effect here: passwords go only to a server with a trusted certificate. Set "
+                        + keys
+                        + "cacertfile"));
+    RabbitMqLogins.refuseUnlessFalse(to, keys + "crl_check");
+  }
 
   /**
    * Runs after the listeners are translated.

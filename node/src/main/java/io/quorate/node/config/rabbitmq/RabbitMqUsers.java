@@ -64,6 +64,19 @@ final class RabbitMqUsers {
     to.takeAll("default_user_tags").stream()
         .filter(tag -> tag.is("none") || (tag.name().equals("administrator") && !tag.is("true")))
         .forEach(tag -> refuseNarrowerUser(to, tag));
+    List<Entry> tags =
+        to.takeAll("default_user_tags").stream().filter(tag -> tag.is("true")).toList();
+    boolean isAdministrator = tags.stream().anyMatch(tag -> tag.name().equals("administrator"));
+    tags.stream()
+        .filter(
+            tag ->
+                !isAdministrator
+                    || !tag.name().matches("administrator|management|monitoring|policymaker"))
+        .forEach(
+            tag ->
+                to.warn(
+                    tag,
+                    "has no effect here: the first user has the tag administrator, and no other"));
   }
 
   /** The cipher text would become the password, or guest's usual one would stay. */

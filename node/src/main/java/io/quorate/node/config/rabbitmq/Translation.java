@@ -58,10 +58,21 @@ public final class Translation {
     entries.put(entry.key(), entry);
   }
 
-  /** The first of these keys that is there. */
+  /** A list of Erlang's terms replaces the whole list of an earlier source. */
+  void replaceList(String key, String source) {
+    entries
+        .values()
+        .removeIf(one -> one.key().startsWith(key + ".") && !one.source().equals(source));
+  }
+
+  /**
+   * The first of these keys that is there. A later one with another value has no effect, and is
+   * reported.
+   */
   Optional<Entry> take(String... keys) {
-    taken.addAll(List.of(keys));
-    return Arrays.stream(keys).map(entries::get).filter(Objects::nonNull).findFirst();
+    List<Entry> found = Arrays.stream(keys).map(entries::get).filter(Objects::nonNull).toList();
+    found.stream().filter(one -> one.is(found.get(0).value())).forEach(one -> taken.add(one.key()));
+    return found.stream().findFirst();
   }
 
   /** The key itself and those that continue it after a dot, in the order of the files. */

@@ -1,5 +1,8 @@
 package io.quorate.raftqueue.api.access;
 
+import io.quorate.raftqueue.api.AnswerPendingException;
+import io.quorate.raftqueue.api.Answers;
+import io.quorate.raftqueue.api.Authority;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.InternalQueues;
@@ -10,6 +13,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rights of a user in a virtual host. Every protocol calls the method of an operation before it
  * does anything else with the names. A missing right throws {@link RefusedException} with
- * ACCESS_REFUSED, and RabbitMQ's text.
+ * ACCESS_REFUSED, and RabbitMQ's text. If a backend decides, each method can also throw {@link
+ * AnswerPendingException}.
  *
  * <p>Belongs to a connection and to its thread. Source of the table: RabbitMQ 4, {@code
  * rabbit_channel}.
@@ -51,6 +56,12 @@ public final class Access {
   private final UserDefinition user;
   private final String vhost;
   private final Permissions permissions;
+
+  /** The permissions, and those that are added to them. */
+  private final List<Permissions> parts = new ArrayList<>(1);
+
+  private final @Nullable Answers answers;
+  private final boolean hasTopics;
   private final @Nullable String clientId;
 
   /** Exchanges that the user may publish to: patterns are not searched for each message. */
@@ -68,6 +79,13 @@ public final class Access {
     this.user = user;
     this.vhost = vhost;
     this.permissions = permissions;
+    this.answers = permissions.answers();
+    parts.add(permissions);
+    parts.addAll(permissions.added());
+    this.hasTopics =
+        answers != null
+            || parts.stream()
+                .anyMatch(part -> !part.topics().isEmpty() || part.otherTopics() != null);
     this.clientId = clientId;
   }
 
@@ -87,6 +105,14 @@ public final class Access {
     return user == null || permissions == null
         ? null
         : new Access(catalog, user, vhost, permissions, clientId);
+  }
+
+  /**
+   * The rights for going on with what an earlier check has permitted, such as a consumer or a
+   * commit. As in RabbitMQ, a backend is not asked about that again.
+   */
+  public Access ongoing() {
+    return answers == null ? this : new Access(catalog, user, vhost, Permissions.ALL, clientId);
   }
 
   /** Empty for the operator. */
@@ -185,10 +211,29 @@ public final class Access {
     subscribe(exchange, routingKey);
   }
 
+  /** The exchange of a super stream has no topics, also while it is still to be declared. */
+  void bindPartition(String partition, String exchange) {
+    if (catalog.exchange(vhost, exchange) != null) {
+      bindQueue(partition, exchange, "");
+    } else {
+      requireQueue(Right.WRITE, partition);
+      requireExchange(Right.READ, exchange);
+    }
+  }
+
   /** Binds a queue that only its client uses: it needs no right for the queue. */
   public void subscribe(String exchange, String routingKey) {
     requireExchange(Right.READ, exchange);
     requireTopic(Right.READ, exchange, Set.of(routingKey));
+  }
+
+  /** The queue of an MQTT session needs no permissions. Only a backend is asked, as by RabbitMQ. */
+  public void useSessionQueue(String queue) {
+    if (answers != null) {
+      for (Right right : Right.values()) {
+        requireQueue(right, queue);
+      }
+    }
   }
 
   // ---- messages
@@ -199,9 +244,19 @@ public final class Access {
     requireQueue(Right.READ, sourceOf(queue));
   }
 
+  /** As {@link #readQueue} for all queues of one request. */
+  public void readQueues(List<String> queues) {
+    requireFew("queues", queues);
+    queues.forEach(this::readQueue);
+  }
+
   /** Whether a consumer of a queue may go on. */
   public boolean mayReadQueue(String queue) {
-    return isGranted(Right.READ, queue) && isGranted(Right.READ, sourceOf(queue));
+    return mayGoOn(Right.READ, queue) && mayGoOn(Right.READ, sourceOf(queue));
+  }
+
+  private boolean mayGoOn(Right right, String queue) {
+    return ongoing().isGranted(right, "queue", queue);
   }
 
   /** The reader of a transit queue or a remnant takes the messages of another queue. */
@@ -221,11 +276,13 @@ public final class Access {
 
   /** Whether a publisher of a stream may go on. */
   public boolean mayWriteStream(String stream) {
-    return isGranted(Right.WRITE, stream);
+    return mayGoOn(Right.WRITE, stream);
   }
 
   public void publish(String exchange) {
-    if (permissions.write() != NamePattern.ALL && !writable.contains(exchange)) {
+    if (answers != null) {
+      requireExchange(Right.WRITE, exchange);
+    } else if (permissions.write() != NamePattern.ALL && !writable.contains(exchange)) {
       requireExchange(Right.WRITE, exchange);
       if (writable.size() == MAX_REMEMBERED) {
         writable.clear();
@@ -237,7 +294,7 @@ public final class Access {
   /** Publishes a message; asks for its routing keys only if there are permissions for topics. */
   public void publish(String exchange, Supplier<List<String>> routingKeys) {
     publish(exchange);
-    if (!permissions.topics().isEmpty() || permissions.otherTopics() != null) {
+    if (hasTopics) {
       requireTopic(Right.WRITE, exchange, routingKeys.get());
     }
   }
@@ -249,7 +306,13 @@ public final class Access {
 
   // ---- patterns
 
-  private boolean isGranted(Right right, String name) {
+  private boolean isGranted(Right right, String kind, String name) {
+    return answers != null
+        ? answers.permits(new Authority.Question(vhost, kind, name, right.text, null))
+        : parts.stream().anyMatch(part -> isGranted(part, right, name));
+  }
+
+  private static boolean isGranted(Permissions permissions, Right right, String name) {
     return switch (right) {
       case CONFIGURE -> permissions.configure().isFoundIn(name);
       case WRITE -> permissions.write().isFoundIn(name);
@@ -266,14 +329,14 @@ public final class Access {
   }
 
   private void require(Right right, String kind, String name) {
-    if (!isGranted(right, name)) {
+    if (!isGranted(right, kind, name)) {
       throw refused(right.text + " access to " + kind + " '" + name + "'");
     }
   }
 
   private void requireAny(String kind, String name) {
     for (Right right : Right.values()) {
-      if (isGranted(right, name)) {
+      if (isGranted(right, kind, name)) {
         return;
       }
     }
@@ -281,29 +344,64 @@ public final class Access {
   }
 
   private void requireTopic(Right right, String exchange, Collection<String> routingKeys) {
-    TopicPermissions topics =
-        permissions.topics().getOrDefault(exchange, permissions.otherTopics());
-    if (topics == null) {
+    if (!hasTopics || exchange.isEmpty()) {
       return;
     }
     ExchangeDefinition definition = catalog.exchange(vhost, exchange);
     if (definition != null && !definition.isTopic()) {
       return; // an unknown exchange may be one of topics that this node does not know yet
     }
-    NamePattern pattern =
-        topicPatterns.computeIfAbsent(
-            right == Right.WRITE ? topics.write() : topics.read(),
-            text -> NamePattern.of(withNames(text)));
-    Predicate<String> isGranted =
-        routingKeys.size() == 1
-            ? pattern::isFoundIn
-            : pattern.series(
-                () ->
-                    refused(right.text + " access to these topics in exchange '" + exchange + "'"));
+    requireFew("routing keys", routingKeys);
+    List<Predicate<String>> tests = findTests(right, exchange, routingKeys.size() > 1);
     for (String key : routingKeys) {
-      if (!isGranted.test(key)) {
+      if (!isAnyTrue(tests, key)) {
         throw refused(right.text + " access to topic '" + key + "' in exchange '" + exchange + "'");
       }
+    }
+  }
+
+  private static boolean isAnyTrue(List<Predicate<String>> tests, String key) {
+    for (Predicate<String> test : tests) {
+      if (test.test(key)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** A role gives routing keys only in the exchanges that it gives too. */
+  private List<Predicate<String>> findTests(Right right, String exchange, boolean isSeries) {
+    Answers asked = answers;
+    if (asked != null) {
+      return List.of(
+          key -> asked.permits(new Authority.Question(vhost, "topic", exchange, right.text, key)));
+    }
+    List<Predicate<String>> tests = new ArrayList<>(parts.size());
+    for (Permissions part : parts) {
+      if (parts.size() == 1 || isGranted(part, right, exchange)) {
+        TopicPermissions topics = part.topics().getOrDefault(exchange, part.otherTopics());
+        NamePattern pattern =
+            topics == null
+                ? NamePattern.ALL
+                : topicPatterns.computeIfAbsent(
+                    right == Right.WRITE ? topics.write() : topics.read(),
+                    text -> NamePattern.of(withNames(text)));
+        tests.add(
+            isSeries
+                ? pattern.series(
+                    () ->
+                        refused(
+                            right.text + " access to these topics in exchange '" + exchange + "'"))
+                : pattern::isFoundIn);
+      }
+    }
+    return tests;
+  }
+
+  /** Refuses a request with more names than a backend can be asked about. */
+  void requireFew(String what, Collection<String> names) {
+    if (answers != null && !Answers.canKeep(names)) {
+      throw refused("a request with more than " + Answers.MAX_NAMES + " " + what);
     }
   }
 

@@ -98,9 +98,10 @@ public final class SuperStreams {
 
   /** As in RabbitMQ, deleting needs the same rights as creating. */
   private void requireRights(String name, List<String> partitions) {
+    access.requireFew("partitions", partitions);
     for (String partition : partitions) {
       access.deleteQueue(partition);
-      access.bindQueue(partition, name, "");
+      access.bindPartition(partition, name);
     }
   }
 

@@ -25,6 +25,9 @@ public final class NamePattern {
 
   private static final BoundedPattern NOTHING = BoundedPattern.compile("(?!)", MAX_STEPS);
 
+  /** Found in no name. */
+  public static final NamePattern NONE = new NamePattern("(?!)", NOTHING);
+
   private final String text;
   private final @Nullable BoundedPattern pattern;
 

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.GetResult;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageSize;
@@ -536,7 +537,12 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Login> authenticate(String user, String password, String address) {
-    return authenticator.login(user, password, address, catalog());
+    return authenticate(new LoginRequest(user, password, address));
+  }
+
+  @Override
+  public CompletableFuture<Login> authenticate(LoginRequest request) {
+    return authenticator.login(request, catalog());
   }
 
   @Override

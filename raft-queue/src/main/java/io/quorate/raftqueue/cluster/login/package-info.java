@@ -1,7 +1,4 @@
-/**
- * Checks passwords, also in a directory (LDAP), and tokens (OAuth 2). Depends on no other part of
- * {@code cluster}.
- */
+/** Checks the passwords of the catalog. Depends on no other part of {@code cluster}. */
 @NullMarked
 package io.quorate.raftqueue.cluster.login;
 

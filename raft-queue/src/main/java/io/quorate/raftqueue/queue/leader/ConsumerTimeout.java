@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.RetainedExchange;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ends consumers that keep a message for too long: {@code x-consumer-timeout} of the consumer, or
- * else of the queue.
+ * else of the queue, or else the node's default.
  */
 final class ConsumerTimeout {
 
@@ -48,8 +50,25 @@ final class ConsumerTimeout {
     }
   }
 
+  private long findTimeoutMs(QueueSettings settings, long ownMs) {
+    long timeout = settings.timeoutOfConsumer(ownMs);
+    long usual = queue.defaultConsumerTimeoutMs();
+    if (usual == 0 || ownMs > 0 || timeout != QueueSettings.UNLIMITED) {
+      return timeout;
+    }
+    // MQTT keeps its state in unacknowledged messages, and its sessions have no timeout in
+    // RabbitMQ.
+    QueueDefinition definition = queue.definition();
+    return definition == null
+            || definition.isInternal()
+            || definition.name().startsWith(RetainedExchange.SESSION_PREFIX)
+            || definition.name().startsWith("mqtt-share-")
+        ? timeout
+        : usual;
+  }
+
   void schedule() {
-    long timeout = Math.min(shortestOwnMs, queue.settings().consumerTimeout());
+    long timeout = Math.min(shortestOwnMs, findTimeoutMs(queue.settings(), 0));
     if (timeout < scheduledForMs && queue.messages().unackedCount() > 0) {
       scheduledForMs = timeout;
       long check = ++latestCheck;
@@ -80,7 +99,7 @@ final class ConsumerTimeout {
             (position, message) -> {
               watch(message.consumer());
               long own = message.consumer().timeoutMs();
-              long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(settings.timeoutOfConsumer(own));
+              long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(findTimeoutMs(settings, own));
               if (message.autoAcked() == null && now - message.sinceNanos() > timeoutNanos) {
                 if (message.consumer().isForGets()) {
                   gotten.add(position);

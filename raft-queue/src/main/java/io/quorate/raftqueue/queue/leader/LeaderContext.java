@@ -19,7 +19,8 @@ public interface LeaderContext {
       int watermarkMaxStep,
       int handoverTimeoutMs,
       int reconnectGraceMs,
-      int holdTimeoutMs) {}
+      int holdTimeoutMs,
+      long consumerTimeoutMs) {}
 
   /**
    * Bounds that follow from the formats, and from the time that a burst may take.

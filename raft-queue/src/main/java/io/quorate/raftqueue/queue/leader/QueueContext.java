@@ -34,6 +34,9 @@ interface QueueContext {
   /** The user's present rules. */
   QueueSettings settings(CatalogProof current);
 
+  /** This node's timeout for consumers that get none from the settings; 0 without one. */
+  long defaultConsumerTimeoutMs();
+
   /** Null while the catalog may be old; the queue is touched when that may have changed. */
   @Nullable CatalogProof currentCatalog();
 

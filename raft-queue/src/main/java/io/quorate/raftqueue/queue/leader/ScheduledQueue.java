@@ -174,4 +174,9 @@ abstract class ScheduledQueue implements QueueListener {
     }
     return isRemnant;
   }
+
+  /** See {@link QueueContext#defaultConsumerTimeoutMs}. */
+  public final long defaultConsumerTimeoutMs() {
+    return context.options().consumerTimeoutMs();
+  }
 }

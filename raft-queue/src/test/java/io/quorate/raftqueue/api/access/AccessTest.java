@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.Permissions.TopicPermissions;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
+import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.lang.reflect.Proxy;
 import java.util.HashSet;
 import java.util.List;
@@ -193,5 +195,47 @@ class AccessTest {
           new ExchangeDefinition("v", name, "direct", true, false, false, Map.of());
       default -> null;
     };
+  }
+
+  @Test
+  void aRoleGivesRoutingKeysOnlyInItsOwnExchanges() {
+    LocalCatalog withRoles = new LocalCatalog(queue -> {});
+    Permissions shop =
+        new Permissions(
+            NamePattern.NONE,
+            NamePattern.ALL,
+            NamePattern.NONE,
+            Map.of("amq.topic", new Permissions.TopicPermissions("^shop", "")));
+    Permissions reader =
+        new Permissions(NamePattern.NONE, NamePattern.NONE, NamePattern.ALL, Map.of());
+    withRoles.apply(
+        1,
+        List.of(
+            new CatalogChange.PutUser(
+                new UserDefinition(
+                    "shop",
+                    null,
+                    Set.of(),
+                    Map.of("/", shop),
+                    Map.of("max-channels", 1L, "max-connections", 1L),
+                    UserDefinition.NEW)),
+            new CatalogChange.PutUser(
+                new UserDefinition(
+                    "reader",
+                    null,
+                    Set.of(),
+                    Map.of("/", reader),
+                    Map.of("max-channels", 5L),
+                    UserDefinition.NEW))));
+    UserDefinition ann =
+        Objects.requireNonNull(
+            UserDefinition.ofRoles("ann", List.of("reader", "gone", "shop"), withRoles));
+    Access both = Objects.requireNonNull(Access.of(withRoles, ann, "/"));
+    both.bindQueue("q", "amq.topic", "#");
+    both.publish("amq.topic", () -> List.of("shop.a"));
+    assertThatThrownBy(() -> both.publish("amq.topic", () -> List.of("news")))
+        .hasMessageContaining("topic 'news'");
+    assertThatThrownBy(() -> both.deleteQueue("q")).hasMessageContaining("configure access");
+    assertThat(ann.limits()).isEqualTo(Map.of("max-channels", 5L));
   }
 }

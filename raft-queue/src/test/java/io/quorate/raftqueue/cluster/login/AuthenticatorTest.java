@@ -3,13 +3,23 @@ package io.quorate.raftqueue.cluster.login;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.PasswordHash;
 import io.quorate.raftqueue.api.PasswordHash.Algorithm;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.login.LoginBackends;
+import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -18,12 +28,33 @@ class AuthenticatorTest {
 
   private static final PasswordHash HASH = PasswordHash.ofChosen("right");
 
-  private final Authenticator authenticator = new Authenticator(null, null);
+  private final Authenticator authenticator = new Authenticator(LoginBackends.NONE);
+  private final Map<PasswordHash, LocalCatalog> catalogs = new HashMap<>();
+
+  /** Without a hash the user does not exist. */
+  private static LocalCatalog catalogWith(@Nullable PasswordHash hash) {
+    LocalCatalog catalog = new LocalCatalog(queue -> {});
+    UserDefinition user =
+        new UserDefinition(
+            hash == null ? "other" : "ann", hash, Set.of(), Map.of(), Map.of(), UserDefinition.NEW);
+    catalog.apply(1, List.of(new CatalogChange.PutUser(user)));
+    return catalog;
+  }
+
+  private CompletableFuture<Boolean> check(
+      @Nullable PasswordHash hash, String password, String address) {
+    return authenticator
+        .login(
+            new LoginRequest("ann", password, address),
+            catalogs.computeIfAbsent(hash, AuthenticatorTest::catalogWith))
+        .thenApply(login -> login.user() != null);
+  }
 
   @Test
   void correctPasswordsAreRemembered() {
-    assertThat(authenticator.check(HASH, "right", "a").join()).isTrue();
-    assertThat(authenticator.check(HASH, "right", "a")).isCompletedWithValue(true);
+    assertThat(check(HASH, "right", "a").join()).isTrue();
+    assertThat(check(HASH, "right", "a")).isCompletedWithValue(true);
+    assertThat(check(PasswordHash.ofRandom("changed"), "right", "a").join()).isFalse();
   }
 
   /** Also of users that do not exist: the time does not tell which names do. */
@@ -32,7 +63,7 @@ class AuthenticatorTest {
     for (PasswordHash hash : new PasswordHash[] {HASH, null}) {
       for (String wrong : new String[] {"wrong", "", "no user has this password"}) {
         long start = System.nanoTime();
-        assertThat(authenticator.check(hash, wrong, "a").join()).isFalse();
+        assertThat(check(hash, wrong, "a").join()).isFalse();
         assertThat(System.nanoTime() - start).isGreaterThan(900_000_000L);
       }
     }
@@ -44,11 +75,10 @@ class AuthenticatorTest {
     PasswordHash guessed = new PasswordHash(Algorithm.PBKDF2, HASH.salt(), 2_500, HASH.hash());
     AtomicInteger guesses = new AtomicInteger();
     for (int i = 0; i < 2_000; i++) {
-      authenticator
-          .check(guessed, "guess " + i, "flood")
+      check(guessed, "guess " + i, "flood")
           .whenComplete((isRight, refusal) -> guesses.incrementAndGet());
     }
-    assertThat(authenticator.check(HASH, "right", "other").join()).isTrue();
+    assertThat(check(HASH, "right", "other").join()).isTrue();
     assertThat(guesses.get()).as("answered before").isLessThan(1_100);
   }
 

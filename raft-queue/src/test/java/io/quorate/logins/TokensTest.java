@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -280,5 +281,24 @@ class TokensTest {
     symmetric.setAlgorithmHeaderValue(AlgorithmIdentifiers.HMAC_SHA256);
     assertThat(tokens.login(symmetric.getCompactSerialization(), catalog)).isEqualTo(Login.REFUSED);
     assertThat(tokens.login("eyJ.not.a-token", catalog)).isEqualTo(Login.REFUSED);
+  }
+
+  @Test
+  void scopesCoverATopicExchangeThatIsDeclaredLater() throws Exception {
+    Access access =
+        access(
+            "/",
+            "rabbitmq.write:*/shop.*/order.*",
+            "rabbitmq.write:*/news/*",
+            "rabbitmq.read:*/shop.*/*");
+    catalog.apply(
+        2,
+        List.of(
+            new CatalogChange.DeclareExchange(
+                new ExchangeDefinition(
+                    "/", "shop.events", "topic", true, false, false, Map.of()))));
+    access.subscribe("shop.events", "#");
+    access.publish("shop.events", () -> List.of("order.new"));
+    assertRefused(() -> access.publish("shop.events", () -> List.of("order.new", "bill.new")));
   }
 }

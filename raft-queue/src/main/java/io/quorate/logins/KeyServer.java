@@ -1,10 +1,14 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jose4j.json.JsonUtil;
@@ -32,6 +36,9 @@ final class KeyServer {
 
   private static final long PAUSE_AFTER_FAILURE_NS = TimeUnit.SECONDS.toNanos(10);
 
+  /** How long a token with a known key waits to learn that the key was withdrawn. */
+  private static final long PATIENCE_MS = 500;
+
   private final URI url;
   private final boolean isDiscovery;
   private final IssuerHttps https;
@@ -39,6 +46,11 @@ final class KeyServer {
 
   private @Nullable List<JsonWebKey> keys;
   private @Nullable IOException failure;
+  private CompletableFuture<Boolean> download = completedFuture(true);
+
+  /** The download, or the end of the patience with it. */
+  private CompletableFuture<Boolean> briefly = download;
+
   private long staleAtNs;
   private long nextAttemptNs;
   private volatile @Nullable String issuer;
@@ -67,37 +79,57 @@ final class KeyServer {
   }
 
   /**
-   * The current keys. Slow: it may download them.
+   * Completes when {@link #keys} are fit for a token. A download has a thread of its own.
    *
    * @param id of the key that is needed; null if the token does not tell
    */
-  synchronized List<JsonWebKey> keys(@Nullable String id) throws IOException {
+  synchronized CompletableFuture<Boolean> prepare(@Nullable String id) {
     long now = clock.getAsLong();
-    boolean isUsable =
-        keys != null
-            && now - staleAtNs < 0
-            && (id == null || keys.stream().anyMatch(key -> id.equals(key.getKeyId())));
-    if (!isUsable && now - nextAttemptNs >= 0) {
-      refresh();
+    boolean isKnown =
+        keys != null && (id == null || keys.stream().anyMatch(key -> id.equals(key.getKeyId())));
+    if (isKnown && now - staleAtNs < 0) {
+      return completedFuture(true);
     }
+    if (download.isDone() && now - nextAttemptNs >= 0) {
+      download =
+          CompletableFuture.runAsync(
+                  this::refresh, task -> DaemonThreads.of(task, "token-keys").start())
+              .thenApply(done -> true)
+              .completeOnTimeout(true, 4L * IssuerHttps.TIMEOUT_MS, TimeUnit.MILLISECONDS);
+      briefly = download.copy().completeOnTimeout(true, PATIENCE_MS, TimeUnit.MILLISECONDS);
+    }
+    return isKnown ? briefly : download;
+  }
+
+  /** The keys of the last download that has succeeded. */
+  synchronized List<JsonWebKey> keys() throws IOException {
     if (keys == null) {
-      throw new IOException(failure == null ? null : failure.getMessage(), failure);
+      throw new IOException(
+          failure == null ? "their download has not ended" : failure.getMessage(), failure);
     }
     return keys;
   }
 
   private void refresh() {
     try {
-      keys = download(isDiscovery ? discover() : url);
-      staleAtNs = clock.getAsLong() + MAX_AGE_NS;
-      nextAttemptNs = clock.getAsLong() + PAUSE_NS;
+      onDownloaded(download(isDiscovery ? discover() : url));
     } catch (IOException e) {
-      failure = e;
-      staleAtNs = clock.getAsLong() + MAX_AGE_NS;
-      nextAttemptNs = clock.getAsLong() + PAUSE_AFTER_FAILURE_NS;
-      if (keys != null) {
-        LOG.warn("keeping the old keys of tokens: {}", e.getMessage());
-      }
+      onFailed(e);
+    }
+  }
+
+  private synchronized void onDownloaded(List<JsonWebKey> current) {
+    keys = current;
+    staleAtNs = clock.getAsLong() + MAX_AGE_NS;
+    nextAttemptNs = clock.getAsLong() + PAUSE_NS;
+  }
+
+  private synchronized void onFailed(IOException cause) {
+    failure = cause;
+    staleAtNs = clock.getAsLong() + MAX_AGE_NS;
+    nextAttemptNs = clock.getAsLong() + PAUSE_AFTER_FAILURE_NS;
+    if (keys != null) {
+      LOG.warn("keeping the old keys of tokens: {}", cause.getMessage());
     }
   }
 

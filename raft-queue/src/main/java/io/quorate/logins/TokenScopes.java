@@ -1,7 +1,6 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.Permissions.TopicPermissions;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -17,7 +16,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -100,7 +98,7 @@ final class TokenScopes {
         }
       }
       if (!own.isEmpty()) {
-        byVhost.put(vhost.name(), permissions(own, catalog.exchanges(vhost.name())));
+        byVhost.put(vhost.name(), permissions(own));
       }
     }
     return new UserDefinition(
@@ -142,28 +140,25 @@ final class TokenScopes {
         parts.length == 3 ? Wildcard.parse(parts[2]) : Wildcard.NOTHING);
   }
 
-  private static Permissions permissions(List<Scope> scopes, List<ExchangeDefinition> exchanges) {
-    Set<String> topicExchanges = new HashSet<>();
-    for (ExchangeDefinition exchange : exchanges) {
-      if (exchange.isTopic()) {
-        topicExchanges.add(exchange.name());
-      }
-    }
-    for (Scope scope : scopes) { // it may be declared later
-      if (scope.name().texts().size() == 1) {
-        topicExchanges.add(scope.name().texts().get(0));
-      }
-    }
-    Map<String, TopicPermissions> topics = new HashMap<>();
-    for (String exchange : topicExchanges) {
-      topics.put(exchange, topics(scopes, scope -> scope.name().matches(exchange)));
-    }
-    return new Permissions(
-        names(scopes, "configure"),
-        names(scopes, "write"),
-        names(scopes, "read"),
-        topics,
-        topics(scopes, scope -> scope.name().isAny())); // of exchanges that are declared later
+  /**
+   * The scopes with the same routing keys form one part, so the keys count only in their exchanges.
+   */
+  private static Permissions permissions(List<Scope> scopes) {
+    List<Permissions> parts = new ArrayList<>();
+    scopes.stream()
+        .collect(Collectors.groupingBy(Scope::key))
+        .forEach(
+            (key, own) -> {
+              String keys = anyOf(List.of(key));
+              parts.add(
+                  new Permissions(
+                      names(own, "configure"),
+                      names(own, "write"),
+                      names(own, "read"),
+                      Map.of(),
+                      new TopicPermissions(keys, keys)));
+            });
+    return Permissions.sum(parts);
   }
 
   private static NamePattern names(List<Scope> scopes, String right) {
@@ -173,16 +168,6 @@ final class TokenScopes {
                 .filter(scope -> scope.right().equals(right))
                 .map(Scope::name)
                 .toList()));
-  }
-
-  private static TopicPermissions topics(List<Scope> scopes, Predicate<Scope> isOfExchange) {
-    List<Scope> own = scopes.stream().filter(isOfExchange).toList();
-    return new TopicPermissions(keys(own, "write"), keys(own, "read"));
-  }
-
-  private static String keys(List<Scope> scopes, String right) {
-    return anyOf(
-        scopes.stream().filter(scope -> scope.right().equals(right)).map(Scope::key).toList());
   }
 
   /** A regular expression for whole names, which may have line breaks. */

@@ -1,7 +1,8 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +12,8 @@ import ch.qos.logback.core.read.ListAppender;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.LoginRequest;
+import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.tls.ClientTls;
 import io.quorate.raftqueue.api.tls.OpenSsl;
@@ -24,6 +27,8 @@ import java.nio.file.Path;
 import java.security.Key;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,7 +65,8 @@ class TokenProvidersTest {
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();
   private HttpsServer server;
   private String base;
-  private long nowNs;
+  private volatile long nowNs;
+  private volatile CompletableFuture<Boolean> answers = completedFuture(true);
 
   @BeforeAll
   static void makeKeys() throws Exception {
@@ -85,9 +91,10 @@ class TokenProvidersTest {
         "/",
         exchange -> {
           requests.incrementAndGet();
+          answers.join();
           String page = pages.get(exchange.getRequestURI().toString());
           exchange.getResponseHeaders().set("Cache-Control", "max-age=86400");
-          exchange.sendResponseHeaders(page == null ? 404 : 200, 0);
+          exchange.sendResponseHeaders(page == null ? 404 : page.contains("error") ? 400 : 200, 0);
           exchange.getResponseBody().write(json(String.valueOf(page)).getBytes(UTF_8));
           exchange.close();
         });
@@ -100,6 +107,7 @@ class TokenProvidersTest {
   @AfterEach
   void stop() {
     ((Logger) LoggerFactory.getLogger(Tokens.class)).detachAppender(log);
+    answers.complete(true);
     server.stop(0);
   }
 
@@ -151,7 +159,7 @@ class TokenProvidersTest {
       throws Exception {
     String token = sign(header, claims, key.getPrivateKey());
     assertThat(Login.isToken(token)).isTrue();
-    UserDefinition user = tokens.login(token, catalog).user();
+    UserDefinition user = logIn(tokens, token).user();
     assertThat(user).as(log.list.toString()).isNotNull();
     assertThat(user.name()).isEqualTo(name);
     assertThat(user.tags()).containsExactly("monitoring");
@@ -159,7 +167,7 @@ class TokenProvidersTest {
   }
 
   private String refusal(Tokens tokens, String token) {
-    assertThat(tokens.login(token, catalog)).isEqualTo(Login.REFUSED);
+    assertThat(logIn(tokens, token)).isEqualTo(Login.REFUSED);
     return log.list.get(log.list.size() - 1).getFormattedMessage();
   }
 
@@ -282,8 +290,7 @@ class TokenProvidersTest {
     String token =
         sign("{'alg':'HS256'}", "'iss':'BASE','aud':'quorate','sub':'a'", secret.getKey());
     Path file = Files.writeString(directory.resolve("secret.json"), json(jwk(secret, "'kid':'a'")));
-    assertThat(
-            tokens("issuer=BASE", "keys=" + file, "algorithms=HS256").login(token, catalog).user())
+    assertThat(logIn(tokens("issuer=BASE", "keys=" + file, "algorithms=HS256"), token).user())
         .isNotNull();
     assertThat(refusal(tokens("issuer=BASE", "keys=" + file), token)).contains("oauth.algorithms");
     publish(DISCOVERY, "BASE", jwk(secret, "'kid':'a'"));
@@ -298,20 +305,22 @@ class TokenProvidersTest {
     String second = sign("{'alg':'EdDSA','kid':'two'}", claims, next.getPrivateKey());
     Tokens tokens = tokens("issuer=BASE", "keys=BASE/keys");
     publish(DISCOVERY, "BASE", jwk(key, "'kid':'one'"));
-    assertThat(tokens.login(first + "\n", catalog).isToken()).isTrue();
+    assertThat(logIn(tokens, first + "\n").isToken()).isTrue();
 
     publish(DISCOVERY, "BASE", jwk(key, "'kid':'one'"), jwk(next, "'kid':'two'"));
     assertThat(refusal(tokens, second)).contains("its key is not among");
     assertThat(requests).hasValue(1);
     nowNs += TimeUnit.SECONDS.toNanos(2);
-    assertThat(tokens.login(second, catalog).isToken()).as("a new key").isTrue();
+    assertThat(logIn(tokens, second).isToken()).as("a new key").isTrue();
 
     pages.clear();
     nowNs += TimeUnit.MINUTES.toNanos(1);
-    assertThat(tokens.login(first, catalog).isToken()).as("while the server is down").isTrue();
+    assertThat(logIn(tokens, first).isToken()).as("while the server is down").isTrue();
+    awaitDownload(tokens);
 
     publish(DISCOVERY, "BASE", jwk(next, "'kid':'two'"));
     nowNs += TimeUnit.MINUTES.toNanos(1);
+    awaitDownload(tokens);
     assertThat(refusal(tokens, first)).contains("its key is not among");
   }
 
@@ -328,8 +337,7 @@ class TokenProvidersTest {
     assertThat(refusal(tokens("issuer=BASE", "keys=BASE" + DISCOVERY), token))
         .contains("expected a JSON Web Key Set");
     assertThat(refusal(tokens("issuer=BASE"), token)).endsWith("(oauth.audience), but other");
-    assertThat(tokens("issuer=BASE", "verify-audience=false").login(token, catalog).isToken())
-        .isTrue();
+    assertThat(logIn(tokens("issuer=BASE", "verify-audience=false"), token).isToken()).isTrue();
   }
 
   @Test
@@ -346,5 +354,47 @@ class TokenProvidersTest {
                     .hasMessageStartingWith(message));
     assertThatThrownBy(() -> Tokens.of(settings("required=true")))
         .hasMessageStartingWith("oauth.required needs oauth.issuer");
+  }
+
+  private Login logIn(Tokens tokens, String token) {
+    return tokens.login(new LoginRequest("", token, "a"), catalog).join();
+  }
+
+  private String withUnknownKey() throws Exception {
+    return sign("{'alg':'RS256','kid':'unknown'}", "'sub':'a'", otherKey.getPrivateKey());
+  }
+
+  /** Only a token with an unknown key waits for all of it. */
+  private void awaitDownload(Tokens tokens) throws Exception {
+    assertThat(refusal(tokens, withUnknownKey())).contains("its key is not among");
+  }
+
+  @Test
+  void aKnownKeyDoesNotWaitForAnIssuerThatHangs() throws Exception {
+    String token = sign(HEADER, "'iss':'BASE','aud':'quorate','sub':'a'", key.getPrivateKey());
+    Tokens tokens = tokens("issuer=BASE", "keys=BASE/keys");
+    publish(DISCOVERY, "BASE", jwk(key, "'kid':'one'"));
+    assertThat(logIn(tokens, token).isToken()).isTrue();
+    answers = new CompletableFuture<>();
+    nowNs += TimeUnit.MINUTES.toNanos(2);
+    CompletableFuture<Login> unknown =
+        tokens.login(new LoginRequest("", withUnknownKey(), "a"), catalog);
+    assertThat(logIn(tokens, token).isToken()).isTrue();
+    assertThat(unknown).isNotDone();
+    answers.complete(true);
+    assertThat(unknown.join()).isEqualTo(Login.REFUSED);
+  }
+
+  @Test
+  void aRefusedSignOnHasTheCodeOfEntraId() throws Exception {
+    pages.put(DISCOVERY, "{'authorization_endpoint':'BASE/login','token_endpoint':'BASE/token'}");
+    pages.put(
+        "/token",
+        "{'error':'invalid_request','error_description':'a token','error_codes':[9002327]}");
+    SignOn signOn =
+        Objects.requireNonNull(OpenIdClient.of(settings("issuer=BASE", "client-id=console")));
+    assertThatThrownBy(signOn.redeem(base, "code", "verifier")::join)
+        .hasMessageContaining("(AADSTS9002327); register the console for the platform Web")
+        .hasMessageNotContaining("a token");
   }
 }

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;

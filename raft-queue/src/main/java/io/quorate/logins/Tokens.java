@@ -1,11 +1,14 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.LoginRequest;
+import io.quorate.raftqueue.api.login.Turns;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jose4j.jwa.AlgorithmConstraints.ConstraintType;
@@ -23,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Checks tokens (JWT) and turns them into users. Thread-safe. */
-public final class Tokens {
+final class Tokens {
 
   private static final Logger LOG = LoggerFactory.getLogger(Tokens.class);
 
@@ -36,6 +39,7 @@ public final class Tokens {
   private final TokenKeys keys;
   private final TokenClaims reader;
   private final JwtConsumer consumer;
+  private final Turns turns = new Turns("token-check", Turns.PROCESSORS);
 
   Tokens(SettingValues settings, LongSupplier clock) throws IOException {
     this.settings = settings;
@@ -58,7 +62,7 @@ public final class Tokens {
    *
    * @throws IOException if a setting cannot be used; the message names it
    */
-  public static @Nullable Tokens of(SettingValues settings) throws IOException {
+  static @Nullable Tokens of(SettingValues settings) throws IOException {
     if (areAccepted(settings)) {
       return new Tokens(settings, System::nanoTime);
     }
@@ -78,7 +82,16 @@ public final class Tokens {
     return settings.get(TokenSettings.REQUIRED).equals("true");
   }
 
-  /** Checks a token. Slow: it may download keys. */
+  /** Checks a token. No thread waits while its key is downloaded. */
+  CompletableFuture<Login> login(LoginRequest request, Catalog catalog) {
+    return turns
+        .submit(request.network(), () -> keys.prepare(request.password()))
+        .thenCompose(prepared -> prepared)
+        .thenCompose(
+            prepared -> turns.submit(request.network(), () -> login(request.password(), catalog)));
+  }
+
+  /** Checks a token with the keys that are there. */
   Login login(String token, Catalog catalog) {
     if (token.split("\\.", -1).length == PARTS_IF_ENCRYPTED) {
       return refuse("it is encrypted; ask its issuer for an access token with an audience");

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.SignOn;
+import io.quorate.raftqueue.api.login.Turns;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.net.URI;
@@ -32,6 +33,10 @@ public final class OpenIdClient implements SignOn {
   private static final Logger LOG = LoggerFactory.getLogger(OpenIdClient.class);
 
   private static final int THREADS = 4;
+
+  /** Entra ID's error for a client that is registered as a single-page application. */
+  private static final long ONLY_FOR_BROWSERS = 9_002_327;
+
   private static final long MAX_AGE_NS = TimeUnit.MINUTES.toNanos(1);
 
   /** Anyone can begin a login, and must not flood a provider that fails in that way. */
@@ -228,6 +233,7 @@ public final class OpenIdClient implements SignOn {
       throw refuse(
           "the provider refused the login: "
               + (error.matches("\\w{1,64}") ? error : "unknown error")
+              + describeCodes(reply)
               + (error.endsWith("_client") ? "; see oauth.client-id and oauth.client-secret" : ""));
     } else if (response.status() != 200 || text(reply, "access_token") == null) {
       throw new IOException(
@@ -235,6 +241,21 @@ public final class OpenIdClient implements SignOn {
               .formatted(at.tokens(), response.status()));
     }
     return reply;
+  }
+
+  /** Entra ID has a number for each cause. */
+  private static String describeCodes(Map<String, Object> reply) {
+    if (!(reply.get("error_codes") instanceof List<?> codes)
+        || codes.isEmpty()
+        || !(codes.get(0) instanceof Long code)) {
+      return "";
+    }
+    return " (AADSTS"
+        + code
+        + ")"
+        + (code == ONLY_FOR_BROWSERS
+            ? "; register the console for the platform Web, and set oauth.client-secret"
+            : "");
   }
 
   private static String accessToken(Map<String, Object> reply) {

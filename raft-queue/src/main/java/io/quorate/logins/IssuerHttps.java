@@ -1,8 +1,7 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.raftqueue.api.tls.ClientTls;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,14 +10,9 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** Requests to the server of the issuer of tokens. They are slow. Thread-safe. */
@@ -30,14 +24,13 @@ final class IssuerHttps {
 
   private static final int MAX_BYTES = 1 << 20;
 
-  private final @Nullable SSLSocketFactory sockets;
+  private final ClientSockets sockets;
 
   /**
    * @throws IOException if a setting cannot be used
    */
   IssuerHttps(SettingValues settings) throws IOException {
-    String authorities = settings.get(TokenSettings.CA);
-    this.sockets = authorities.isEmpty() ? null : trusting(Path.of(authorities));
+    this.sockets = new ClientSockets("oauth", settings.get(TokenSettings.CA), "", "");
   }
 
   /**
@@ -61,18 +54,6 @@ final class IssuerHttps {
       throw new IOException(problem, e);
     }
     throw new IOException(problem);
-  }
-
-  private static SSLSocketFactory trusting(Path authorities) throws IOException {
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {ClientTls.trust(authorities)}, null);
-      return context.getSocketFactory();
-    } catch (IOException e) {
-      throw new IOException("cannot read oauth.ca " + e.getMessage(), e);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
-    }
   }
 
   String get(URI location) throws IOException {
@@ -118,9 +99,7 @@ final class IssuerHttps {
 
   private HttpsURLConnection open(URI location) throws IOException {
     HttpsURLConnection connection = (HttpsURLConnection) location.toURL().openConnection();
-    if (sockets != null) {
-      connection.setSSLSocketFactory(sockets);
-    }
+    connection.setSSLSocketFactory(sockets.current());
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(TIMEOUT_MS);
     connection.setRequestProperty("Accept", "application/json, */*");

@@ -1,4 +1,6 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.api.tls.KeyFile;
@@ -10,6 +12,7 @@ import java.security.PublicKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jose4j.json.JsonUtil;
 import org.jose4j.jwk.JsonWebKey;
@@ -56,6 +59,23 @@ final class TokenKeys implements VerificationKeyResolver {
     return server == null ? null : server.issuer();
   }
 
+  /** Completes when the key of a token is there, or will not come. */
+  CompletableFuture<Boolean> prepare(String token) {
+    if (server == null) {
+      return completedFuture(true);
+    }
+    try {
+      JsonWebSignature parsed = new JsonWebSignature();
+      parsed.setCompactSerialization(token.strip());
+      String id = parsed.getKeyIdHeaderValue();
+      return select(readFiles(id), id, parsed.getKeyType()).isEmpty()
+          ? server.prepare(id)
+          : completedFuture(true);
+    } catch (IOException | JoseException | RuntimeException e) {
+      return completedFuture(true); // the check of the token fails in the same way, and says why
+    }
+  }
+
   @Override
   public Key resolveKey(JsonWebSignature token, List<JsonWebStructure> nesting)
       throws UnresolvableKeyException {
@@ -65,7 +85,7 @@ final class TokenKeys implements VerificationKeyResolver {
       String type = token.getKeyType();
       candidates = select(readFiles(id), id, type);
       if (candidates.isEmpty() && server != null) {
-        candidates = select(server.keys(id), id, type);
+        candidates = select(server.keys(), id, type);
       }
     } catch (IOException | JoseException e) {
       throw new UnresolvableKeyException("no keys", e);

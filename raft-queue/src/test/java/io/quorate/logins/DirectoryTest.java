@@ -1,5 +1,6 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,9 +15,11 @@ import com.unboundid.ldap.listener.interceptor.InMemoryOperationInterceptor;
 import com.unboundid.ldap.sdk.SimpleBindRequest;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.PasswordHash;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.api.tls.ClientTls;
 import io.quorate.raftqueue.api.tls.OpenSsl;
@@ -27,13 +30,17 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -127,6 +134,7 @@ class DirectoryTest {
           "dn: uid=" + name + ",ou=people,dc=x",
           "objectClass: person",
           "uid: " + name,
+          "principal: " + name + (name.equals("carol") ? "@partner" : "@corp"),
           "mail: " + (name.equals("bob") ? "carol" : "shared"),
           "memberOf: " + (name.equals("bob") ? "CN=Staff, DC=x" : "cn=other,dc=x"),
           "userPassword: " + name.charAt(1) + "-secret");
@@ -135,12 +143,22 @@ class DirectoryTest {
     started.add("dn: " + odd, "objectClass: person", "uid: " + ODD, "userPassword: '-secret");
     started.add("dn: cn=ops,dc=x", "cn: ops", "member: uid=Alice,ou=people,dc=x", "member: " + odd);
     started.add("dn: cn=staff,dc=x", "cn: staff", "memberUid: carol");
+    started.add(
+        "dn: cn=all,dc=x", "objectClass: group", "member: cn=ops,dc=x", "member: cn=all,dc=x");
+    started.add(
+        "dn: dc=other,dc=x",
+        "objectClass: referral",
+        "ref: ldap://127.0.0.1:" + FreePort.reserve() + "/dc=other");
     started.startListening();
     return started;
   }
 
   /** Settings are {@code name=value} without {@code ldap.}, with a bar between them. */
   private Directory directory(String given) throws IOException {
+    return Objects.requireNonNull(Directory.of(settings(given)));
+  }
+
+  private SettingValues settings(String given) {
     String all =
         "servers=ldap://127.0.0.1:%d|start-tls=false|timeout=1m|".formatted(server.getListenPort())
             + "roles=cn=gone,dc=x -> dave; cn=ops,dc=x -> operators; cn=staff,dc=x -> staff|"
@@ -155,7 +173,7 @@ class DirectoryTest {
               .orElseThrow();
       settings = with(settings, setting, parts[1]);
     }
-    return Objects.requireNonNull(Directory.of(settings));
+    return settings;
   }
 
   private static <T> SettingValues with(SettingValues all, Setting<T> setting, String text) {
@@ -163,7 +181,7 @@ class DirectoryTest {
   }
 
   private String logIn(Directory directory, String name, String password) {
-    return describe(directory.login(name, password, "a", catalog));
+    return describe(directory.login(new LoginRequest(name, password, "a"), catalog));
   }
 
   private static String describe(CompletableFuture<Login> result) {
@@ -174,7 +192,7 @@ class DirectoryTest {
                 return ((RefusedException) RefusedException.cause(failure)).reason().name();
               }
               UserDefinition user = login.user();
-              return user == null ? "refused" : user.name() + " " + user.tags();
+              return user == null ? "refused" : user.name() + " " + new TreeSet<>(user.tags());
             })
         .join();
   }
@@ -251,17 +269,25 @@ class DirectoryTest {
   })
   void whoChecksTheUsersOfTheCluster(String clusterUsers, String required, String expected)
       throws Exception {
-    Authenticator logins =
-        new Authenticator(
-            null,
-            directory(
+    LoginBackends logins =
+        Backends.of(
+            settings(
                 PATTERN
                     + "|roles=cn=ops,dc=x -> operators|cluster-users=%s|required=%s"
                         .formatted(clusterUsers, required)));
     List<CompletableFuture<Login>> results =
         Stream.of("erin own", "erin r-secret", "dave a-secret", "operators p-secret")
             .map(login -> login.split(" ", -1))
-            .map(login -> logins.login(login[0], login[1], "a", catalog))
+            .map(
+                login ->
+                    logins.login(
+                        new LoginRequest(login[0], login[1], "a"),
+                        catalog,
+                        () ->
+                            completedFuture(
+                                new Login(
+                                    login[1].equals("own") ? catalog.user(login[0]) : null,
+                                    Login.NEVER))))
             .toList();
     assertThat(results).map(DirectoryTest::describe).containsExactly(expected.split("\\|", -1));
   }
@@ -271,7 +297,7 @@ class DirectoryTest {
     Directory directory = directory(PATTERN + "|remember=1h");
     List<CompletableFuture<Login>> logins =
         IntStream.range(0, 2_000)
-            .mapToObj(i -> directory.login("bob", "o-secret", "a", catalog))
+            .mapToObj(i -> directory.login(new LoginRequest("bob", "o-secret", "a"), catalog))
             .toList();
     assertThat(logins).map(DirectoryTest::describe).containsOnly("bob [management]");
     assertThat(binds).hasSize(1);
@@ -313,7 +339,8 @@ class DirectoryTest {
               PATTERN
                   + "|timeout=2s|start-tls=%s|servers=%s://127.0.0.1:%d"
                       .formatted(startsTls, scheme, silent.getLocalPort()));
-      CompletableFuture<Login> login = directory.login("bob", "o-secret", "a", catalog);
+      CompletableFuture<Login> login =
+          directory.login(new LoginRequest("bob", "o-secret", "a"), catalog);
       try (Socket client = silent.accept()) {
         if (agrees) {
           byte id = client.getInputStream().readNBytes(5)[4];
@@ -325,8 +352,11 @@ class DirectoryTest {
         client.setSoTimeout(60_000);
         assertThat(client.getInputStream().readAllBytes()).as("until the node closes").isNotEmpty();
       }
-      assertThat(directory.login("bob", "o-secret", "a", catalog)).as("tries again").isNotDone();
-      assertThat(directory.login("Alice", "l-secret", "b", catalog)).isCompletedExceptionally();
+      assertThat(directory.login(new LoginRequest("bob", "o-secret", "a"), catalog))
+          .as("tries again")
+          .isNotDone();
+      assertThat(directory.login(new LoginRequest("Alice", "l-secret", "b"), catalog))
+          .isCompletedExceptionally();
     }
   }
 
@@ -363,6 +393,11 @@ class DirectoryTest {
       }
       assertThat(binds).isEmpty();
       assertThat(logIn(directory(given), "bob", "o-secret")).startsWith("bob");
+
+      Directory renewed = directory(given.replace("/own", "/foreign"));
+      Files.move(
+          files.resolve("own"), files.resolve("foreign"), StandardCopyOption.REPLACE_EXISTING);
+      assertThat(logIn(renewed, "bob", "o-secret")).as("with a new file").startsWith("bob");
     }
   }
 
@@ -387,10 +422,79 @@ class DirectoryTest {
         "user-filter=(a=b)#expected ldap.user-base too",
         "bind-dn=cn=service#belong together",
         "group-filter=(member=${dn}#ldap.group-filter: expected a filter",
+        "vhost-query={constant, true}#only one of ldap.roles and ldap.vhost-query",
+        "roles=|vhost-query={in_grup, a}#ldap.vhost-query: expected a query",
         "ca=missing#cannot read ldap.ca",
         "certificate=missing#cannot read ldap.certificate"
       })
   void aSettingThatCannotWorkIsNamed(String settings, String expected) {
     assertThatThrownBy(() -> directory(PATTERN + "|" + settings)).hasMessageContaining(expected);
+  }
+
+  @Test
+  void theSearchLooksForTheFilledInPattern() throws Exception {
+    String search = SEARCH + "|roles=* -> staff|user-value=${username}@corp";
+    Directory directory = directory(search + "|user-attribute=principal");
+    assertThat(logIn(directory, "bob", "o-secret")).isEqualTo("bob [management]");
+    assertThat(logIn(directory, "carol@partner", "a-secret")).isEqualTo("refused");
+    assertThat(logIn(directory(search), "bob", "o-secret"))
+        .as("by a bind with it")
+        .startsWith("bob");
+    assertThat(logIn(directory(search + ".other"), "bob", "o-secret")).isEqualTo("refused");
+    Directory ofDomains =
+        directory(search + "|user-attribute=principal|user-value=${ad_user}@${ad_domain}");
+    assertThat(logIn(ofDomains, "partner\\carol", "a-secret"))
+        .isEqualTo("partner\\carol [management]");
+    assertThat(logIn(ofDomains, "corp\\carol", "a-secret")).isEqualTo("refused");
+  }
+
+  @Test
+  void rolesAddUpAndGroupsNestOnlyOnRequest() throws Exception {
+    String roles =
+        PATTERN
+            + "|roles=cn=a,dc=other,dc=x -> erin; cn=all,dc=x -> dave; cn=ops,dc=x -> operators; * -> staff";
+    assertThat(logIn(directory(roles), "Alice", "l-secret")).isEqualTo("Alice [administrator]");
+    assertThat(logIn(directory(roles + "|group-base=dc=x"), "Alice", "l-secret"))
+        .isEqualTo("Alice [monitoring]");
+    assertThat(logIn(directory(roles + "|all-roles=true"), "Alice", "l-secret"))
+        .isEqualTo("Alice [administrator, management]");
+  }
+
+  @Test
+  void eachAddressOfAServerIsTried() throws Exception {
+    InetAddress[] addresses = {InetAddress.getByName("127.0.0.2"), loopback};
+    LdapServers servers = new LdapServers(settings(PATTERN), host -> addresses);
+    String found =
+        servers.ask(
+            System.nanoTime() + TimeUnit.MINUTES.toNanos(1),
+            connection -> connection.getEntry("cn=all,dc=x").getDN());
+    assertThat(found).isEqualTo("cn=all,dc=x");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {in_group, "cn=${vhost},dc=x"}#ops#true
+          {in_group, "cn=${vhost},dc=x"}#all#false
+          {in_group_nested, "cn=${vhost},dc=x"}#all#true
+          {'not', {in_group, "cn=${vhost},dc=x"}}#staff#true
+          {'not', {in_group, "cn=${vhost},dc=x"}}#gone#false
+          {'or', [{in_group, "cn=a,dc=other,dc=x"}, {exists, "${user_dn}"}]}#a#true
+          {'and', [{constant, false}, {constant, true}]}#a#false
+          {exists, "uid=${vhost},dc=x"}#bob,ou=people#false
+          {equals, "${vhost}", {attribute, "${user_dn}", "mail"}}#shared#true
+          {match, "${username}", "^${vhost}"}#Al#true
+          {match, "${username}", "^${vhost}"}#.*#false
+          {for, [{vhost, <<"a">>, {constant, true}}]}#a#true
+          {for, [{vhost, <<"a">>, {constant, true}}]}#b#false
+          """)
+  void aQueryDecides(String query, String vhost, boolean expected) throws Exception {
+    Directory directory = directory(PATTERN + "|roles=|group-base=dc=x|vhost-query=" + query);
+    Login login = directory.login(new LoginRequest("Alice", "l-secret", "a"), catalog).join();
+    assertThat(login.enter(List.of(vhost)).join().permissions().containsKey(vhost))
+        .isEqualTo(expected);
   }
 }

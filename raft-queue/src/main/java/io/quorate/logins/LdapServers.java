@@ -1,32 +1,36 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import com.unboundid.ldap.sdk.LDAPConnection;
 import com.unboundid.ldap.sdk.LDAPConnectionOptions;
 import com.unboundid.ldap.sdk.LDAPException;
 import com.unboundid.ldap.sdk.ResultCode;
 import com.unboundid.ldap.sdk.extensions.StartTLSExtendedRequest;
-import io.quorate.raftqueue.api.tls.ClientTls;
-import io.quorate.raftqueue.cluster.login.LdapSettings.Server;
+import io.quorate.logins.LdapSettings.Server;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects to the servers of the directory. Each login has a connection of its own: a bind changes
@@ -39,11 +43,20 @@ final class LdapServers {
     T run(LDAPConnection connection) throws LDAPException;
   }
 
+  interface Resolver {
+    InetAddress[] resolve(String host) throws UnknownHostException;
+  }
+
+  private static final int MAX_FAILED_ADDRESSES = 1_000;
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
   private final List<Server> servers;
   private final boolean usesStartTls;
-  private final SSLSocketFactory tls;
+  private final ClientSockets sockets;
+  private final Resolver resolver;
+
+  /** When addresses have last failed. The name of a domain has one for each of its controllers. */
+  private final Map<InetAddress, Long> failedAt = new ConcurrentHashMap<>();
 
   /** The server that is asked first: the one after the last that failed. */
   private volatile int first;
@@ -53,7 +66,8 @@ final class LdapServers {
    *
    * @throws IOException if a setting cannot be used; the message names it
    */
-  LdapServers(SettingValues settings) throws IOException {
+  LdapServers(SettingValues settings, Resolver resolver) throws IOException {
+    this.resolver = resolver;
     this.servers = settings.get(LdapSettings.SERVERS);
     this.usesStartTls = settings.get(LdapSettings.START_TLS).equals("true");
     for (Server server : servers) {
@@ -64,33 +78,12 @@ final class LdapServers {
                 + server);
       }
     }
-    this.tls = new NameChecking(context(settings).getSocketFactory());
-  }
-
-  private static SSLContext context(SettingValues settings) throws IOException {
-    String authorities = settings.get(LdapSettings.CA);
-    String certificate = settings.get(LdapSettings.CERTIFICATE);
-    String key = settings.get(LdapSettings.KEY);
-    String reading = "ldap.ca";
-    try {
-      TrustManager[] trust =
-          authorities.isEmpty() ? null : new TrustManager[] {ClientTls.trust(Path.of(authorities))};
-      reading = "ldap.certificate";
-      KeyManager[] own =
-          certificate.isEmpty()
-              ? null
-              : new KeyManager[] {
-                ClientTls.keyManager(
-                    Path.of(certificate), Path.of(key.isEmpty() ? certificate : key))
-              };
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(own, trust, null);
-      return context;
-    } catch (IOException e) {
-      throw new IOException("cannot read %s %s".formatted(reading, e.getMessage()), e);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
-    }
+    this.sockets =
+        new ClientSockets(
+            "ldap",
+            settings.get(LdapSettings.CA),
+            settings.get(LdapSettings.CERTIFICATE),
+            settings.get(LdapSettings.KEY));
   }
 
   /**
@@ -118,7 +111,56 @@ final class LdapServers {
     throw new IOException(failures.isEmpty() ? Directory.TOO_SLOW : String.join("; ", failures));
   }
 
+  /** Tries each address of a server. Each but the last gets half of the time that is left. */
   private <T> T ask(Server server, int timeoutMs, Conversation<T> conversation)
+      throws LDAPException {
+    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    Deque<InetAddress> addresses = resolve(server);
+    LDAPException cause = null;
+    while (true) {
+      InetAddress address = addresses.remove();
+      long leftMs = TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime());
+      try {
+        T answer =
+            ask(
+                server,
+                address,
+                (int) Math.max(1, addresses.isEmpty() ? leftMs : leftMs / 2),
+                conversation);
+        failedAt.remove(address);
+        return answer;
+      } catch (LDAPException e) {
+        if (failedAt.size() >= MAX_FAILED_ADDRESSES) {
+          failedAt.clear();
+        }
+        failedAt.put(address, System.nanoTime());
+        // One that cannot be reached says less about the cause than one that has answered.
+        cause = cause == null || !isUnreachable(e) ? e : cause;
+        if (addresses.isEmpty()) {
+          throw cause;
+        }
+      }
+    }
+  }
+
+  private static boolean isUnreachable(@Nullable Throwable failure) {
+    return failure != null
+        && (failure instanceof SocketException || isUnreachable(failure.getCause()));
+  }
+
+  /** Those that have failed come last. */
+  private Deque<InetAddress> resolve(Server server) throws LDAPException {
+    Map<InetAddress, Long> failures = new HashMap<>(failedAt);
+    try {
+      return Stream.of(resolver.resolve(server.host()))
+          .sorted(Comparator.comparingLong(one -> failures.getOrDefault(one, Long.MIN_VALUE)))
+          .collect(Collectors.toCollection(ArrayDeque::new));
+    } catch (UnknownHostException e) {
+      throw new LDAPException(ResultCode.CONNECT_ERROR, e);
+    }
+  }
+
+  private <T> T ask(Server server, InetAddress address, int timeoutMs, Conversation<T> conversation)
       throws LDAPException {
     LDAPConnectionOptions options = new LDAPConnectionOptions();
     options.setUseSynchronousMode(true); // no further thread reads
@@ -126,8 +168,10 @@ final class LdapServers {
     options.setResponseTimeoutMillis(timeoutMs);
     options.setMaxMessageSize(MAX_MESSAGE_BYTES);
     options.setFollowReferrals(false); // they would lead passwords to other servers
-    try (LDAPConnection connection = new LDAPConnection(server.isLdaps() ? tls : null, options)) {
-      connection.connect(server.host(), server.port());
+    try (LDAPConnection connection =
+        new LDAPConnection(
+            server.isLdaps() ? new NameChecking(sockets.current()) : null, options)) {
+      connection.connect(server.host(), address, server.port(), timeoutMs);
       if (!server.isLdaps() && usesStartTls) {
         startTls(connection);
       }
@@ -139,7 +183,10 @@ final class LdapServers {
     ResultCode result;
     try {
       result =
-          connection.processExtendedOperation(new StartTLSExtendedRequest(tls)).getResultCode();
+          connection
+              .processExtendedOperation(
+                  new StartTLSExtendedRequest(new NameChecking(sockets.current())))
+              .getResultCode();
     } catch (LDAPException e) {
       if (e.getResultCode().isClientSideResultCode()) {
         throw e;

@@ -1,9 +1,10 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
 import io.quorate.raftqueue.settings.ValueType;
 import io.quorate.raftqueue.settings.ValueTypes;
+import java.net.URL;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -66,6 +67,10 @@ public final class LdapSettings {
   private static final SettingGroup GROUP = new SettingGroup();
   private static final ValueType<String> TEXT = ValueTypes.text("a text, or nothing", ".*");
   private static final ValueType<String> FILE = ValueTypes.text("a path, or nothing", ".*");
+  private static final ValueType<String> NAME =
+      ValueTypes.text(
+          "a text with ${username} or ${ad_user}, or nothing", "|.*\\$\\{(username|ad_user)}.*");
+  private static final ValueType<String> QUERY = ValueTypes.text("an Erlang term", "(?s).*");
   private static final ValueType<String> FLAG = ValueTypes.oneOf("true", "false");
 
   public static final Setting<List<Server>> SERVERS =
@@ -101,7 +106,7 @@ public final class LdapSettings {
   public static final Setting<String> USER_DN =
       GROUP.declare(
           "ldap.user-dn",
-          ValueTypes.text("a text with ${username}, or nothing", "|.*\\$\\{username}.*"),
+          NAME,
           "",
           "Name with which a user binds, such as uid=${username},ou=people,dc=example or"
               + " ${username}@corp.example.");
@@ -121,6 +126,12 @@ public final class LdapSettings {
           "uid",
           "Attribute in which the search expects the user name.");
 
+  public static final Setting<String> USER_VALUE =
+      GROUP.declare(
+          "ldap.user-value",
+          NAME,
+          "",
+          "What the directory calls a user, such as ${username}@corp.example. The search expects it in ldap.user-attribute, in place of the plain name.");
   public static final Setting<String> USER_FILTER =
       GROUP.declare(
           "ldap.user-filter",
@@ -156,6 +167,28 @@ public final class LdapSettings {
           "Groups by their distinguished names, or * for everyone, each with the user of the"
               + " cluster whose rights its members get. The first match counts.");
 
+  public static final Setting<String> ALL_ROLES =
+      GROUP.declare(
+          "ldap.all-roles",
+          FLAG,
+          "false",
+          "Whether a user gets the rights of all matching entries of ldap.roles together.");
+  public static final Setting<String> GROUP_BASE =
+      GROUP.declare(
+          "ldap.group-base",
+          TEXT,
+          "",
+          "Entry below which nested groups are searched. With it, the members of a group are also in the groups that contain it.");
+  public static final Setting<String> GROUP_BIND_DN =
+      GROUP.declare(
+          "ldap.group-bind-dn",
+          TEXT,
+          "",
+          "Who looks up groups and runs queries, if not ldap.bind-dn: another account, as_user or anon.");
+  public static final Setting<String> GROUP_BIND_PASSWORD =
+      GROUP.declare(
+          new Setting<>(
+              "ldap.group-bind-password", TEXT, "", "Password of ldap.group-bind-dn.", true));
   public static final Setting<String> GROUP_FILTER =
       GROUP.declare(
           "ldap.group-filter",
@@ -163,6 +196,27 @@ public final class LdapSettings {
           "(|(member=${dn})(uniqueMember=${dn}))",
           "A user is in the groups that match this, and in those of its attribute memberOf.");
 
+  public static final Setting<String> VHOST_QUERY =
+      GROUP.declare(
+          "ldap.vhost-query",
+          QUERY,
+          "",
+          "Query for the right to use a virtual host. With it, rights come from queries in place of ldap.roles.");
+  public static final Setting<String> RESOURCE_QUERY =
+      GROUP.declare(
+          "ldap.resource-query",
+          QUERY,
+          "{constant, true}",
+          "Query for a right to a queue or an exchange.");
+  public static final Setting<String> TOPIC_QUERY =
+      GROUP.declare(
+          "ldap.topic-query",
+          QUERY,
+          "{constant, true}",
+          "Query for a right to a routing key of a topic exchange.");
+  public static final Setting<String> TAG_QUERIES =
+      GROUP.declare(
+          "ldap.tag-queries", QUERY, "[]", "List of pairs, each of a tag and the query for it.");
   public static final Setting<String> CLUSTER_USERS =
       GROUP.declare(
           "ldap.cluster-users",

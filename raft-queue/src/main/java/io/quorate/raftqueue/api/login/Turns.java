@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.raftqueue.api.login;
 
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -14,10 +14,14 @@ import org.jspecify.annotations.Nullable;
  * Runs slow checks of logins. They wait in a queue for each address, and the addresses take turns:
  * a client that guesses passwords delays only itself. Thread-safe.
  */
-final class Turns {
+public final class Turns {
+
+  /** For checks that need a processor: a client that guesses must not slow down the others. */
+  public static final int PROCESSORS =
+      Math.max(1, Math.min(2, Runtime.getRuntime().availableProcessors() / 4));
 
   /** One more ends the last check of the address with most of them. */
-  static final int MAX_WAITING = 1_000;
+  private static final int MAX_WAITING = 1_000;
 
   private record Check<T>(Supplier<T> task, CompletableFuture<T> result) {
 
@@ -41,18 +45,18 @@ final class Turns {
   private int waitingCount;
   private int running;
 
-  Turns(String name, int maxRunning) {
+  public Turns(String name, int maxRunning) {
     this.threads = DaemonThreads.onDemand(name, maxRunning);
     this.maxRunning = maxRunning;
   }
 
-  static RefusedException busy() {
+  private static RefusedException busy() {
     return new RefusedException(
         RefusedException.Reason.UNAVAILABLE, "too many logins wait; try again");
   }
 
   /** The result fails with UNAVAILABLE if too many checks wait. */
-  <T> CompletableFuture<T> submit(String address, Supplier<T> task) {
+  public <T> CompletableFuture<T> submit(String address, Supplier<T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     Check<?> dropped = enqueue(address, new Check<>(task, result));
     if (dropped != null) { // without the lock, since what follows the check runs here

@@ -1,22 +1,25 @@
-package io.quorate.raftqueue.cluster.login;
+package io.quorate.logins;
 
 import com.unboundid.ldap.sdk.DN;
 import com.unboundid.ldap.sdk.Entry;
 import com.unboundid.ldap.sdk.Filter;
 import com.unboundid.ldap.sdk.LDAPConnection;
 import com.unboundid.ldap.sdk.LDAPException;
-import com.unboundid.ldap.sdk.RDN;
 import com.unboundid.ldap.sdk.ResultCode;
 import com.unboundid.ldap.sdk.SearchRequest;
 import com.unboundid.ldap.sdk.SearchResultEntry;
 import com.unboundid.ldap.sdk.SearchScope;
-import io.quorate.raftqueue.cluster.login.Directory.Answer;
-import io.quorate.raftqueue.cluster.login.LdapSettings.Role;
+import io.quorate.logins.Directory.Answer;
+import io.quorate.logins.LdapSettings.Role;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -27,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 /** What a login asks the directory: the user's entry, its password and its groups. Thread-safe. */
 final class LdapLookup {
 
-  private static final String USERNAME = "${username}";
+  private static final String AS_USER = "as_user";
+  private static final String ANONYMOUS = "anon";
   private static final String MEMBER_OF = "memberOf";
-  private static final Pattern VARIABLE = Pattern.compile("\\$\\{(dn|username)}");
 
   /** The attribute of a distinguished name that is the user name and nothing else. */
   private static final Pattern NAMING = Pattern.compile("(\\w+)=\\$\\{username}([,+]|$)");
@@ -54,6 +57,15 @@ final class LdapLookup {
   private final String bindPassword;
   private final String groupFilter;
   private final List<Role> roles;
+  private final boolean takesAllRoles;
+  private final String userValue;
+  private final String groupBase;
+
+  /** An account, {@link #AS_USER} or {@link #ANONYMOUS}. */
+  private final String groupDn;
+
+  private final String groupPassword;
+  private final LdapQueries queries;
 
   /** Active Directory also binds with names such as {@code alice@corp}, which name no entry. */
   private final boolean isDistinguished;
@@ -62,7 +74,7 @@ final class LdapLookup {
    * @throws IOException if a setting cannot be used; the message names it
    */
   LdapLookup(SettingValues settings) throws IOException {
-    this.servers = new LdapServers(settings);
+    this.servers = new LdapServers(settings, InetAddress::getAllByName);
     this.userDn = settings.get(LdapSettings.USER_DN);
     this.userBase = settings.get(LdapSettings.USER_BASE);
     this.isDistinguished = userDn.contains("=");
@@ -76,6 +88,14 @@ final class LdapLookup {
     this.bindPassword = settings.get(LdapSettings.BIND_PASSWORD);
     this.groupFilter = settings.get(LdapSettings.GROUP_FILTER);
     this.roles = settings.get(LdapSettings.ROLES);
+    this.takesAllRoles = settings.get(LdapSettings.ALL_ROLES).equals("true");
+    this.userValue = settings.get(LdapSettings.USER_VALUE);
+    this.groupBase = settings.get(LdapSettings.GROUP_BASE);
+    String other = settings.get(LdapSettings.GROUP_BIND_DN);
+    this.groupDn = !other.isEmpty() ? other : bindDn.isEmpty() ? AS_USER : bindDn;
+    this.groupPassword =
+        other.isEmpty() ? bindPassword : settings.get(LdapSettings.GROUP_BIND_PASSWORD);
+    this.queries = LdapQueries.of(settings);
     parse(LdapSettings.GROUP_FILTER, groupFilter);
     check(settings);
   }
@@ -100,6 +120,11 @@ final class LdapLookup {
         && !settings.get(LdapSettings.USER_FILTER).equals(LdapSettings.USER_FILTER.defaultText())) {
       throw new IOException("ldap.user-filter belongs to a search: expected ldap.user-base too");
     }
+    if (groupPassword.isEmpty() && !groupDn.equals(AS_USER) && !groupDn.equals(ANONYMOUS)) {
+      throw new IOException(
+          "ldap.group-bind-dn names an account: expected ldap.group-bind-password too");
+    }
+    requireDn(LdapSettings.GROUP_BASE, groupBase);
     requireDn(LdapSettings.USER_BASE, userBase);
     requireDn(LdapSettings.USER_DN, isDistinguished ? userDn : "");
     for (Role role : roles) {
@@ -134,48 +159,123 @@ final class LdapLookup {
 
   private Answer check(LDAPConnection connection, String name, String password)
       throws LDAPException {
-    boolean isSearchedByService = !userBase.isEmpty() && !bindDn.isEmpty();
-    String dn = "";
-    if (isSearchedByService) {
-      bindAsService(connection);
+    Map<String, String> variables = Template.variablesOf(name);
+    String boundAs = "";
+    if (!userBase.isEmpty() && !bindDn.isEmpty()) {
+      bindAsService(connection, bindDn, bindPassword);
     } else if (!userDn.isEmpty()) {
-      if (!isDistinguished && name.contains("=")) {
-        return Answer.refusal("the name would be taken for a distinguished name");
-      }
-      dn = userDn.replace(USERNAME, isDistinguished ? escapeInDn(name) : name);
-      Answer refusal = bind(connection, dn, password);
+      boundAs = Template.fillDn(userDn, variables);
+      Answer refusal = bindByPattern(connection, userDn, name, password);
       if (refusal != null) {
         return refusal;
       }
     }
+    String wanted = name;
+    String dn = userValue.isEmpty() ? boundAs : Template.fillDn(userValue, variables);
     Entry entry = null;
     if (!userBase.isEmpty()) {
-      entry = search(connection, name);
+      wanted = userValue.isEmpty() ? name : dn;
+      entry = search(connection, wanted);
+      if (entry != null) {
+        dn = entry.getDN();
+      } else if (!userValue.isEmpty()) {
+        // RabbitMQ then binds with the value itself. Here the user must also be below
+        // ldap.user-base.
+        wanted = name;
+        entry = search(connection, name);
+        Answer refusal =
+            entry == null || !boundAs.isEmpty()
+                ? null
+                : bindByPattern(connection, userValue, name, password);
+        if (refusal != null) {
+          return refusal;
+        }
+      }
       if (entry == null) {
         return Answer.refusal(
             "expected one entry with this %s below ldap.user-base".formatted(attribute));
       }
-      // also after the bind above, which may have been that of another entry
-      Answer refusal = bind(connection, entry.getDN(), password);
+      // also after a bind above, which may have been that of another entry
+      boundAs = entry.getDN();
+      Answer refusal = bind(connection, boundAs, password);
       if (refusal != null) {
         return refusal;
       }
     }
-    if (!bindDn.isEmpty()) {
-      bindAsService(connection);
-    }
+    bindForGroups(connection);
     if (entry == null && isDistinguished) {
-      entry = connection.getEntry(dn, attribute, MEMBER_OF);
+      entry = connection.getEntry(boundAs, attribute, MEMBER_OF);
     }
-    Entry user = entry != null ? entry : new Entry(dn);
-    String spelling = findSpelling(user, name);
-    return spelling == null
-        ? Answer.refusal("the %s of its entry is written otherwise".formatted(attribute))
-        : Answer.accepted(spelling, findRole(connection, user, spelling));
+    Entry user = entry != null ? entry : new Entry(boundAs);
+    String found = findSpelling(user, wanted);
+    if (found == null) {
+      return Answer.refusal("the %s of its entry is written otherwise".formatted(attribute));
+    }
+    String spelling = wanted.equals(name) ? found : name.toLowerCase(Locale.ROOT);
+    LdapEntries entries = new LdapEntries(connection, groupBase);
+    variables.put("user_dn", dn);
+    return new Answer(
+        spelling,
+        dn,
+        boundAs,
+        findRoles(entries, user, spelling),
+        findTags(entries, variables),
+        null);
   }
 
-  private static String escapeInDn(String name) {
-    return new RDN("a", name).toMinimallyEncodedString().substring("a=".length());
+  /** Null if the password is right. */
+  private static @Nullable Answer bindByPattern(
+      LDAPConnection connection, String pattern, String name, String password)
+      throws LDAPException {
+    return !pattern.contains("=") && name.contains("=")
+        ? Answer.refusal("the name would be taken for a distinguished name")
+        : bind(connection, Template.fillDn(pattern, Template.variablesOf(name)), password);
+  }
+
+  LdapQueries queries() {
+    return queries;
+  }
+
+  boolean runsQueriesAsUser() {
+    return groupDn.equals(AS_USER);
+  }
+
+  /** Runs a query in the directory. Slow. */
+  boolean isTrue(
+      LdapQuery query,
+      Map<String, String> variables,
+      String boundAs,
+      String password,
+      long deadlineNs)
+      throws IOException {
+    return servers.ask(
+        deadlineNs,
+        connection -> {
+          if (runsQueriesAsUser() && bind(connection, boundAs, password) != null) {
+            return false;
+          }
+          bindForGroups(connection);
+          return query.isTrue(variables, new LdapEntries(connection, groupBase));
+        });
+  }
+
+  private void bindForGroups(LDAPConnection connection) throws LDAPException {
+    if (groupDn.equals(ANONYMOUS)) {
+      connection.bind("", "");
+    } else if (!runsQueriesAsUser()) {
+      bindAsService(connection, groupDn, groupPassword);
+    }
+  }
+
+  private Set<String> findTags(LdapEntries entries, Map<String, String> variables)
+      throws LDAPException {
+    Set<String> tags = new HashSet<>();
+    for (Map.Entry<String, LdapQuery> tag : queries.tags().entrySet()) {
+      if (tag.getValue().isTrue(variables, entries)) {
+        tags.add(tag.getKey());
+      }
+    }
+    return Set.copyOf(tags);
   }
 
   /** Null if the password is right. */
@@ -193,12 +293,14 @@ final class LdapLookup {
     }
   }
 
-  private void bindAsService(LDAPConnection connection) throws LDAPException {
-    Answer refusal = bind(connection, bindDn, bindPassword);
+  private void bindAsService(LDAPConnection connection, String dn, String password)
+      throws LDAPException {
+    Answer refusal = bind(connection, dn, password);
     if (refusal != null) {
+      String setting = dn.equals(bindDn) ? "ldap.bind" : "ldap.group-bind";
       throw new LDAPException(
           ResultCode.INVALID_CREDENTIALS,
-          "it refused ldap.bind-dn with ldap.bind-password: " + refusal.refusal());
+          "it refused %s-dn with %s-password: %s".formatted(setting, setting, refusal.refusal()));
     }
   }
 
@@ -234,26 +336,28 @@ final class LdapLookup {
         : Stream.of(known).filter(name::equalsIgnoreCase).findFirst().orElse(null);
   }
 
-  /** The user of the first role that matches; null without one. */
-  private @Nullable String findRole(LDAPConnection connection, Entry user, String name)
+  /** The users of the roles that match: of all, or of the first. */
+  private List<String> findRoles(LdapEntries entries, Entry user, String name)
       throws LDAPException {
-    String filter =
-        VARIABLE
-            .matcher(groupFilter)
-            .replaceAll(
-                variable ->
-                    Matcher.quoteReplacement(
-                        Filter.encodeValue(variable.group(1).equals("dn") ? user.getDN() : name)));
+    Filter filter =
+        Filter.create(
+            Template.fill(
+                groupFilter, Map.of("dn", user.getDN(), "username", name), Filter::encodeValue));
+    List<String> found = new ArrayList<>();
     for (Role role : roles) {
       if (role.group().equals(Role.EVERYONE)
           || isListed(user, role.group())
-          || connection.searchForEntry(
-                  role.group(), SearchScope.BASE, filter, SearchRequest.NO_ATTRIBUTES)
-              != null) {
-        return role.user();
+          || entries.has(role.group(), filter) == LdapQuery.Truth.TRUE
+          || (!groupBase.isEmpty()
+              && entries.isNestedMember(
+                  user.getDN(), role.group(), groupFilter, SearchScope.SUB))) {
+        found.add(role.user());
+        if (!takesAllRoles) {
+          break;
+        }
       }
     }
-    return null;
+    return List.copyOf(found);
   }
 
   private static boolean isListed(Entry user, String group) throws LDAPException {

@@ -1,0 +1,22 @@
+package io.quorate.raftqueue.api.login;
+
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.Login;
+import io.quorate.raftqueue.api.LoginRequest;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Decides who checks a login: the cluster, or a backend outside it. Thread-safe. */
+public interface LoginBackends {
+
+  /** Only the users of the catalog log in. */
+  LoginBackends NONE = (request, catalog, ownCheck) -> ownCheck.get();
+
+  /**
+   * Fails with UNAVAILABLE if a backend could not check the login.
+   *
+   * @param ownCheck compares the password with that in the catalog
+   */
+  CompletableFuture<Login> login(
+      LoginRequest request, Catalog catalog, Supplier<CompletableFuture<Login>> ownCheck);
+}
