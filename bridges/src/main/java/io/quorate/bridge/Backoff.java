@@ -15,12 +15,14 @@ final class Backoff {
   private static final long MAX_PAUSE_MS = 1_000;
 
   private final BridgeSpec.Options options;
+  private final int quickAttempts;
   private int failures;
   private long pauseMs;
   long retryAtMs;
   long resumeAtMs;
 
-  Backoff(BridgeSpec.Options options, long nowMs) {
+  Backoff(BridgeSpec.Options options, int quickAttempts, long nowMs) {
+    this.quickAttempts = quickAttempts;
     this.options = options;
     this.retryAtMs = nowMs;
     this.resumeAtMs = nowMs;
@@ -36,7 +38,8 @@ final class Backoff {
       failures = 0;
     }
     long doubled = options.reconnectDelay().toMillis() << Math.min(Math.max(0, failures - 1), 16);
-    long most = failures++ == 0 ? FIRST_RETRY_MS : options.maxReconnectDelay().toMillis();
+    long most =
+        failures++ < quickAttempts ? FIRST_RETRY_MS : options.maxReconnectDelay().toMillis();
     retryAtMs = nowMs + Math.min(doubled, most);
   }
 

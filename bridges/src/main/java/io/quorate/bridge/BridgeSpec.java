@@ -1,5 +1,6 @@
 package io.quorate.bridge;
 
+import io.quorate.message.v1.Message;
 import java.time.Duration;
 import java.util.Map;
 
@@ -33,8 +34,6 @@ public record BridgeSpec(
    * @param maxReconnectDelay the delay doubles up to it
    * @param isNumbered whether a transit queue may number the messages, so that a Quorate at the
    *     other end takes each once. It takes up to 8,000 messages from the source in advance
-   * @param rejectsInvalid whether a message that the destination can never take is rejected;
-   *     otherwise it ends the bridge
    * @param limit the bridge finishes after so many messages, {@link #UNLIMITED} or {@link
    *     #QUEUE_LENGTH}
    * @param lifetime the bridge finishes after this time; zero: never
@@ -44,7 +43,7 @@ public record BridgeSpec(
       Duration reconnectDelay,
       Duration maxReconnectDelay,
       boolean isNumbered,
-      boolean rejectsInvalid,
+      OnInvalid onInvalid,
       long limit,
       Duration lifetime,
       boolean isPaused) {
@@ -59,35 +58,22 @@ public record BridgeSpec(
       return new Options(
           prefetch,
           reconnectDelay,
-          usualMaximum(reconnectDelay),
+          reconnectDelay,
           false,
-          false,
+          OnInvalid.KEEP,
           UNLIMITED,
           Duration.ZERO,
           isPaused);
     }
 
-    /** Eight times the first delay, but no more than a minute unless the first one is. */
-    public static Duration usualMaximum(Duration first) {
-      long ms = first.toMillis();
-      return Duration.ofMillis(Math.max(ms, Math.min(8 * ms, 60_000)));
-    }
-
     public Options numbered() {
       return new Options(
-          prefetch,
-          reconnectDelay,
-          maxReconnectDelay,
-          true,
-          rejectsInvalid,
-          limit,
-          lifetime,
-          isPaused);
+          prefetch, reconnectDelay, maxReconnectDelay, true, onInvalid, limit, lifetime, isPaused);
     }
 
     public Options withMaxReconnectDelay(Duration other) {
       return new Options(
-          prefetch, reconnectDelay, other, isNumbered, rejectsInvalid, limit, lifetime, isPaused);
+          prefetch, reconnectDelay, other, isNumbered, onInvalid, limit, lifetime, isPaused);
     }
 
     public Options withLimit(long other) {
@@ -96,10 +82,30 @@ public record BridgeSpec(
           reconnectDelay,
           maxReconnectDelay,
           isNumbered,
-          rejectsInvalid,
+          onInvalid,
           other,
           lifetime,
           isPaused);
     }
+  }
+
+  /** What happens to a message that the destination can never take. */
+  public enum OnInvalid {
+    /** It stays in its queue, and the others pass. */
+    KEEP,
+    /** It ends the bridge. */
+    STOP,
+    REJECT
+  }
+
+  /**
+   * Whether a message of the source would go to the same place if it came through the default
+   * exchange.
+   */
+  public boolean canLoseRoute(Message message, String queue) {
+    return !(destination instanceof To to)
+        || to.queue() != null
+        || (to.exchange() != null && to.routingKey() != null)
+        || (message.getExchange().isEmpty() && message.getRoutingKey().equals(queue));
   }
 }

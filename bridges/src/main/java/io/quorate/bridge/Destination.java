@@ -25,6 +25,21 @@ public interface Destination {
     Destination create(Context context, BridgeSpec spec, Hooks hooks);
   }
 
+  /**
+   * What the messages have in common that a destination takes or refuses alike. They keep their
+   * order, and other messages may pass them while they are refused.
+   *
+   * @param mayCopy whether some queues can have stored a refused message
+   */
+  record Way(Object key, boolean mayCopy) {
+    private static final int SMALL_BITS = 9;
+
+    /** For a queue of another broker, whose limit of bytes may refuse only the larger messages. */
+    public static Way bySize(Parcel parcel) {
+      return new Way(Long.numberOfLeadingZeros(parcel.bytes() >> SMALL_BITS) / 2, false);
+    }
+  }
+
   /** What a destination can do against duplicates. */
   enum Protection {
     NONE,
@@ -44,7 +59,15 @@ public interface Destination {
     /** The destination has the message for good. Only this answer acks the source. */
     void onTaken(Parcel parcel);
 
-    /** Refused for now: it is offered again after a pause of at most a second. */
+    /**
+     * Names the way of an offered message before it is sent. After true, the offer counts as
+     * accepted and answered. Without this call no message passes a refused one.
+     */
+    default boolean holdBack(Parcel parcel, Way way) {
+      return false;
+    }
+
+    /** Refused for now: it is offered again after a pause. */
     void onLater(Parcel parcel, String reason);
 
     /** The attempt has failed: the source, which is local, delivers it again after a delay. */
@@ -61,6 +84,11 @@ public interface Destination {
 
     /** The destination has closed because of a message, and does not say which one. */
     void onOneInvalid(String reason);
+
+    /** As {@link #onOneInvalid}, for a message that it may take later. */
+    default void onOneRefused(String reason) {
+      onLost(reason);
+    }
 
     /** The destination has failed or cannot be opened. It may have the unanswered messages. */
     void onLost(String reason);
@@ -85,6 +113,16 @@ public interface Destination {
   /** How many more messages the bridge may fetch for it. */
   default long room() {
     return Long.MAX_VALUE;
+  }
+
+  /** How many of its messages wait for a later attempt, and do not count towards the prefetch. */
+  default int resting() {
+    return 0;
+  }
+
+  /** Whether it has had no room since it was opened, as far as it knows without a message. */
+  default boolean isFull() {
+    return false;
   }
 
   /** Why it accepts no offer for a longer time; null if it does. */

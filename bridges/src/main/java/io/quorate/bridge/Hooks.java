@@ -42,6 +42,16 @@ public interface Hooks {
     return true;
   }
 
+  /** Whether a local source delivers its messages without the transformation of its queue. */
+  default boolean wantsStored() {
+    return false;
+  }
+
+  /** Why messages do not reach the source, although both ends are open; else empty. */
+  default String problem() {
+    return "";
+  }
+
   /** Both ends are open. The URIs are those in use, without credentials. */
   default void onOpen(String sourceUri, String destinationUri) {}
 
@@ -53,7 +63,10 @@ public interface Hooks {
   /** Before the end declares its queue, each time that it opens. */
   default void prepare(Connection connection) throws IOException {}
 
-  /** Whether {@link #onCatalogChanged} is to be called. */
+  /** Every few seconds at a remote source: makes sure of what {@link #prepare} has declared. */
+  default void repair(Connection connection) throws IOException {}
+
+  /** Whether {@link #onCatalogChanged} and {@link #repair} are to be called. */
   default boolean followsCatalog() {
     return false;
   }

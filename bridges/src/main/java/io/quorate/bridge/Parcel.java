@@ -3,11 +3,13 @@ package io.quorate.bridge;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.MessageSize;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -16,10 +18,13 @@ import org.jspecify.annotations.Nullable;
 /** One delivery on its way over a bridge. For the bridges' thread. */
 public final class Parcel {
 
+  static final Comparator<Parcel> ORDER = Comparator.comparingLong(parcel -> parcel.order);
+
   private final long tag;
   private final boolean isRedelivered;
   private final @Nullable ConsumerHandle consumer;
   private final long bytes;
+  private Message original;
   private Message message;
   private boolean isAcked;
   private int requeues;
@@ -28,6 +33,12 @@ public final class Parcel {
   /** Its place among the deliveries of its {@link Transfer}. */
   long order;
 
+  Destination.@Nullable Way way;
+  int refusals;
+
+  /** In {@link HeldMemory}. */
+  long reservedBytes;
+
   /**
    * @param tag the position in a local queue, or the delivery tag
    * @param consumer null unless it is from a local queue
@@ -35,6 +46,7 @@ public final class Parcel {
   public Parcel(
       long tag, Message message, boolean isRedelivered, @Nullable ConsumerHandle consumer) {
     this.tag = tag;
+    this.original = message;
     this.message = message;
     this.isRedelivered = isRedelivered;
     this.consumer = consumer;
@@ -49,7 +61,7 @@ public final class Parcel {
     return isRedelivered;
   }
 
-  /** How often a local queue has got it back. */
+  /** How often its queue has got it back, if the queue counts that. */
   public int requeues() {
     return requeues;
   }
@@ -79,6 +91,28 @@ public final class Parcel {
   /** In the format of any protocol, until its properties are changed. */
   public Message message() {
     return message;
+  }
+
+  /** As it was delivered. */
+  public Message original() {
+    return original;
+  }
+
+  /** A header as it was delivered; null without it, or if the properties are malformed. */
+  public @Nullable Object originalHeader(String name) {
+    try {
+      Map<String, @Nullable Object> headers =
+          original.getProperties().isEmpty() ? null : BasicFormat.properties(original).headers();
+      return headers == null ? null : headers.get(name);
+    } catch (ProtocolException malformed) {
+      return null;
+    }
+  }
+
+  /** Frees the memory of a message that is not going to be sent. */
+  public void dropContent() {
+    original = Message.getDefaultInstance();
+    message = original;
   }
 
   public void setMessage(Message changed) {

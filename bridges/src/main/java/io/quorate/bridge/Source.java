@@ -3,12 +3,15 @@ package io.quorate.bridge;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The end from which a bridge takes messages. It is opened once. All calls, also those of its
  * listener, are on {@link Context#loop} and do not block.
  */
 public interface Source {
+  /** Beyond so many messages that it has to {@link #keep}, they count towards the prefetch. */
+  int MAX_KEPT = 1_000;
 
   /** What a bridge no longer needs at its source. */
   enum Leftovers {
@@ -36,6 +39,9 @@ public interface Source {
 
     /** The source has failed or cannot be opened. The reason has no secret. */
     void onLost(String reason);
+
+    /** The source has to give back its deliveries and be opened again. That is no failure. */
+    void onInterrupted();
   }
 
   /**
@@ -58,6 +64,16 @@ public interface Source {
    */
   void demand(boolean isWanted, long room);
 
+  /**
+   * Whether a message that it gets back can come nearer to a delivery limit. Known when it is open.
+   */
+  default boolean countsReturns() {
+    return false;
+  }
+
+  /** Precedes {@link #demand}, for a source that cannot follow the room. It never falls. */
+  default void setPrefetch(int messages) {}
+
   /** Whether a delivery can come. */
   boolean isConsuming();
 
@@ -65,6 +81,20 @@ public interface Source {
 
   /** The queue drops the message, or makes it a dead letter. */
   void reject(Parcel parcel);
+
+  /**
+   * Leaves a message in the queue, and goes on with the others.
+   *
+   * @return whether it stays delivered until the source closes; a stream keeps it without that
+   */
+  boolean keep(Parcel parcel);
+
+  /**
+   * Where the message can be published to come again as the same; null if there is no such place.
+   */
+  default @Nullable Destination wayBack(Parcel parcel) {
+    return null;
+  }
 
   /** The queue delivers the message again after a delay. Only a local queue can. */
   default void postpone(Parcel parcel, Duration delay) {

@@ -2,10 +2,12 @@ package io.quorate.bridge;
 
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.core.Purpose;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,23 @@ public record To(
    */
   public boolean keepsRoute() {
     return purpose != Purpose.FORWARD;
+  }
+
+  /** The exchange and the routing key of a message that is routed. */
+  public List<String> routeOf(Message message) {
+    return List.of(
+        Objects.requireNonNullElse(exchange, message.getExchange()),
+        Objects.requireNonNullElse(routingKey, message.getRoutingKey()));
+  }
+
+  /** Whether a missing exchange concerns only some messages. */
+  public boolean hasManyExchanges() {
+    return !isMandatory && exchange == null;
+  }
+
+  /** Whether a missing permission can concern only some messages. */
+  public boolean hasManyRoutes() {
+    return !isMandatory && (exchange == null || routingKey == null);
   }
 
   public boolean isLocal() {

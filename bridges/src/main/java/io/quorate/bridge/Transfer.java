@@ -1,15 +1,19 @@
 package io.quorate.bridge;
 
 import io.quorate.bridge.BridgeSpec.Options;
+import io.quorate.frontend.core.StreamOptions;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A message that is given back to a remote source counts towards its queue's delivery limit. So
  * the source is consumed only while the destination is open, and a refused message is kept and sent
- * again.
+ * again. {@link Returns} has the rules for returns that cannot be avoided.
  */
 public final class Transfer implements Work {
 
@@ -30,10 +34,29 @@ public final class Transfer implements Work {
   /** Counted messages can expire, or go to other consumers. */
   private static final long RECOUNT_MS = 5_000;
 
+  /** A shorter refusal, of about a second, lets no message pass another. */
+  private static final int LASTING_REFUSALS = 7;
+
+  /**
+   * Of the records of a stream in a row. More point to a wrong definition, not to their content.
+   */
+  private static final int MAX_SKIPPED = 10;
+
+  /** So long a blocked bridge keeps memory for which other bridges wait. */
+  private static final long YIELD_MS = 10_000;
+
+  /**
+   * Makes the ends for each attempt.
+   *
+   * @param addresses so many attempts follow each other quickly, so that each URI is tried
+   */
+  public record Ends(Supplier<Source> sources, Supplier<Destination> destinations, int addresses) {}
+
   private final Options options;
   private final Hooks hooks;
-  private final Supplier<Source> sources;
-  private final Supplier<Destination> destinations;
+  private final Ends ends;
+  private final Returns returns;
+  private final HeldMemory memory;
   private final LongSupplier clockMs;
   private final Runnable wake;
   private final long startMs;
@@ -44,11 +67,12 @@ public final class Transfer implements Work {
   private @Nullable Output output;
   private CompletableFuture<Void> sourceClosed = CompletableFuture.completedFuture(null);
 
-  /** A delivery is in one of these three until it is acked. */
-  private final PriorityQueue<Parcel> waiting =
-      new PriorityQueue<>(Comparator.comparingLong(parcel -> parcel.order));
+  /** A delivery is in one of these five until it is acked, rejected or left at the source. */
+  private final PriorityQueue<Parcel> waiting = new PriorityQueue<>(Parcel.ORDER);
 
   private final Set<Parcel> sent = new HashSet<>();
+  private final RefusedWays refused = new RefusedWays();
+  private final Queue<Renewal> renewals = new ArrayDeque<>();
   private List<Parcel> taken = new ArrayList<>();
 
   /**
@@ -59,6 +83,14 @@ public final class Transfer implements Work {
 
   /** Messages that are sent alone before the window grows, to find an invalid one. */
   private int suspects;
+
+  /** Deliveries that the destination cannot take, and that the source keeps. */
+  private int kept;
+
+  private int skipped;
+
+  /** Names the latest such message. */
+  private String notice = "";
 
   private long deliveries;
   long forwarded;
@@ -77,20 +109,23 @@ public final class Transfer implements Work {
   public Transfer(
       Options options,
       Hooks hooks,
-      Supplier<Source> sources,
-      Supplier<Destination> destinations,
+      Ends ends,
+      Returns returns,
+      HeldMemory memory,
       LongSupplier clockMs,
       Runnable wake) {
     this.options = options;
     this.hooks = hooks;
-    this.sources = sources;
-    this.destinations = destinations;
+    this.ends = ends;
+    this.returns = returns;
+    this.memory = memory;
     this.clockMs = clockMs;
     this.wake = wake;
     this.startMs = clockMs.getAsLong();
     this.progressMs = startMs;
-    this.backoff = new Backoff(options, startMs);
+    this.backoff = new Backoff(options, ends.addresses, startMs);
     this.remaining = Math.max(Options.UNLIMITED, options.limit());
+    queueCopy();
   }
 
   @Override
@@ -125,13 +160,18 @@ public final class Transfer implements Work {
       open();
     }
     if (now >= backoff.resumeAtMs && end != End.FAILED) {
+      beginTrial(now);
       send();
     }
+    renew();
+    memory.tick(!isOpen() && failure.isEmpty(), now);
     ack();
     Input from = input;
     if (from != null && from.isOpen) {
-      from.source.demand(end == null && remaining != held() && hooks.isWanted(), room());
+      from.source.setPrefetch(prefetch());
+      from.source.demand(end == null && !hasEnough() && hooks.isWanted(), room());
       recountIfIdle(from, now);
+      yieldMemory(from, now);
     }
     // A successor would move as many messages again.
     End why = end == End.STOPPED && remaining == 0 ? End.FINISHED : end;
@@ -139,6 +179,7 @@ public final class Transfer implements Work {
       isClosed = true;
       closeSource();
       closeDestination();
+      memory.stopWaiting();
       sourceClosed.thenRun(() -> ended.complete(why));
     }
   }
@@ -151,13 +192,23 @@ public final class Transfer implements Work {
   private void open() {
     Output to = output;
     if (to == null) {
-      to = new Output(destinations.get());
+      to = new Output(ends.destinations.get());
       output = to;
       to.destination.open(to);
     } else if (to.isOpen && input == null && sourceClosed.isDone()) {
-      Input from = new Input(sources.get());
+      Input from = new Input(ends.sources.get());
       input = from;
       from.source.open(from, to.destination.protection());
+    }
+  }
+
+  /** A trial is sent alone, because it may close the destination. */
+  private void beginTrial(long now) {
+    Parcel trial = end == null ? refused.beginTrial(now) : null;
+    if (trial != null) {
+      waiting.add(trial);
+      window = 1;
+      suspects = Math.max(suspects, sent.size());
     }
   }
 
@@ -183,40 +234,98 @@ public final class Transfer implements Work {
     return sent.remove(parcel) && waiting.add(parcel);
   }
 
+  /** The destination has answered for good. Returns whether the message was sent. */
+  private boolean settle(Parcel parcel) {
+    if (!sent.remove(parcel)) {
+      return false;
+    }
+    if (refused.isTrial(parcel)) {
+      waiting.addAll(refused.endTrial());
+    }
+    return true;
+  }
+
+  private void queueCopy() {
+    Parcel copy = returns.copy();
+    if (copy != null) {
+      waiting.add(copy);
+    }
+  }
+
+  private void endCopy(Parcel copy, boolean isTaken) {
+    returns.onCopyAnswered(isTaken);
+    memory.release(copy);
+    wake.run();
+  }
+
   private void ack() {
     if (input != null && !taken.isEmpty()) {
       List<Parcel> done = taken;
       taken = new ArrayList<>();
       input.source.ack(done);
+      done.forEach(memory::release);
     }
   }
 
   @Override
   public int held() {
-    return waiting.size() + sent.size();
+    return waiting.size() + sent.size() + refused.size() + renewals.size();
+  }
+
+  /** A bridge with a limit takes no later message in place of one that it cannot forward. */
+  private boolean hasEnough() {
+    return remaining >= 0 && held() + kept >= remaining;
+  }
+
+  private boolean countsReturns() {
+    return input != null && input.isOpen && input.source.countsReturns();
+  }
+
+  private int prefetch() {
+    return countsReturns() ? Math.min(options.prefetch(), returns.prefetch()) : options.prefetch();
+  }
+
+  /** Whatever it fetched now, it would have to give back at the next pause or timeout. */
+  private boolean awaitsRoom() {
+    return countsReturns() && output != null && output.isOpen && output.destination.isFull();
   }
 
   private long room() {
     Output to = output;
-    if (to == null || !to.isOpen) {
+    if (to == null || !to.isOpen || returns.copy() != null || memory.isWaiting() || awaitsRoom()) {
       return 0;
     }
-    long most = remaining < 0 ? options.prefetch() : Math.min(remaining, options.prefetch());
+    long most =
+        Math.min(
+            (long) prefetch() + to.destination.resting(),
+            remaining < 0 ? Long.MAX_VALUE : remaining - kept);
     return Math.max(0, Math.min(most - held(), to.destination.room() - waiting.size()));
   }
 
   private void recountIfIdle(Input from, long now) {
     if (options.limit() == Options.QUEUE_LENGTH
-        && held() == 0
+        && held() + kept == 0
         && now - Math.max(progressMs, from.openedMs) >= RECOUNT_MS) {
       isRecounting = true;
       closeSource();
     }
   }
 
+  /** The bridge that would make room in this one's destination may be among those that wait. */
+  private void yieldMemory(Input from, long now) {
+    if (now - Math.max(progressMs, from.openedMs) >= YIELD_MS
+        && from == input
+        && !countsReturns()
+        && memory.isInTheWay()
+        && !refusalReason().isEmpty()) {
+      from.onInterrupted();
+    }
+  }
+
   private boolean hasDrained() {
-    boolean canSend = isOpen() && end != End.FAILED && blockedReason().isEmpty();
+    boolean canSend = isOpen() && end != End.FAILED && refusalReason().isEmpty();
     return sent.isEmpty()
+        && renewals.isEmpty()
         && (!canSend || (waiting.isEmpty() && (input == null || !input.source.isConsuming())));
   }
 
@@ -228,25 +337,103 @@ public final class Transfer implements Work {
     wake.run();
   }
 
-  private void onInvalid(Parcel parcel, String reason) {
-    if (options.rejectsInvalid() && input != null) {
-      input.source.reject(parcel);
+  /**
+   * @param isReadable whether the parcel has the whole message
+   */
+  private void onInvalid(Parcel parcel, String reason, boolean isReadable) {
+    if (parcel == returns.copy()) {
+      endCopy(parcel, false); // the source delivers the message again
+      return;
+    }
+    Source source = Objects.requireNonNull(input).source;
+    String problem =
+        "the destination cannot take a message%s with the routing key '%s': %s"
+            .formatted(
+                isReadable ? " of " + parcel.bytes() + " bytes" : "",
+                parcel.message().getRoutingKey(),
+                reason);
+    if (options.onInvalid() == BridgeSpec.OnInvalid.REJECT) {
+      source.reject(parcel);
+      memory.release(parcel);
       count();
-    } else if (end != End.FAILED) {
-      failure =
-          ("the destination cannot take a message of %d bytes with the routing key '%s': %s. Remove"
-                  + " it and restart the bridge, or set on-invalid to reject")
-              .formatted(parcel.bytes(), parcel.message().getRoutingKey(), reason);
+    } else if (options.onInvalid() == BridgeSpec.OnInvalid.STOP) {
+      fail(problem + ". Remove it and restart the bridge, or set on-invalid to keep or reject");
+    } else if (countsReturns() && parcel.requeues() > 0) {
+      Destination back = isReadable ? source.wayBack(parcel) : null;
+      if (back == null) {
+        failBeforeLimit(problem);
+      } else {
+        renewals.add(new Renewal(parcel, problem, back, wake));
+      }
+    } else {
+      keep(source, parcel, problem);
+    }
+    wake.run();
+  }
+
+  private void keep(Source source, Parcel parcel, String problem) {
+    if (skipped >= MAX_SKIPPED) {
+      fail(problem + ". It has refused the " + MAX_SKIPPED + " records before it too");
+    } else if (source.keep(parcel)) {
+      kept++;
+      notice = problem + ". It stays in its queue, and other messages pass";
+    } else {
+      count();
+      skipped++;
+      Object offset =
+          parcel.queueId() == 0
+              ? parcel.originalHeader(StreamOptions.OFFSET)
+              : Long.valueOf(parcel.tag());
+      notice = problem + ". The bridge has left it in its stream, at the offset " + offset;
+    }
+    parcel.dropContent();
+    memory.release(parcel);
+  }
+
+  private void renew() {
+    for (Renewal next = renewals.peek(); next != null && next.step(); next = renewals.peek()) {
+      renewals.remove().close();
+      if (next.failure() == null) {
+        taken.add(next.parcel);
+      } else {
+        failBeforeLimit(next.problem + ". Its queue does not take it anew: " + next.failure());
+      }
+    }
+  }
+
+  private void failBeforeLimit(String problem) {
+    fail(
+        problem
+            + ". Each attempt would count towards its delivery limit: remove it from its queue, and restart the bridge");
+  }
+
+  private void fail(String reason) {
+    if (end != End.FAILED) {
+      failure = reason;
       end(End.FAILED);
     }
   }
 
   private void closeSource() {
     ack();
+    waiting.addAll(sent);
+    refused.drainTo(waiting);
+    if (countsReturns() && !waiting.isEmpty()) {
+      returns.onReturned(waiting.peek());
+    }
     Input from = input;
     input = null;
     waiting.clear();
     sent.clear();
+    if (!renewals.isEmpty()) {
+      failBeforeLimit(renewals.element().problem);
+    }
+    renewals.forEach(Renewal::close);
+    renewals.clear();
+    notice = kept > 0 ? "" : notice;
+    kept = 0;
+    memory.releaseAllBut(returns.copy());
+    queueCopy();
     if (from != null) {
       sourceClosed = from.source.close();
       sourceClosed.thenRun(wake);
@@ -301,15 +488,27 @@ public final class Transfer implements Work {
   }
 
   private String blockedReason() {
+    String reason = refusalReason();
+    if (!reason.isEmpty()) {
+      return reason;
+    } else if (awaitsRoom()) {
+      return "the destination is full";
+    } else if (memory.isWaiting()) {
+      return "a large message waits until other bridges free a part of bridge.memory";
+    }
+    return notice.isEmpty() ? hooks.problem() : notice;
+  }
+
+  private String refusalReason() {
     String blocked = output == null || !output.isOpen ? null : output.destination.blockedReason();
-    return blocked == null ? refusal : blocked;
+    return blocked != null ? blocked : refusal.isEmpty() ? refused.reason() : refusal;
   }
 
   @Override
   public State state() {
     if (!failure.isEmpty()) {
       return State.TERMINATED;
-    } else if (!isOpen() && !isRecounting && end == null) {
+    } else if (!isOpen() && !isRecounting && end == null && refused.reason().isEmpty()) {
       return State.STARTING;
     }
     return blockedReason().isEmpty() ? State.RUNNING : State.BLOCKED;
@@ -318,6 +517,11 @@ public final class Transfer implements Work {
   @Override
   public String reason() {
     return failure.isEmpty() ? blockedReason() : failure;
+  }
+
+  @Override
+  public String notice() {
+    return notice;
   }
 
   @Override
@@ -336,6 +540,7 @@ public final class Transfer implements Work {
     final Source source;
     boolean isOpen;
     long openedMs;
+    boolean hasDelivered;
 
     Input(Source source) {
       this.source = source;
@@ -357,27 +562,36 @@ public final class Transfer implements Work {
 
     @Override
     public void onDelivery(Parcel parcel) {
-      if (this != input || remaining == held()) {
-        return; // the source takes it back when it closes
+      if (!accept(parcel)) {
+        return;
       }
       parcel.order = deliveries++;
       try {
-        if (hooks.rewrite(parcel)) {
+        if (!returns.onDelivery(parcel) && hooks.rewrite(parcel)) {
           waiting.add(parcel);
         } else {
           taken.add(parcel);
           count();
         }
       } catch (RuntimeException e) {
-        onInvalid(parcel, Context.reason(e));
+        onInvalid(parcel, Context.reason(e), true);
       }
       wake.run();
     }
 
+    private boolean accept(Parcel parcel) {
+      if (this != input) {
+        return false;
+      }
+      hasDelivered = true;
+      memory.onArrived(parcel);
+      return !hasEnough(); // the source takes any other back when it closes
+    }
+
     @Override
     public void onUnreadable(Parcel parcel, String reason) {
-      if (this == input && remaining != held()) {
-        onInvalid(parcel, reason);
+      if (accept(parcel)) {
+        onInvalid(parcel, reason, false);
       }
     }
 
@@ -389,9 +603,19 @@ public final class Transfer implements Work {
     @Override
     public void onLost(String reason) {
       if (this == input) {
+        onInterrupted();
+        retryLater("source " + source.uri() + ": " + reason);
+      }
+    }
+
+    @Override
+    public void onInterrupted() {
+      if (this == input) {
+        if (hasDelivered && countsReturns()) {
+          returns.onReturned(null);
+        }
         closeSource();
         closeDestination();
-        retryLater("source " + source.uri() + ": " + reason);
       }
     }
   }
@@ -414,9 +638,10 @@ public final class Transfer implements Work {
 
     @Override
     public void onTaken(Parcel parcel) {
-      if (this == output && sent.remove(parcel)) {
-        taken.add(parcel);
+      if (this == output && settle(parcel)) {
         forwarded++;
+        skipped = 0;
+        returns.onTaken();
         backoff.onTaken();
         refusal = "";
         if (suspects > 0) {
@@ -424,23 +649,55 @@ public final class Transfer implements Work {
         } else if (window < Integer.MAX_VALUE) {
           window++;
         }
-        count();
+        if (parcel == returns.copy()) {
+          endCopy(parcel, true);
+        } else {
+          taken.add(parcel);
+          count();
+        }
       }
+    }
+
+    @Override
+    public boolean holdBack(Parcel parcel, Destination.Way way) {
+      parcel.way = way;
+      return this == output && refused.holdBack(parcel) && sent.remove(parcel);
     }
 
     @Override
     public void onLater(Parcel parcel, String reason) {
-      if (this == output && takeBack(parcel)) {
+      onRefused(parcel, reason, false);
+    }
+
+    /**
+     * @param hasClosed whether the message has closed the destination, and so is in no queue
+     */
+    private void onRefused(Parcel parcel, String reason, boolean hasClosed) {
+      if (this != output || !sent.remove(parcel)) {
+        return;
+      }
+      returns.onRefused();
+      Destination.Way way = parcel.way;
+      if (way != null
+          && (way.mayCopy()
+              || hasClosed
+              || ++parcel.refusals >= LASTING_REFUSALS
+              || !refused.reason().isEmpty())) {
+        refusal = "";
+        refused.onRefused(parcel, reason, way.mayCopy() && !hasClosed, clockMs.getAsLong());
+      } else {
+        waiting.add(parcel);
         refusal = reason;
         backoff.onRefusal(clockMs.getAsLong());
-        window = Math.max(1, Math.min(window, sent.size()));
-        wake.run();
       }
+      window = Math.max(1, Math.min(window, sent.size()));
+      wake.run();
     }
 
     @Override
     public void onPostponed(Parcel parcel, Duration delay, String reason) {
-      if (this == output && sent.remove(parcel) && input != null) {
+      if (this == output && settle(parcel) && input != null) {
+        memory.release(parcel);
         refusal = reason;
         input.source.postpone(parcel, delay);
         wake.run();
@@ -449,7 +706,8 @@ public final class Transfer implements Work {
 
     @Override
     public void onGivenUp(Parcel parcel, String reason) {
-      if (this == output && sent.remove(parcel) && input != null) {
+      if (this == output && settle(parcel) && input != null) {
+        memory.release(parcel);
         refusal = reason;
         input.source.reject(parcel);
         count();
@@ -465,20 +723,29 @@ public final class Transfer implements Work {
 
     @Override
     public void onInvalid(Parcel parcel, String reason) {
-      if (this == output && sent.remove(parcel)) {
-        Transfer.this.onInvalid(parcel, reason);
+      if (this == output && settle(parcel)) {
+        Transfer.this.onInvalid(parcel, reason, true);
       }
     }
 
     @Override
     public void onOneInvalid(String reason) {
+      findCause(reason, parcel -> onInvalid(parcel, reason));
+    }
+
+    @Override
+    public void onOneRefused(String reason) {
+      findCause(reason, parcel -> onRefused(parcel, reason, true));
+    }
+
+    private void findCause(String reason, Consumer<Parcel> onFound) {
       if (this != output || sent.isEmpty()) {
         onLost(reason);
         return;
       }
       suspects = sent.size() - 1;
       if (suspects == 0) {
-        onInvalid(sent.iterator().next(), reason);
+        onFound.accept(sent.iterator().next());
       }
       window = 1;
       closeDestination();

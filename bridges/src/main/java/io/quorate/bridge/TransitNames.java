@@ -20,7 +20,7 @@ public final class TransitNames {
     byte[] whose =
         String.join(
                 "\n",
-                spec.source().isLocal() ? "" : broker.clusterName(),
+                spec.source().isLocal() ? "" : Note.clusterName(broker, spec.key()),
                 spec.key().kind(),
                 spec.key().vhost(),
                 spec.key().name(),

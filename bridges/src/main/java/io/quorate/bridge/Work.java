@@ -31,6 +31,11 @@ public interface Work {
   /** Why it is blocked or has failed; else empty. */
   String reason();
 
+  /** Names the latest message that it has left at its source; else empty. */
+  default String notice() {
+    return "";
+  }
+
   long forwarded();
 
   /** The deliveries that it has not acked. */

@@ -172,7 +172,7 @@ class TransferSimulationTest {
   void anInvalidMessageIsFoundAndNamed() {
     World world = new World(1, MESSAGES, false);
     world.isInvalid = id -> id == 100;
-    Transfer transfer = world.new Node(USUAL).transfer;
+    Transfer transfer = world.new Node(with(BridgeSpec.OnInvalid.STOP)).transfer;
     world.run(ENOUGH_MS);
     assertThat(transfer.ended()).isCompletedWithValue(Transfer.End.FAILED);
     assertThat(transfer.reason()).contains("routing key '100'", "too large");
@@ -183,8 +183,7 @@ class TransferSimulationTest {
   void onlyInvalidMessagesAreRejected() {
     World world = new World(1, MESSAGES, false);
     world.isInvalid = id -> id % 1_000 == 7;
-    Duration second = Duration.ofSeconds(1);
-    world.new Node(new Options(PREFETCH, second, second, false, true, -1, Duration.ZERO, false));
+    world.new Node(with(BridgeSpec.OnInvalid.REJECT));
     world.run(ENOUGH_MS);
     assertThat(world.rejected).containsExactly(7, 1_007, 2_007);
     assertThat(new TreeSet<>(world.received)).hasSize(MESSAGES - 3);
@@ -215,5 +214,104 @@ class TransferSimulationTest {
     world.run(ENOUGH_MS);
     assertThat(rest.ended()).isCompletedWithValue(Transfer.End.FINISHED);
     assertMoved(world, 0);
+  }
+
+  private static Options with(BridgeSpec.OnInvalid onInvalid) {
+    Duration second = Duration.ofSeconds(1);
+    return new Options(PREFETCH, second, second, false, onInvalid, -1, Duration.ZERO, false);
+  }
+
+  static IntStream seeds() {
+    return IntStream.range(0, 8);
+  }
+
+  /** Ends the deliveries of a bridge again and again, in every way that does not end its node. */
+  private static Transfer interruptOften(World world, Runnable between) {
+    Returns returns = new Returns();
+    Transfer transfer = world.new Node(USUAL, returns).transfer;
+    for (int i = 0; i < 25; i++) {
+      world.run(2_000);
+      switch (world.random.nextInt(3)) {
+        case 0 -> world.crashSource();
+        case 1 -> {
+          world.isDown = true;
+          world.crashDestination();
+        }
+        default -> {
+          transfer.stop();
+          world.run(100);
+          assertThat(transfer.ended()).isDone();
+          transfer = world.new Node(USUAL, returns).transfer;
+        }
+      }
+      world.run(1_000);
+      world.isDown = false;
+      between.run();
+    }
+    return transfer;
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void waitingPausingAndReconnectingReturnNoMessageMoreThanTwice(int seed) {
+    World world = new World(seed, 200, false);
+    world.countsReturns = true;
+    world.room = 10;
+    interruptOften(world, () -> world.room += world.random.nextInt(1 + seed % 4));
+    world.room = Integer.MAX_VALUE;
+    world.run(ENOUGH_MS);
+
+    assertThat(world.mostReturns).isEqualTo(2);
+    assertThat(world.received).containsExactlyInAnyOrderElementsOf(upTo(200));
+    assertThat(world.left()).isZero();
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void anInvalidMessageBlocksNothingAndComesNoNearerToItsLimit(int seed) {
+    World world = new World(seed, 200, false);
+    world.countsReturns = true;
+    world.isInvalid = id -> id == seed;
+    Transfer transfer = interruptOften(world, () -> {});
+    world.run(2_000);
+
+    assertThat(new TreeSet<>(world.received)).hasSize(199);
+    assertThat(world.left()).isOne();
+    assertThat(world.mostReturns).isOne();
+    assertThat(transfer.state()).isEqualTo(State.BLOCKED);
+    assertThat(transfer.reason()).contains("routing key '" + seed + "'", "stays in its queue");
+  }
+
+  @Test
+  void anInvalidMessageThatCannotBeRenewedStopsTheBridge() {
+    World world = new World(1, 10, false);
+    world.countsReturns = true;
+    world.takesAnew = false;
+    world.isInvalid = id -> id == 3;
+    Transfer transfer = world.new Node(USUAL).transfer;
+    failOften(world, World::crashSource);
+
+    assertThat(transfer.reason()).contains("delivery limit");
+    assertThat(world.left()).isOne();
+    assertThat(world.mostReturns).isLessThanOrEqualTo(2);
+  }
+
+  @Test
+  void aRefusedRouteBlocksNoOtherAndIsTriedLessAndLess() {
+    World world = new World(1, MESSAGES, false);
+    world.hasWays = true;
+    world.isHalfRefused = id -> id % 500 == 7;
+    Transfer transfer = world.new Node(USUAL).transfer;
+    world.run(60_000);
+
+    assertThat(world.left()).isEqualTo(6);
+    assertThat(world.copies).isLessThan(8);
+    assertThat(transfer.state()).isEqualTo(State.BLOCKED);
+
+    world.isHalfRefused = id -> false;
+    world.run(180_000);
+    assertMoved(world, 0);
+    assertThat(world.received.stream().filter(id -> id % 500 == 7)).isSorted();
+    assertThat(transfer.state()).isEqualTo(State.RUNNING);
   }
 }

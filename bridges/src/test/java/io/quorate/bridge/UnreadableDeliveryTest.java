@@ -3,13 +3,14 @@ package io.quorate.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.MemoryPool;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** No broker at hand delivers a malformed message, so both ends only note their calls. */
 class UnreadableDeliveryTest {
@@ -33,23 +34,28 @@ class UnreadableDeliveryTest {
               return switch (method.getName()) {
                 case "close" -> CompletableFuture.completedFuture(null);
                 case "room" -> 1L;
-                case "isConsuming" -> false;
+                case "isConsuming", "countsReturns" -> false;
+                case "keep" -> true;
+                case "resting" -> 0;
                 default -> null;
               };
             }));
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void itIsRejectedOrStopsTheBridge(boolean rejects) {
+  @EnumSource
+  void itIsKeptOrRejectedOrStopsTheBridge(BridgeSpec.OnInvalid onInvalid) {
+    boolean rejects = onInvalid == BridgeSpec.OnInvalid.REJECT;
     Duration delay = Duration.ofSeconds(1);
-    var options = new BridgeSpec.Options(1, delay, delay, false, rejects, -1, Duration.ZERO, false);
+    var options =
+        new BridgeSpec.Options(1, delay, delay, false, onInvalid, -1, Duration.ZERO, false);
     Transfer transfer =
         new Transfer(
             options,
             Hooks.NONE,
-            () -> end(Source.class),
-            () -> end(Destination.class),
+            new Transfer.Ends(() -> end(Source.class), () -> end(Destination.class), 1),
+            new Returns(),
+            new HeldMemory(new MemoryPool(0), () -> {}),
             () -> 0,
             () -> {});
     transfer.step();
@@ -60,7 +66,7 @@ class UnreadableDeliveryTest {
 
     assertThat(calls).doesNotContain("offer", "ack");
     assertThat(calls.contains("reject")).isEqualTo(rejects);
-    assertThat(transfer.ended().isDone()).isEqualTo(!rejects);
+    assertThat(transfer.ended().isDone()).isEqualTo(onInvalid == BridgeSpec.OnInvalid.STOP);
     assertThat(transfer.reason().contains("malformed")).isEqualTo(!rejects);
   }
 }

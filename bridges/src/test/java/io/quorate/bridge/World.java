@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.bridge.BridgeSpec.Options;
 import io.quorate.bridge.transit.Numbering;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.api.PublishOptions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,6 +44,13 @@ final class World {
   private Numbering numbering;
   private long nextPosition;
   final Map<Integer, Integer> deliveryCounts = new HashMap<>();
+
+  /** Whether the source tells how often it has got a message back. */
+  boolean countsReturns;
+
+  boolean takesAnew = true;
+  int mostReturns;
+  private final Map<Long, Integer> returnCounts = new HashMap<>();
   final List<Integer> rejected = new ArrayList<>();
 
   // The destination.
@@ -52,6 +60,13 @@ final class World {
   private final List<Out> publishers = new ArrayList<>();
   boolean isDown;
   boolean isFull;
+
+  /** Messages for a full queue, of which another queue stores each attempt. */
+  IntPredicate isHalfRefused = id -> false;
+
+  boolean hasWays;
+  int copies;
+  int room = Integer.MAX_VALUE;
   IntPredicate isInvalid = id -> false;
   IntPredicate closesChannel = id -> false;
 
@@ -147,12 +162,17 @@ final class World {
     private boolean isWoken;
 
     Node(Options options) {
+      this(options, new Returns());
+    }
+
+    Node(Options options, Returns returns) {
       transfer =
           new Transfer(
               options,
               Hooks.NONE,
-              () -> new In(this),
-              () -> new Out(this),
+              new Transfer.Ends(() -> new In(this), () -> new Out(this), 1),
+              returns,
+              new HeldMemory(new MemoryPool(0), this::wake),
               () -> nowMs,
               this::wake);
       tick();
@@ -251,11 +271,13 @@ final class World {
           Message message =
               Message.newBuilder()
                   .setRoutingKey("" + stored.id)
+                  .setProperties(ByteString.copyFrom(new byte[2]))
                   .setBody(
                       ByteString.copyFromUtf8(
                           n == null ? "" : n.producer() + "/" + n.sequence() + "/" + n.floor()))
                   .build();
           Parcel parcel = new Parcel(entry.getKey(), message, false, null);
+          parcel.setRequeues(countsReturns ? returnCounts.getOrDefault(entry.getKey(), 0) : 0);
           reply(
               () -> {
                 underway--;
@@ -267,6 +289,12 @@ final class World {
 
     private void end() {
       consumers.remove(this);
+      holders.forEach(
+          (position, holder) -> {
+            if (holder == this) {
+              mostReturns = Math.max(mostReturns, returnCounts.merge(position, 1, Integer::sum));
+            }
+          });
       holders.values().removeIf(holder -> holder == this);
     }
 
@@ -305,6 +333,23 @@ final class World {
       request(() -> rejected.add(remove(parcel).id));
     }
 
+    @Override
+    public boolean keep(Parcel parcel) {
+      return true;
+    }
+
+    @Override
+    public boolean countsReturns() {
+      return countsReturns;
+    }
+
+    @Override
+    public Destination wayBack(Parcel parcel) {
+      Out back = new Out(node);
+      back.isToSource = true;
+      return back;
+    }
+
     private Stored remove(Parcel parcel) {
       if (!holders.remove(parcel.tag(), this)) {
         throw new AssertionError("released twice: " + parcel.tag());
@@ -331,6 +376,7 @@ final class World {
     private final Wire down = new Wire();
     private Listener listener;
     private boolean hasFailed;
+    boolean isToSource;
 
     Out(Node node) {
       this.node = node;
@@ -372,7 +418,11 @@ final class World {
 
     @Override
     public boolean offer(Parcel parcel) {
-      up.send(() -> receive(parcel));
+      if (!hasWays
+          || !listener.holdBack(
+              parcel, new Way(Integer.parseInt(parcel.message().getRoutingKey()) % 500, true))) {
+        up.send(() -> receive(parcel));
+      }
       return true;
     }
 
@@ -380,11 +430,17 @@ final class World {
       int id = Integer.parseInt(parcel.message().getRoutingKey());
       if (hasFailed) {
         return;
+      } else if (isToSource && takesAnew) {
+        queue.put(nextPosition++, new Stored(id, null));
+        reply(() -> listener.onTaken(parcel));
+      } else if (isHalfRefused.test(id)) {
+        copies++;
+        reply(() -> listener.onLater(parcel, "one is full"));
       } else if (isInvalid.test(id)) {
         fail(to -> to.onOneInvalid("too large"));
       } else if (closesChannel.test(id)) {
         fail(to -> to.onLost("no exchange"));
-      } else if (isFull) {
+      } else if (isFull || received.size() >= room) {
         reply(() -> listener.onLater(parcel, "full"));
       } else {
         if (isNew(parcel.message().getBody().toStringUtf8().split("/"))) {

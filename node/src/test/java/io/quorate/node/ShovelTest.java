@@ -327,7 +327,7 @@ class ShovelTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"LOCAL", "PUSH"})
+  @EnumSource(names = {"LOCAL", "PUSH", "PULL"})
   void aStreamIsReadOnFromWhereItsShovelStopped(Route route) throws Exception {
     declare(route, Map.of("x-queue-type", "stream"), null);
     publish(0, 3_000);
@@ -513,7 +513,7 @@ class ShovelTest {
     publish(0, 3);
     source.basicPublish("", from, null, new byte[3 << 20]);
     publish(3, 3);
-    put(Route.PUSH, queues());
+    put(Route.PUSH, queues() + ",'on-invalid':'stop'");
     awaitState("terminated", "larger than configured max size");
     put(Route.PUSH, queues() + ",'on-invalid':'reject'");
     await("a dead letter", () -> source.messageCount(dead) == 1);
@@ -675,9 +675,133 @@ class ShovelTest {
   void aMessageThatIsTooLargeForAnEndOfAmqp10IsNamed() throws Exception {
     declare(Route.PUSH, null, null);
     source.basicPublish("", from, null, new byte[3 << 20]);
-    putAmqp10(Route.PUSH, "");
+    putAmqp10(Route.PUSH, ",'on-invalid':'stop'");
     awaitState("terminated", "cannot take a message");
     await("it stays", () -> source.messageCount(from) == 1);
+  }
+
+  private void pause() throws Exception {
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitState("paused", "");
+  }
+
+  private void resume() throws Exception {
+    api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
+  }
+
+  /** More follow it than a transit queue numbers in advance. */
+  @Test
+  void anInvalidMessageStaysWhileTheOthersPass() throws Exception {
+    declare(Route.PUSH, null, null);
+    source.basicPublish("", from, null, new byte[3 << 20]);
+    publish(0, 2_100);
+    put(Route.PUSH, queues());
+
+    assertThat(receive(target, to, 2_100)).isEqualTo(numbers(2_100));
+    awaitState("blocked", "larger than configured max size");
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    await("it is back", () -> source.messageCount(from) == 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PUSH", "PULL"})
+  void aMessageIsTransformedOnceWhetherItCrossesOrReturns(Route route) throws Exception {
+    declare(
+        route,
+        Map.of("x-transform", "set body.n = body.n + body.n"),
+        Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    for (int i = 0; i < 2; i++) {
+      source.basicPublish("", from, null, "{\"n\":\"a\"}".getBytes(UTF_8));
+    }
+    put(route, queues());
+    awaitState("blocked", "\"exactly_once\":true");
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    await("one is back", () -> source.messageCount(from) == 1);
+
+    for (GetResponse one : List.of(source.basicGet(from, true), target.basicGet(to, true))) {
+      assertThat(one.getBody()).asString(UTF_8).isEqualTo("{\"n\":\"aa\"}");
+      assertThat(one.getProps().getHeaders()).isNull();
+    }
+  }
+
+  @Test
+  void anExchangeIsCollectedWithoutADestinationAndBoundAgain() throws Exception {
+    declare(Route.LOCAL, null, null);
+    target.queueDelete(to);
+    source.exchangeDeclare(from, "fanout");
+    put(
+        Route.LOCAL,
+        "'src-exchange':'%s','dest-queue':'%s','dest-predeclared':true".formatted(from, to));
+    String bindings = "exchanges/%2F/" + from + "/bindings/source";
+    for (int i = 0; i < 2; i++) {
+      await("its binding", () -> api.succeed("GET", bindings, "").contains("shovel: "));
+      source.basicPublish(from, "", null, Integer.toString(i).getBytes(UTF_8));
+      source.waitForConfirmsOrDie(60_000);
+      source.exchangeDelete(from);
+      source.exchangeDeclare(from, "fanout");
+    }
+
+    target.queueDeclare(to, true, false, false, null);
+    assertThat(receive(target, to, 2)).isEqualTo(numbers(2));
+  }
+
+  @Test
+  void aMessageWithoutItsExchangeBlocksNoOther() throws Exception {
+    declare(Route.PUSH, null, null);
+    source.exchangeDeclare(from, "fanout");
+    source.queueBind(from, from, "");
+    source.basicPublish(from, "", null, "-1".getBytes(UTF_8));
+    publish(0, 10);
+    target.queueDeclare(from, true, false, false, null);
+    put(Route.PUSH, "'src-queue':'%s'".formatted(from));
+
+    assertThat(receive(target, from, 10)).isEqualTo(numbers(10));
+    awaitState("blocked", "no exchange");
+    target.queueBind(to, "amq.fanout", "");
+    target.exchangeDeclare(
+        from, "fanout", false, false, Map.of("alternate-exchange", "amq.fanout"));
+    assertThat(receive(target, to, 1)).containsExactly(-1);
+  }
+
+  /** Its ack-mode keeps it from using a transit queue, as if the source were RabbitMQ. */
+  @Test
+  void aShovelBesideAFullQueueMakesNoCopiesAndOutlastsADeliveryLimit() throws Exception {
+    declare(
+        Route.PULL,
+        Map.of("x-queue-type", "quorum", "x-delivery-limit", 2),
+        Map.of("x-max-length", 3, "x-overflow", "reject-publish"));
+    target.exchangeDeclare(to, "fanout");
+    target.queueDeclare(name, true, false, false, null);
+    target.queueBind(to, to, "");
+    target.queueBind(name, to, "");
+    publish(0, 30);
+    put(
+        Route.PULL,
+        "'src-queue':'%s','dest-exchange':'%s','ack-mode':'on-publish'".formatted(from, to));
+    for (int i = 0; i < 4; i++) {
+      awaitState("blocked", "full");
+      pause();
+      resume();
+    }
+
+    assertThat(receive(target, to, 30)).isEqualTo(numbers(30));
+    assertThat(receive(target, name, 30)).isEqualTo(numbers(30));
+  }
+
+  @Test
+  void aRemoteStreamOfAmqp10IsReadOnAlsoUnderANewDefinition() throws Exception {
+    declare(Route.PULL, Map.of("x-queue-type", "stream"), null);
+    putAmqp10(Route.PULL, "");
+    awaitState("running", "");
+    publish(0, 5);
+    await("all", () -> target.messageCount(to) == 5);
+    pause();
+    publish(5, 5);
+    // With another destination, only the catalog has the offset.
+    putAmqp10(Route.PULL, ",'dest-predeclared':true");
+    resume();
+
+    assertThat(receive(target, to, 10)).isEqualTo(numbers(10));
   }
 
   private ApiCalls policymaker(String pattern) throws Exception {

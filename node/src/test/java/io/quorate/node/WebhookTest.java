@@ -169,6 +169,7 @@ class WebhookTest {
     publish(
         new BasicProperties.Builder()
             .contentType("application/json")
+            .contentEncoding("gzip:UTF-16")
             .messageId("m1")
             .headers(Map.of("tenant", "ä\r\nEvil: 1", "n", 7, "private", "x"))
             .build(),
@@ -179,7 +180,8 @@ class WebhookTest {
     Headers headers = requests.get(0).headers;
     assertThat(requests.get(0).query).isEqualTo("t=query-token");
     assertThat(headers.getFirst("Host")).isEqualTo(place(server));
-    assertThat(headers.getFirst("Content-Type")).isEqualTo("application/json");
+    assertThat(headers.getFirst("Content-Type")).isEqualTo("application/json; charset=utf-16");
+    assertThat(headers.getFirst("Content-Encoding")).isEqualTo("gzip");
     assertThat(headers.getFirst("X-Message-Id")).isEqualTo("m1");
     assertThat(headers.getFirst("X-Shovel")).isEqualTo(name);
     assertThat(headers.getFirst("tenant")).isEqualTo("%C3%A4%0D%0AEvil: 1");
@@ -247,7 +249,7 @@ class WebhookTest {
           if (requests.size() == 1) {
             exchange.getResponseHeaders().add("Retry-After", "1");
           }
-          return requests.size() < 4 ? 503 : 200;
+          return requests.size() < 4 ? List.of(503, 502, 504).get(requests.size() - 1) : 200;
         });
     hook(Map.of("x-dead-letter-exchange", "amq.fanout"), "'dest-retry':[]");
     publish(null, "m");
@@ -328,5 +330,19 @@ class WebhookTest {
       assertThat(reply.statusCode()).as(keys).isEqualTo(400);
       assertThat(reply.body()).contains(keys.split("'", -1)[1]).doesNotContain("short-secret");
     }
+  }
+
+  @Test
+  void aMessageThatAloneGets503BlocksNoOtherAndBecomesADeadLetter() throws Exception {
+    receive((request, exchange) -> request.body.equals("slow") ? 503 : 200);
+    String dead = name + "-dead";
+    channel.queueDeclare(dead, true, false, false, null);
+    hook(
+        Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead),
+        "'dest-retry':[0.05],'src-prefetch-count':1,'reconnect-delay':0.1");
+    publish(null, "slow", "a", "b", "c");
+
+    awaitForwarded(3);
+    await(() -> channel.messageCount(dead) == 1);
   }
 }

@@ -98,6 +98,11 @@ public final class BridgeOperations {
     return changes
         .by(user)
         .make(new CatalogChange.PutParameter(check(user, vhost, component, name, value)), isPlan)
+        .thenCompose(
+            done ->
+                isPlan
+                    ? CompletableFuture.completedFuture(null)
+                    : bridges.awaitStart(vhost, component, name))
         .thenApply(done -> isNew);
   }
 

@@ -7,13 +7,16 @@ import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.HeaderValues;
 import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.frontend.message.PropertyNames;
+import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.transform.Transformation;
 import io.quorate.frontend.transform.Transformations;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.TransitQueue;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -44,12 +47,19 @@ public final class QueueTransformation {
 
   private final FrontendContext context;
   private final QueueDefinition queue;
+
+  /** The name of the queue whose transformation applies, if this is its transit queue. */
+  private final @Nullable String transitOf;
+
+  private QueueDefinition owner;
   private @Nullable Object settingsVersion;
   private @Nullable String text;
 
   public QueueTransformation(FrontendContext context, QueueDefinition queue) {
     this.context = context;
     this.queue = queue;
+    this.owner = queue;
+    this.transitOf = TransitQueue.source(queue.arguments());
   }
 
   /** Whether the queue has a transformation now. */
@@ -60,9 +70,11 @@ public final class QueueTransformation {
   private @Nullable String steps() {
     Catalog catalog = context.broker().catalog();
     Object version = catalog.settingsVersion();
-    if (version != settingsVersion) {
+    QueueDefinition source = transitOf == null ? queue : catalog.queue(queue.vhost(), transitOf);
+    if (source != null && (version != settingsVersion || source.ref().id() != owner.ref().id())) {
       settingsVersion = version;
-      text = catalog.settings(queue).transformation();
+      owner = source;
+      text = catalog.settings(source).transformation();
     }
     return text;
   }
@@ -77,6 +89,38 @@ public final class QueueTransformation {
       return message;
     }
     Message basic = BasicFormat.convert(message);
+    return transitOf == null ? applySteps(steps, basic) : applyInTransit(steps, basic);
+  }
+
+  /** The steps neither see nor change the number. */
+  private Message applyInTransit(String steps, Message numbered) {
+    Map<String, @Nullable Object> headers = BasicFormat.properties(numbered).headers();
+    Object header = headers == null ? null : headers.get(PublishHeaders.TRANSIT);
+    PublishOptions.Number number = PublishHeaders.readTransit(header);
+    return number == null || !number.producer().startsWith(TransitQueue.UNTRANSFORMED)
+        ? numbered
+        : withNumber(applySteps(steps, withNumber(numbered, null)), header);
+  }
+
+  private static Message withNumber(Message message, @Nullable Object number) {
+    BasicProperties properties = BasicFormat.properties(message);
+    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
+    if (properties.headers() != null) {
+      headers.putAll(properties.headers());
+    }
+    if (number == null) {
+      headers.remove(PublishHeaders.TRANSIT);
+    } else {
+      headers.put(PublishHeaders.TRANSIT, number);
+    }
+    return message.toBuilder()
+        .setProperties(
+            UnsafeByteOperations.unsafeWrap(
+                ContentHeader.encode(PropertyEncoder.withHeaders(properties, headers))))
+        .build();
+  }
+
+  private Message applySteps(String steps, Message basic) {
     try {
       return transform(context.transformations(), steps, basic);
     } catch (Transformation.FailedException | RuntimeException e) {

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.StreamCursor;
 import io.quorate.raftqueue.api.StreamFilter;
 import io.quorate.raftqueue.api.StreamRead;
@@ -41,10 +42,9 @@ public final class StreamFeed {
       Map<String, Object> arguments,
       String name,
       DeliveryListener listener) {
-    Map<String, Object> named = new HashMap<>(arguments);
-    named.putIfAbsent(StreamOptions.CONSUMER, name);
+
     this.broker = broker;
-    this.wanted = StreamOptions.of(named, stream);
+    this.wanted = options(stream, arguments, name);
     this.events = new EventQueue(thread, this::handleEvents);
     this.consumer =
         new StreamConsumer(
@@ -64,16 +64,36 @@ public final class StreamFeed {
         });
   }
 
+  private static StreamOptions options(
+      QueueDefinition stream, Map<String, Object> arguments, String name) {
+    Map<String, Object> named = new HashMap<>(arguments);
+    named.putIfAbsent(StreamOptions.CONSUMER, name);
+    return StreamOptions.of(named, stream);
+  }
+
   public CompletableFuture<ConsumerHandle> start() {
+    return keepStart(broker, consumer.queue(), wanted).thenCompose(stored -> consumer.start());
+  }
+
+  /** Makes a later feed with these arguments begin where it would begin now. */
+  public static CompletableFuture<Void> keepStart(
+      Broker broker, QueueDefinition stream, Map<String, Object> arguments, String name) {
+    return keepStart(broker, stream.ref(), options(stream, arguments, name));
+  }
+
+  private static CompletableFuture<Void> keepStart(
+      Broker broker, QueueRef stream, StreamOptions wanted) {
     return broker
         .streams()
-        .storedOffset(consumer.queue(), Objects.requireNonNull(wanted.name()))
-        .thenCompose(stored -> stored.isPresent() ? completedFuture(null) : storeStart())
-        .thenCompose(stored -> consumer.start());
+        .storedOffset(stream, Objects.requireNonNull(wanted.name()))
+        .thenCompose(
+            stored ->
+                stored.isPresent() ? completedFuture(null) : storeStart(broker, stream, wanted));
   }
 
   /** Else a bridge that fails before its first ack would begin at a later end, or a later time. */
-  private CompletableFuture<Void> storeStart() {
+  private static CompletableFuture<Void> storeStart(
+      Broker broker, QueueRef stream, StreamOptions wanted) {
     StreamStart.Kind kind = wanted.start().kind();
     if (kind == StreamStart.Kind.FIRST || kind == StreamStart.Kind.OFFSET) {
       return completedFuture(null);
@@ -81,25 +101,25 @@ public final class StreamFeed {
     String name = Objects.requireNonNull(wanted.name());
     return broker
         .streams()
-        .resolve(consumer.queue(), wanted.start())
-        .thenCompose(this::offsetOf)
-        .thenApply(
-            start -> new Commit.Offset(consumer.queue(), name, start - 1, OptionalLong.empty()))
+        .resolve(stream, wanted.start())
+        .thenCompose(cursor -> offsetOf(broker, stream, cursor))
+        .thenApply(start -> new Commit.Offset(stream, name, start - 1, OptionalLong.empty()))
         .thenCompose(before -> broker.commit(new Commit(List.of(), List.of(), List.of(before))));
   }
 
   /** Only a read finds the offset of a time. */
-  private CompletableFuture<Long> offsetOf(StreamCursor cursor) {
+  private static CompletableFuture<Long> offsetOf(
+      Broker broker, QueueRef stream, StreamCursor cursor) {
     if (cursor.timeMs() == 0) {
       return completedFuture(cursor.offset());
     }
     return broker
         .streams()
-        .read(consumer.queue(), cursor, new StreamRead.Options(1, StreamFilter.ALL, true))
+        .read(stream, cursor, new StreamRead.Options(1, StreamFilter.ALL, true))
         .thenCompose(
             read ->
                 read.blocks().isEmpty()
-                    ? offsetOf(read.next())
+                    ? offsetOf(broker, stream, read.next())
                     : completedFuture(read.blocks().get(0).firstOffset()));
   }
 

@@ -10,7 +10,6 @@ import io.quorate.bridge.Destination;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.To;
-import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PublishHeaders;
@@ -22,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -62,7 +62,7 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
   private long published;
 
   public RemoteDestination(Context context, To to, Hooks hooks) {
-    super(context, BridgeUri.anyOf(to.uris()), hooks);
+    super(context, context.network().choose(to.uris()), hooks);
     this.to = to;
   }
 
@@ -126,6 +126,10 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
     if (shared().blockedReason() != null) {
       return false;
     }
+    Way way = way(parcel);
+    if (way != null && listener().holdBack(parcel, way)) {
+      return true;
+    }
     try {
       Message message = asNoCancellation(BasicFormat.convert(parcel.message()));
       String queue = to.queue();
@@ -151,14 +155,24 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
     return true;
   }
 
+  private @Nullable Way way(Parcel parcel) {
+    if (to.isMandatory()) {
+      return to.queue() == null ? null : Way.bySize(parcel);
+    }
+    List<String> route = to.routeOf(parcel.message());
+    boolean isNumbered =
+        protection == Protection.NUMBERS && mentions(parcel.message(), PublishHeaders.TRANSIT);
+    return new Way(route, !route.get(0).isEmpty() && !isNumbered);
+  }
+
+  /** Cheaper than to decode the headers of each message. */
+  private static boolean mentions(Message message, String header) {
+    return message.getProperties().toString(StandardCharsets.ISO_8859_1).contains(header);
+  }
+
   /** A Quorate stores a message with the header of a cancellation only if it has a number. */
   private Message asNoCancellation(Message message) {
-    boolean mayCancel = // cheaper than to decode the headers of each message
-        protection == Protection.NUMBERS
-            && message
-                .getProperties()
-                .toString(StandardCharsets.ISO_8859_1)
-                .contains(KeyHeaders.CANCEL);
+    boolean mayCancel = protection == Protection.NUMBERS && mentions(message, KeyHeaders.CANCEL);
     Map<String, ?> headers = mayCancel ? BasicFormat.properties(message).headers() : null;
     if (headers == null
         || headers.get(KeyHeaders.CANCEL) == null
@@ -196,8 +210,13 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
 
   @Override
   void onChannelClosed(ShutdownSignalException signal) {
-    if (Connections.replyCode(signal) == AMQP.PRECONDITION_FAILED) {
+    int code = Connections.replyCode(signal);
+    if (code == AMQP.PRECONDITION_FAILED) {
       listener().onOneInvalid(Connections.reason(signal));
+    } else if (code == AMQP.NOT_FOUND
+        ? to.hasManyExchanges()
+        : code == AMQP.ACCESS_REFUSED && to.hasManyRoutes()) {
+      listener().onOneRefused(Connections.reason(signal));
     } else {
       super.onChannelClosed(signal);
     }

@@ -27,7 +27,7 @@ abstract class RemoteEnd {
 
   final Context context;
   private final BridgeUri uri;
-  private final Hooks hooks;
+  final Hooks hooks;
   private @Nullable SharedConnection shared;
   private volatile @Nullable Channel channel;
   private volatile long catalogChanges;
@@ -44,6 +44,10 @@ abstract class RemoteEnd {
 
   void onChannelClosed(ShutdownSignalException signal) {
     onLost(Connections.reason(signal));
+  }
+
+  final BridgeUri address() {
+    return uri;
   }
 
   public final String uri() {

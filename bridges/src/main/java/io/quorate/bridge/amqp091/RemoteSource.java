@@ -10,19 +10,27 @@ import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination;
 import io.quorate.bridge.Destination.Protection;
 import io.quorate.bridge.From;
+import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
+import io.quorate.bridge.Returns;
 import io.quorate.bridge.Source;
+import io.quorate.bridge.StreamPlace;
+import io.quorate.bridge.To;
 import io.quorate.bridge.TransitNames;
-import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.bridge.remote.Socket;
+import io.quorate.frontend.core.Purpose;
+import io.quorate.frontend.core.StreamOptions;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.admin.Bridges;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +38,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,39 +51,61 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** Checks take at most this part of the time of a connection's thread, which bridges share. */
+  private static final int CHECK_SHARE = 10;
+
+  private static final int MAX_PREFETCH = 65_535;
+
   /** What the sources of one bridge have learnt. */
   public static final class Prefetch {
     private long largestBytes = 1;
     private boolean isLimited;
   }
 
-  private record Opened(Socket socket, String queue, long ready) {}
+  /**
+   * @param prefetch the highest one that suits the limit of the bridge and the size of its messages
+   */
+  private record Opened(Socket socket, String queue, long ready, int prefetch, boolean isStream) {}
 
   private final BridgeSpec spec;
   private final From from;
   private final Prefetch prefetch;
-  private final Consumer<ByteString> propertyReader = read -> properties = read;
+  private final StreamPlace place;
+  private final HeldMemory memory;
+  private final Content content = new Content();
 
   /** In the order of their tags. */
   private final Set<Long> unacked = new LinkedHashSet<>();
 
   private @Nullable Listener listener;
   private @Nullable Opened opened;
-  private @Nullable ByteString properties;
+
   private @Nullable String consumerTag;
   private boolean isChanging;
   private boolean isChecking;
-  private long checkedNanos = System.nanoTime();
+  private long checkAtNanos = System.nanoTime() + CHECK_NANOS;
+  private int wantedPrefetch;
+  private int consumerPrefetch;
+  private int kept;
+  private int keptBeforeConsumer;
   private long bytes;
   private boolean isFull;
   private long fullSinceNanos;
   private long unreadNanos;
 
-  public RemoteSource(Context context, BridgeSpec spec, Hooks hooks, Prefetch prefetch) {
-    super(context, BridgeUri.anyOf(spec.source().uris()), hooks);
+  public RemoteSource(
+      Context context,
+      BridgeSpec spec,
+      Hooks hooks,
+      Prefetch prefetch,
+      StreamPlace place,
+      HeldMemory memory) {
+    super(context, context.network().choose(spec.source().uris()), hooks);
     this.spec = spec;
     this.from = spec.source();
     this.prefetch = prefetch;
+    this.place = place;
+    this.memory = memory;
   }
 
   @Override
@@ -91,34 +120,90 @@ public final class RemoteSource extends RemoteEnd implements Source {
         channel -> setUp(channel, protection, most),
         result -> {
           opened = result;
-          result.socket.readProperties(channel().getChannelNumber(), propertyReader);
+          place.setStream(result.isStream);
+          result.socket.readProperties(channel().getChannelNumber(), content);
           events.onOpen(result.ready, 0);
         });
   }
 
   private Opened setUp(Channel channel, Protection protection, long most) throws IOException {
     Connection connection = channel.getConnection();
-    long ready = findQueue(connection, from.queue(), from.queueArguments());
+    long ready = declare(connection, from);
     long limit = spec.options().limit();
     if (limit == BridgeSpec.Options.QUEUE_LENGTH && ready < 0) {
       throw new IOException("the user may not ask for the length of the queue");
     }
-    From.Binding binding = from.binding();
-    if (binding != null) {
-      channel.queueBind(from.queue(), binding.exchange(), binding.routingKey());
-    }
+
     long wanted = limit == BridgeSpec.Options.QUEUE_LENGTH ? ready : limit < 0 ? most : limit;
-    channel.basicQos((int) Math.max(1, Math.min(most, wanted)));
+    int highest = (int) Math.max(1, Math.min(most, wanted));
     String transit = TransitNames.name(context.broker(), spec);
     boolean isNumbered = spec.options().isNumbered() && protection != Protection.NONE;
     if (knowsTransit(connection)) {
       if (isNumbered && beginTransit(connection, transit)) {
-        return new Opened(shared().socket(), transit, ready);
+        return new Opened(shared().socket(), transit, ready, highest, false);
       } else if (spec.key().kind().equals(Bridges.SHOVEL)) {
         endTransit(connection, transit); // of an earlier definition
       }
     }
-    return new Opened(shared().socket(), from.queue(), ready);
+    return new Opened(
+        shared().socket(),
+        from.queue(),
+        ready,
+        highest,
+        place.mayBeStream() && isStream(connection, from));
+  }
+
+  /** Declares and binds the queue, so that it collects messages. Completes on the loop. */
+  public static CompletableFuture<?> collect(Context context, From from, StreamPlace place) {
+    return context
+        .connections()
+        .call(
+            context.network().choose(from.uris()),
+            connection -> {
+              declare(connection, from);
+              return place.mayBeStream() && isStream(connection, from);
+            })
+        .thenAcceptAsync(place::setStream, context::post);
+  }
+
+  private static long declare(Connection connection, From from) throws IOException {
+    long ready = findQueue(connection, from.queue(), from.queueArguments());
+    From.Binding binding = from.binding();
+    if (binding != null) {
+      attempt(
+          connection, own -> own.queueBind(from.queue(), binding.exchange(), binding.routingKey()));
+    }
+    return ready;
+  }
+
+  /**
+   * AMQP does not tell the type of a queue, and a copy of a record has its header too. But RabbitMQ
+   * and Quorate refuse an offset for any other queue.
+   */
+  private static boolean isStream(Connection connection, From from) throws IOException {
+    Map<String, Object> server = connection.getServerProperties();
+    if (!(server.get("product") + " " + server.get("version"))
+        .matches(".*RabbitMQ (3\\.1[1-9]|[4-9]|\\d\\d)\\..*")) {
+      return from.consumerArguments().containsKey(StreamOptions.OFFSET);
+    }
+    try {
+      attempt(
+          connection,
+          own -> {
+            own.basicQos(1);
+            return own.basicConsume(
+                from.queue(),
+                false,
+                Map.of(StreamOptions.OFFSET, "next"),
+                new DefaultConsumer(own));
+          });
+      return true;
+    } catch (IOException e) {
+      if (Connections.reason(e).contains(StreamOptions.OFFSET)) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   /** False if the queue cannot have a transit queue, or the user may not declare it. */
@@ -156,7 +241,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     return context
         .connections()
         .run(
-            BridgeUri.anyOf(from.uris()),
+            context.network().choose(from.uris()),
             connection -> {
               if (binding != null) {
                 attempt(
@@ -187,11 +272,29 @@ public final class RemoteSource extends RemoteEnd implements Source {
   }
 
   @Override
+  public boolean countsReturns() {
+    return !isExactlyOnce() && !isReadAsStream();
+  }
+
+  /** A Quorate stores the offset of a named consumer itself, and refuses the name for a queue. */
+  private boolean isReadAsStream() {
+    return opened().isStream
+        || (from.consumerArguments().containsKey(StreamOptions.CONSUMER)
+            && knowsTransit(channel().getConnection()));
+  }
+
+  @Override
+  public void setPrefetch(int messages) {
+    wantedPrefetch = Math.min(messages, opened().prefetch);
+  }
+
+  @Override
   public void demand(boolean isWanted, long room) {
     followCatalog();
+    content.reserve();
     if (isFull && unreadNanos + System.nanoTime() - fullSinceNanos > MAX_UNREAD_NANOS) {
       prefetch.isLimited = true;
-      onLost("its messages are too large for the prefetch, which is lowered now");
+      listener().onInterrupted();
       return;
     }
     checkSource();
@@ -199,17 +302,9 @@ public final class RemoteSource extends RemoteEnd implements Source {
     if (isChanging || isClosed) {
       return;
     } else if (tag == null && isWanted && room > 0) {
-      String queue = opened().queue;
-      change(
-          channel ->
-              channel.basicConsume(
-                  queue,
-                  false,
-                  from.consumerTag(),
-                  false,
-                  false,
-                  from.consumerArguments(),
-                  new Reader(channel)));
+      startConsumer(null);
+    } else if (tag != null && isWanted && needsMorePrefetch()) {
+      startConsumer(tag);
     } else if (tag != null && !isWanted) {
       change(
           channel -> {
@@ -219,18 +314,62 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
   }
 
-  /** The consumer of a transit queue does not learn that the source is deleted. */
+  private boolean needsMorePrefetch() {
+    return wantedPrefetch > consumerPrefetch
+        || (kept <= MAX_KEPT && 2 * (kept - keptBeforeConsumer) >= consumerPrefetch);
+  }
+
+  /**
+   * The prefetch of a consumer is fixed, so a higher one needs a new consumer. A third stands in
+   * between the two, since an auto-delete queue would end without one.
+   */
+  private void startConsumer(@Nullable String replaced) {
+    consumerPrefetch = wantedPrefetch;
+    keptBeforeConsumer = kept;
+    int count = Math.min(MAX_PREFETCH, wantedPrefetch + Math.min(MAX_KEPT, kept));
+    Map<String, Object> arguments = new HashMap<>(from.consumerArguments());
+    if (opened().isStream) {
+      arguments.put(StreamOptions.OFFSET, place.begin());
+    }
+    change(
+        channel -> {
+          String standIn = null;
+          if (replaced != null) {
+            standIn = consume(channel, replaced + "~", 1, arguments);
+            channel.basicCancel(replaced);
+          }
+          String tag = consume(channel, from.consumerTag(), count, arguments);
+          if (standIn != null) {
+            channel.basicCancel(standIn);
+          }
+          return tag;
+        });
+  }
+
+  private String consume(Channel channel, String tag, int count, Map<String, Object> arguments)
+      throws IOException {
+    channel.basicQos(count);
+    return channel.basicConsume(
+        opened().queue, false, tag, false, false, arguments, new Reader(channel));
+  }
+
+  /** No consumer learns that a binding is removed, or that the source of its transit queue is. */
   private void checkSource() {
-    if (isExactlyOnce()
+    long begunNanos = System.nanoTime();
+    if ((isExactlyOnce() || hooks.followsCatalog())
         && !isChecking
         && !isClosed
-        && System.nanoTime() - checkedNanos > CHECK_NANOS) {
+        && begunNanos - checkAtNanos > 0) {
       isChecking = true;
       request(
-          channel -> findQueue(channel.getConnection(), from.queue(), from.queueArguments()),
+          channel -> {
+            hooks.repair(channel.getConnection());
+            return findQueue(channel.getConnection(), from.queue(), from.queueArguments());
+          },
           ready -> {
             isChecking = false;
-            checkedNanos = System.nanoTime();
+            checkAtNanos =
+                begunNanos + Math.max(CHECK_NANOS, CHECK_SHARE * (System.nanoTime() - begunNanos));
           });
     }
   }
@@ -254,6 +393,59 @@ public final class RemoteSource extends RemoteEnd implements Source {
     return isChanging || consumerTag != null;
   }
 
+  /**
+   * The message that is arriving. A body that exceeds the window is read only with a reservation.
+   */
+  private final class Content implements Socket.Reader {
+    @Nullable ByteString properties;
+    ByteString largeBody = ByteString.EMPTY;
+    long bodyBytes;
+    boolean lacksMemory;
+
+    @Override
+    public boolean onHeader(ByteString read, long size) {
+      properties = read;
+      bodyBytes = size;
+      if (isClosed || isTooLarge()) {
+        return true;
+      } else if (size <= context.windowBytes().getAsLong()) {
+        return false;
+      }
+      prefetch.largestBytes = Math.max(prefetch.largestBytes, size);
+      lacksMemory = true;
+      reserve();
+      return true;
+    }
+
+    boolean isTooLarge() {
+      return bodyBytes > HeldMemory.MAX_MESSAGE_BYTES;
+    }
+
+    void reserve() {
+      if (lacksMemory) {
+        lacksMemory = !memory.reserve(bodyBytes);
+        addBytes(0);
+      }
+    }
+
+    @Override
+    public void onBodyPart(ByteBuffer part) {
+      if (!isClosed && !isTooLarge()) {
+        largeBody = largeBody.concat(ByteString.copyFrom(part));
+      }
+    }
+
+    ByteString takeBody(byte[] ofClient) {
+      if (lacksMemory) { // it was in the last read from the socket
+        lacksMemory = false;
+        memory.add(bodyBytes);
+      }
+      ByteString body = largeBody.isEmpty() ? UnsafeByteOperations.unsafeWrap(ofClient) : largeBody;
+      largeBody = ByteString.EMPTY;
+      return body;
+    }
+  }
+
   /** The client calls it on the loop. */
   private final class Reader extends DefaultConsumer {
     Reader(Channel channel) {
@@ -263,8 +455,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
     @Override
     public void handleDelivery(
         String tag, Envelope envelope, AMQP.BasicProperties none, byte[] body) {
-      ByteString read = properties;
-      properties = null;
+      ByteString read = content.properties;
+      content.properties = null;
       if (isClosed || read == null || !context.loop().inEventLoop()) {
         context.post(() -> onLost("the channel has ended"));
         return;
@@ -274,7 +466,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
               .setExchange(envelope.getExchange())
               .setRoutingKey(envelope.getRoutingKey())
               .setProperties(read)
-              .setBody(UnsafeByteOperations.unsafeWrap(body))
+              .setBody(content.takeBody(body))
               .build();
       Parcel parcel = new Parcel(envelope.getDeliveryTag(), message, envelope.isRedeliver(), null);
       if (parcel.isRedelivered() && isExactlyOnce()) { // what the transit queue has counted
@@ -283,7 +475,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
       unacked.add(parcel.tag());
       prefetch.largestBytes = Math.max(prefetch.largestBytes, parcel.bytes());
       addBytes(parcel.bytes());
-      listener().onDelivery(parcel);
+      deliver(parcel);
     }
 
     @Override
@@ -292,9 +484,36 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
   }
 
+  private void deliver(Parcel parcel) {
+    if (parcel.isRedelivered()
+        && Returns.COUNTS.stream().anyMatch(name -> parcel.originalHeader(name) != null)) {
+      parcel.setRequeues(1);
+    }
+    StreamPlace.Verdict verdict =
+        opened().isStream
+            ? place.onDelivery(parcel, parcel.originalHeader(StreamOptions.OFFSET))
+            : StreamPlace.Verdict.FORWARD;
+    if (verdict == StreamPlace.Verdict.REOPEN) {
+      listener().onInterrupted();
+    } else if (verdict == StreamPlace.Verdict.SKIP) {
+      memory.dropArriving();
+      ack(List.of(parcel));
+    } else if (content.isTooLarge()) {
+      listener()
+          .onUnreadable(
+              parcel,
+              "expected at most %d bytes, got %d"
+                  .formatted(HeldMemory.MAX_MESSAGE_BYTES, content.bodyBytes));
+    } else {
+      listener().onDelivery(parcel);
+    }
+  }
+
   private void addBytes(long more) {
     bytes += more;
-    boolean isNowFull = unacked.size() > 1 && bytes > context.windowBytes().getAsLong();
+    boolean isNowFull =
+        content.lacksMemory
+            || (unacked.size() - kept > 1 && bytes > context.windowBytes().getAsLong());
     if (isNowFull != isFull) {
       isFull = isNowFull;
       long now = System.nanoTime();
@@ -339,7 +558,34 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
   }
 
+  @Override
+  public boolean keep(Parcel parcel) {
+    if (isReadAsStream()) {
+      ack(List.of(parcel));
+      return false;
+    }
+    kept++;
+    addBytes(-parcel.bytes());
+    return true;
+  }
+
+  /**
+   * A queue of Quorate could drop the new message as a duplicate, and CC would route it elsewhere
+   * too.
+   */
+  @Override
+  public @Nullable Destination wayBack(Parcel parcel) {
+
+    return knowsTransit(channel().getConnection())
+            || parcel.originalHeader("CC") != null
+            || !spec.canLoseRoute(parcel.original(), from.queue())
+        ? null
+        : new RemoteDestination(
+            context, To.queue(List.of(address()), from.queue(), Purpose.FORWARD), Hooks.NONE);
+  }
+
   private void forget(Parcel parcel) {
+    place.onDone(parcel);
     unacked.remove(parcel.tag());
     addBytes(-parcel.bytes());
   }
@@ -356,7 +602,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
       return closeChannel();
     }
     was.socket.setFull(this, false);
-    was.socket.stopReading(channel().getChannelNumber(), propertyReader);
-    return closeChannel();
+    content.largeBody = ByteString.EMPTY;
+    // Until the channel has ended, the bodies that are still on their way are dropped unread.
+    int number = channel().getChannelNumber();
+    return closeChannel()
+        .thenRun(() -> context.post(() -> was.socket.stopReading(number, content)));
   }
 }

@@ -3,7 +3,6 @@ package io.quorate.bridge.amqp10;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination;
 import io.quorate.bridge.Parcel;
-import io.quorate.bridge.net.BridgeUri;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Set;
@@ -47,7 +46,7 @@ final class Amqp10Destination implements Destination {
 
   Amqp10Destination(Context context, Amqp10Target target) {
     this.target = target;
-    this.peer = new Peer(context, BridgeUri.anyOf(target.uris()), this::onLost);
+    this.peer = new Peer(context, context.network().choose(target.uris()), this::onLost);
   }
 
   private Listener listener() {
@@ -92,6 +91,12 @@ final class Amqp10Destination implements Destination {
   public boolean offer(Parcel parcel) {
     if (unsent != null || !sender().isSendable()) {
       return false;
+    }
+    boolean isRouted =
+        target.address().startsWith("/exchange") || target.address().startsWith("/topic/");
+    if (listener()
+        .holdBack(parcel, isRouted ? new Way(target.address(), true) : Way.bySize(parcel))) {
+      return true;
     }
     ProtonBuffer encoded;
     try {

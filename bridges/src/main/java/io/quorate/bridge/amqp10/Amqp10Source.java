@@ -2,16 +2,24 @@ package io.quorate.bridge.amqp10;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination;
 import io.quorate.bridge.Destination.Protection;
 import io.quorate.bridge.From;
+import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
-import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.StreamPlace;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.ServerProperties;
+import io.quorate.frontend.core.StreamOptions;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.HeaderValues;
 import io.quorate.message.v1.Message;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,9 +27,12 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.apache.qpid.protonj2.buffer.ProtonBuffer;
 import org.apache.qpid.protonj2.engine.IncomingDelivery;
 import org.apache.qpid.protonj2.engine.Receiver;
 import org.apache.qpid.protonj2.engine.Session;
+import org.apache.qpid.protonj2.types.Symbol;
+import org.apache.qpid.protonj2.types.UnknownDescribedType;
 import org.apache.qpid.protonj2.types.messaging.Accepted;
 import org.apache.qpid.protonj2.types.messaging.Rejected;
 import org.apache.qpid.protonj2.types.messaging.Released;
@@ -36,10 +47,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Amqp10Source implements Source {
 
-  private static final int MAX_MESSAGE_BYTES = 128 << 20;
+  private static final Symbol OFFSET_FILTER = Symbol.valueOf("rabbitmq:stream-offset-spec");
 
   private final Context context;
   private final From from;
+  private final BridgeSpec spec;
+  private final StreamPlace place;
+  private final HeldMemory memory;
   private final Peer peer;
   private final Queue<IncomingDelivery> unread = new ArrayDeque<>();
   private final Map<Parcel, IncomingDelivery> unsettled = new HashMap<>();
@@ -50,16 +64,25 @@ public final class Amqp10Source implements Source {
   /** What has been read of the first unread delivery. */
   private ByteString begun = ByteString.EMPTY;
 
+  private long reservedBytes;
+  private int kept;
+  private boolean isClosed;
   private boolean isTooLarge;
   private long bytes;
   private long deliveries;
   private boolean isWanted;
 
-  public Amqp10Source(Context context, From from) {
+  public Amqp10Source(Context context, BridgeSpec spec, StreamPlace place, HeldMemory memory) {
     this.context = context;
-    this.from = from;
+    this.spec = spec;
+    this.from = spec.source();
+    this.place = place;
+    this.memory = memory;
     this.peer =
-        new Peer(context, BridgeUri.anyOf(from.uris()), (condition, why) -> listener().onLost(why));
+        new Peer(
+            context,
+            context.network().choose(from.uris()),
+            (condition, why) -> listener().onLost(why));
   }
 
   private Listener listener() {
@@ -69,16 +92,51 @@ public final class Amqp10Source implements Source {
   @Override
   public void open(Listener events, Protection protection) {
     listener = events;
-    peer.open(this::link, () -> events.onOpen(0, 0));
+    peer.open(
+        this::link,
+        () -> {
+          if (!isClosed) {
+            place.setStream(place.mayBeStream() && isStream());
+            events.onOpen(0, 0);
+          }
+        });
+  }
+
+  /** Whether the address is one of a queue or a stream in RabbitMQ or Quorate. */
+  private boolean namesQueue() {
+    return from.queue().startsWith("/queues/") || from.queue().startsWith("/amq/queue/");
+  }
+
+  private boolean isQuorate() {
+    Map<Symbol, Object> server =
+        Objects.requireNonNull(receiver).getConnection().getRemoteProperties();
+    return server != null && server.containsKey(Symbol.valueOf(ServerProperties.LEVEL));
+  }
+
+  /**
+   * RabbitMQ confirms the filter for any queue, but offers filter expressions only for a stream.
+   */
+  private boolean isStream() {
+    Receiver link = Objects.requireNonNull(receiver);
+    Map<Symbol, Object> filters = link.getRemoteSource().getFilter();
+    return filters != null
+        && filters.containsKey(OFFSET_FILTER)
+        && (isQuorate()
+            || Symbol.valueOf("copy").equals(link.getRemoteSource().getDistributionMode())
+            || Arrays.toString(link.getRemoteOfferedCapabilities()).contains("AMQP_FILTEX"));
   }
 
   private Receiver link(Session session) {
     String name = from.consumerTag().isEmpty() ? "shovel-" + UUID.randomUUID() : from.consumerTag();
+    var source = new org.apache.qpid.protonj2.types.messaging.Source().setAddress(from.queue());
+    if (place.mayBeStream() && namesQueue()) {
+      source.setFilter(
+          Map.of(OFFSET_FILTER, new UnknownDescribedType(OFFSET_FILTER, place.begin())));
+    }
     receiver =
         session
             .receiver(name)
-            .setSource(
-                new org.apache.qpid.protonj2.types.messaging.Source().setAddress(from.queue()))
+            .setSource(source)
             .setTarget(new Target())
             .setSenderSettleMode(SenderSettleMode.UNSETTLED)
             .deliveryReadHandler(this::onFrame)
@@ -96,21 +154,23 @@ public final class Amqp10Source implements Source {
 
   private void read() {
     IncomingDelivery next;
-    while ((next = unread.peek()) != null && bytes < context.windowBytes().getAsLong()) {
+    while (!isClosed
+        && (next = unread.peek()) != null
+        && bytes < context.windowBytes().getAsLong()) {
       if (!next.isAborted() && next.available() > 0) {
-        begun = begun.concat(UnsafeByteOperations.unsafeWrap(Peer.bytes(next.readAll())));
-      }
-      if (begun.size() > MAX_MESSAGE_BYTES) {
-        begun = ByteString.EMPTY;
-        isTooLarge = true;
+        if (!readPart(next)) {
+          return;
+        }
       }
       if (next.isPartial() && !next.isAborted()) {
         return;
       }
       ByteString whole = begun;
       begun = ByteString.EMPTY;
+      reservedBytes = 0;
       unread.remove();
       if (next.isAborted()) {
+        memory.dropArriving();
         next.settle();
       } else {
         deliver(next, whole);
@@ -119,22 +179,65 @@ public final class Amqp10Source implements Source {
     }
   }
 
+  /** Returns false if it has to wait for memory. The size of a message is not announced. */
+  private boolean readPart(IncomingDelivery delivery) {
+    long size = (long) begun.size() + delivery.available();
+    isTooLarge |= size > HeldMemory.MAX_MESSAGE_BYTES;
+    if (!isTooLarge && size > context.windowBytes().getAsLong()) {
+      if (!memory.reserve(size - reservedBytes)) {
+        return false;
+      }
+      reservedBytes = size;
+    }
+    ProtonBuffer part = delivery.readAll();
+    if (!isTooLarge) {
+      begun = begun.concat(UnsafeByteOperations.unsafeWrap(Peer.bytes(part)));
+    }
+    return true;
+  }
+
   private void deliver(IncomingDelivery delivery, ByteString payload) {
+    Amqp10Message read = null;
+    String problem = "expected at most " + HeldMemory.MAX_MESSAGE_BYTES + " bytes";
     Message message = Message.getDefaultInstance();
-    String problem = isTooLarge ? "it has more than " + MAX_MESSAGE_BYTES + " bytes" : null;
     try {
-      message = isTooLarge ? message : toMessage(Amqp10Message.read(payload));
+      if (!isTooLarge) {
+        Amqp10Message sections =
+            Amqp10Message.read(payload, context.frontend().settings().size(AmqpSettings.FRAME_MAX));
+        message = toMessage(sections);
+        read = sections;
+      }
     } catch (RuntimeException e) {
       problem = Context.reason(e);
     }
     Parcel parcel = new Parcel(deliveries++, message, false, null);
     unsettled.put(parcel, delivery);
     bytes += parcel.bytes();
-    if (problem == null) {
-      listener().onDelivery(parcel);
-    } else {
+    parcel.setRequeues(wasReturned(read) ? 1 : 0);
+    if (read == null) {
       listener().onUnreadable(parcel, problem);
+      return;
     }
+    switch (place.onDelivery(
+        parcel,
+        place.isStream() ? HeaderValues.toBasic(read.annotation(StreamOptions.OFFSET)) : null)) {
+      case FORWARD -> listener().onDelivery(parcel);
+      case REOPEN -> listener().onInterrupted();
+      case SKIP -> {
+        memory.dropArriving();
+        ack(List.of(parcel));
+      }
+    }
+  }
+
+  /**
+   * RabbitMQ counts a released delivery without saying so. An unreadable one may have been
+   * returned.
+   */
+  private boolean wasReturned(@Nullable Amqp10Message read) {
+    return read == null
+        || read.header().deliveryCount() > 0
+        || (namesQueue() && !read.header().firstAcquirer());
   }
 
   private static Message toMessage(Amqp10Message read) {
@@ -167,7 +270,7 @@ public final class Amqp10Source implements Source {
   public void demand(boolean wanted, long room) {
     isWanted = wanted;
     Receiver link = Objects.requireNonNull(receiver);
-    long more = room - link.getCredit() - unread.size();
+    long more = room - link.getCredit() - unread.size() - Math.max(0, kept - MAX_KEPT);
     if (wanted && more > 0 && more >= link.getCredit() / 4) {
       peer.attempt(() -> link.addCredit((int) more));
     }
@@ -183,11 +286,45 @@ public final class Amqp10Source implements Source {
   @Override
   public void ack(List<Parcel> parcels) {
     parcels.forEach(parcel -> settle(parcel, Accepted.getInstance()));
+    parcels.forEach(place::onDone);
   }
 
   @Override
   public void reject(Parcel parcel) {
     settle(parcel, new Rejected());
+    place.onDone(parcel);
+  }
+
+  @Override
+  public boolean countsReturns() {
+    return !place.isStream();
+  }
+
+  @Override
+  public boolean keep(Parcel parcel) {
+    if (place.isStream()) {
+      ack(List.of(parcel));
+      return false;
+    }
+    kept++;
+    bytes -= parcel.bytes();
+    return true;
+  }
+
+  /**
+   * Another address could be a topic, and a queue of Quorate could drop the new message as a
+   * duplicate.
+   */
+  @Override
+  public @Nullable Destination wayBack(Parcel parcel) {
+    return namesQueue()
+            && !isQuorate()
+            && spec.canLoseRoute(parcel.original(), from.queue())
+            && Amqp10Message.read(parcel.original().getProperties()).annotation("x-cc") == null
+        ? new Amqp10Destination(
+            context,
+            new Amqp10Target(List.of(peer.uri), from.queue(), Map.of(), Map.of(), Map.of(), false))
+        : null;
   }
 
   private void settle(Parcel parcel, DeliveryState outcome) {
@@ -198,6 +335,7 @@ public final class Amqp10Source implements Source {
 
   @Override
   public CompletableFuture<Void> close() {
+    isClosed = true;
     List.copyOf(unsettled.keySet()).forEach(parcel -> settle(parcel, Released.getInstance()));
     return peer.close();
   }

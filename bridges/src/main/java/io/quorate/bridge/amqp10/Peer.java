@@ -169,7 +169,10 @@ final class Peer {
         .open();
     return connection
         .session()
-        .setIncomingCapacity(UNREAD_BYTES)
+        .setIncomingCapacity(
+            (int)
+                Math.max(
+                    2L * FRAME_BYTES, Math.min(UNREAD_BYTES, context.windowBytes().getAsLong())))
         .closeHandler(this::onRemoteClose)
         .open();
   }
@@ -247,6 +250,9 @@ final class Peer {
   /** In a task of its own, since neither the engine nor the transfer expects a call now. */
   void lose(@Nullable Symbol condition, String reason) {
     if (!isEnding) {
+      if (!isAttached) {
+        context.network().onFailed(uri);
+      }
       close();
       context.post(() -> onLost.accept(condition, reason));
     }

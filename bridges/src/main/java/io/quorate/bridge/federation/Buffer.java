@@ -19,11 +19,16 @@ final class Buffer {
 
   static final Map<String, Object> OF_LINK = Map.of(Upstream.PURPOSE, "federation");
 
+  private static final int MAX_REPAIRS = 1_000;
+
   private final ExchangeLink link;
   private final String queue;
   private final String standIn;
   private final String regular;
   private Map<Route, BindingDefinition> bound = new HashMap<>();
+
+  /** Where the next repair continues among the bindings. */
+  private int repaired;
 
   Buffer(ExchangeLink link) {
     this.link = link;
@@ -100,6 +105,16 @@ final class Buffer {
         bound.remove(one.getKey());
       }
     }
+  }
+
+  /**
+   * AMQP cannot ask for a binding, so it binds again. That fails if an exchange is missing, and the
+   * link then starts anew.
+   */
+  synchronized void repair(Declarer upstream) throws IOException {
+    upstream.bind(List.of(new BindingDefinition("", regular, true, queue, "", Map.of())));
+    upstream.bind(bound.values().stream().skip(repaired).limit(MAX_REPAIRS).toList());
+    repaired = repaired + MAX_REPAIRS < bound.size() ? repaired + MAX_REPAIRS : 0;
   }
 
   synchronized void delete(Declarer upstream) throws IOException {

@@ -168,6 +168,18 @@ record ExchangeLink(
     }
 
     @Override
+    public void repair(Connection connection) throws IOException {
+      try (Declarer declarer = new Declarer(connection)) {
+        buffer.repair(declarer);
+      }
+    }
+
+    @Override
+    public String problem() {
+      return localBuffer.problem();
+    }
+
+    @Override
     public boolean cleansUp() {
       return upstream.cleansUp();
     }

@@ -81,7 +81,9 @@ record Upstream(
             bufferArguments(keys),
             BridgeSpec.Options.of(
                 prefetch == 0 ? MAX_PREFETCH : prefetch,
-                Duration.ofMillis((long) (1_000 * delay)),
+
+                // Unlike a shovel, a link of RabbitMQ connects again with a delay of 0.
+                Duration.ofMillis(delay == 0 ? 1_000 : (long) Math.ceil(1_000 * delay)),
                 parameter.isPaused()));
     keys.requireNoOthers();
     return upstream;

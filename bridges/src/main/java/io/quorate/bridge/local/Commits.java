@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
@@ -19,8 +20,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves messages between queues of this cluster: one commit stores a batch and acks its deliveries.
- * One commit at a time keeps them in order, and the next batch gathers meanwhile. For the loop.
+ * Stores batches of messages as a whole or not at all. If they come from a queue of this cluster,
+ * the same commit acks them. One commit at a time keeps them in order, and the next batch gathers
+ * meanwhile. For the loop.
  */
 public final class Commits {
 
@@ -31,6 +33,7 @@ public final class Commits {
   private final Intake intake;
   private final Destination.Listener listener;
   private final Runnable onCommitted;
+  private final SentMemory memory;
   private final List<Parcel> parcels = new ArrayList<>();
   private final List<Admitted> messages = new ArrayList<>();
   private long bytes;
@@ -45,6 +48,7 @@ public final class Commits {
     this.intake = intake;
     this.listener = listener;
     this.onCommitted = onCommitted;
+    this.memory = new SentMemory(context, listener);
   }
 
   /** Whether one log entry can hold the message, with a copy for each shard. */
@@ -74,6 +78,9 @@ public final class Commits {
         && (bytes + cost > MAX_BATCH_BYTES || parcel.consumer() != parcels.get(0).consumer())) {
       return false;
     }
+    if (!memory.reserve(cost)) {
+      return false;
+    }
     bytes += cost;
     parcels.add(parcel);
     messages.add(message);
@@ -85,15 +92,30 @@ public final class Commits {
       return;
     }
     isCommitting = true;
-    Commit.Release acks =
-        new Commit.Release(
-            consumer().queue(),
-            consumer().id(),
-            parcels.stream().map(Parcel::tag).toList(),
-            Messages.Release.ACK);
+    List<Commit.Release> acks =
+        hasAcks()
+            ? List.of(
+                new Commit.Release(
+                    consumer().queue(),
+                    consumer().id(),
+                    parcels.stream().map(Parcel::tag).toList(),
+                    Messages.Release.ACK))
+            : List.of();
     intake
-        .commit(messages, List.of(acks), List.of())
+        .commit(messages, acks, List.of())
         .whenComplete((done, error) -> context.post(() -> onAnswer(error)));
+  }
+
+  /** A commit that is under way ends by itself. */
+  public void close() {
+    if (!isCommitting) {
+      memory.release(bytes);
+      take();
+    }
+  }
+
+  private boolean hasAcks() {
+    return parcels.get(0).consumer() != null;
   }
 
   private ConsumerHandle consumer() {
@@ -101,6 +123,7 @@ public final class Commits {
   }
 
   private void onAnswer(@Nullable Throwable error) {
+    memory.release(bytes);
     if (error == null) {
       limit = Math.min(MAX_MESSAGES, Math.max(limit, 2 * parcels.size()));
       for (Parcel parcel : take()) {
@@ -114,6 +137,8 @@ public final class Commits {
     } else if (parcels.size() > 1) {
       limit = parcels.size() / 2;
       take().forEach(listener::onUnsent);
+    } else if (!hasAcks()) {
+      listener.onLater(take().get(0), Outcome.WHY_REJECTED);
     } else {
       explainRefusal(parcels.get(0).tag());
     }

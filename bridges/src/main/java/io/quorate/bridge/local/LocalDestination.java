@@ -10,21 +10,36 @@ import io.quorate.bridge.To;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.core.Intake;
 import io.quorate.frontend.core.Intake.Admitted;
+import io.quorate.frontend.core.Purpose;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CurrentCatalog;
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueDetails;
+import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes in this cluster. Messages of a local source are committed together with their acks. */
+/**
+ * Publishes in this cluster. Messages of a local source are committed together with their acks.
+ * Others are committed if a queue may refuse them: a refused publish would stay in the other
+ * queues, could become a dead letter, and could be overtaken.
+ */
 public final class LocalDestination implements Destination {
+
+  private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
   private record Answer(Parcel parcel, Outcome outcome) {}
 
@@ -44,6 +59,17 @@ public final class LocalDestination implements Destination {
 
   private @Nullable Listener listener;
   private @Nullable Commits commits;
+  private @Nullable SentMemory memory;
+  private boolean needsCommits;
+  private int unanswered;
+
+  /** The queues that were last found to refuse nothing, under these settings. */
+  private List<QueueRef> unlimited = List.of();
+
+  private @Nullable Object settingsVersion;
+  private boolean isFull = true;
+  private boolean isAsking;
+  private long askedNanos;
   private boolean isRefreshing;
   private @Nullable Parcel refreshedFor;
   private boolean isBlocked;
@@ -65,8 +91,53 @@ public final class LocalDestination implements Destination {
   public void open(Listener events) {
     listener = events;
     commits = new Commits(context, intake, events, () -> {});
+    memory = new SentMemory(context, events);
     context.then(
-        completedFuture(true).thenCompose(go -> find()), found -> events.onOpen(), events::onLost);
+        completedFuture(true).thenCompose(go -> find()).thenCompose(found -> askIfFull()),
+        answer -> {
+          onAsked(answer);
+          events.onOpen();
+        },
+        events::onLost);
+  }
+
+  @Override
+  public boolean isFull() {
+    if (isFull && !isAsking && System.nanoTime() - askedNanos > ASK_NANOS) {
+      isAsking = true;
+      context.then(askIfFull(), this::onAsked, listener()::onLost);
+    }
+    return isFull;
+  }
+
+  private void onAsked(boolean answer) {
+    isFull = answer;
+    isAsking = false;
+    askedNanos = System.nanoTime();
+  }
+
+  private CompletableFuture<Boolean> askIfFull() {
+    QueueDefinition queue = to.localQueue(broker.catalog());
+    boolean hasAlarm = intake.isBlocked(queue == null ? List.of() : List.of(queue.ref()));
+    QueueSettings limits = settings(queue);
+    if (hasAlarm || queue == null || !limits.refusesWhenFull()) {
+      return completedFuture(hasAlarm);
+    }
+    return broker
+        .stats(queue.ref())
+        .handle((stats, withoutLeader) -> stats != null && isAtLimit(stats, limits));
+  }
+
+  /** A waiting consumer takes a message that the queue has no room for. */
+  private static boolean isAtLimit(QueueStats stats, QueueSettings limits) {
+    QueueDetails details = stats.details();
+    return (stats.ready() > 0 || stats.consumers() == 0)
+        && (stats.ready() + stats.delayed() >= limits.maxLength()
+            || (details != null && details.readyBytes() >= limits.maxBytes()));
+  }
+
+  private QueueSettings settings(@Nullable QueueDefinition queue) {
+    return queue == null ? QueueSettings.NONE : broker.catalog().settings(queue);
   }
 
   private CompletableFuture<?> find() {
@@ -122,6 +193,10 @@ public final class LocalDestination implements Destination {
       return false;
     }
     catalogFailure = null;
+    if (to.hasManyRoutes()
+        && listener().holdBack(parcel, new Way(to.routeOf(parcel.message()), false))) {
+      return true;
+    }
     Admitted routed;
     try {
       routed = route(end.sender(current), parcel);
@@ -133,12 +208,40 @@ public final class LocalDestination implements Destination {
       return false;
     }
 
+    noteLimits(routed.queues());
+    if (to.purpose() == Purpose.FORWARD && listener().holdBack(parcel, way(routed))) {
+      return true;
+    }
     boolean wasBlocked = isBlocked;
     isBlocked = intake.isBlocked(routed.queues());
     if (isBlocked && !wasBlocked && !broker.isWritable()) {
       broker.onWritable(() -> context.post(listener()::onRoom));
     }
     return !isBlocked && send(parcel, routed);
+  }
+
+  private void noteLimits(List<QueueRef> queues) {
+    Catalog catalog = broker.catalog();
+    if (!needsCommits
+        && (catalog.settingsVersion() != settingsVersion || !queues.equals(unlimited))) {
+      settingsVersion = catalog.settingsVersion();
+      unlimited = queues;
+      needsCommits =
+          queues.stream().anyMatch(one -> settings(catalog.queue(one.id())).refusesWhenFull());
+    }
+  }
+
+  /** A message that is larger than a queue's limit of bytes must not hold back those that fit. */
+  private Way way(Admitted routed) {
+    List<QueueRef> queues = routed.queues();
+    long bytes = MessageSize.payload(routed.message());
+    boolean isOversized =
+        needsCommits
+            && queues.stream()
+                .anyMatch(one -> bytes > settings(broker.catalog().queue(one.id())).maxBytes());
+    return to.queue() != null
+        ? new Way(isOversized, false)
+        : new Way(List.of(queues, isOversized), queues.size() > 1 && !Commits.fits(routed));
   }
 
   /** The bridge keeps its messages meanwhile. After a failure, the next offer waits again. */
@@ -169,12 +272,9 @@ public final class LocalDestination implements Destination {
       return intake.toQueue(
           sender, to.keepsRoute() ? message : withRoute(message, "", queue), source, queue);
     }
-    Message addressed =
-        withRoute(
-            message,
-            Objects.requireNonNullElse(to.exchange(), message.getExchange()),
-            Objects.requireNonNullElse(to.routingKey(), message.getRoutingKey()));
-    return intake.route(sender, addressed, source, isRefreshed);
+    List<String> route = to.routeOf(message);
+    return intake.route(
+        sender, withRoute(message, route.get(0), route.get(1)), source, isRefreshed);
   }
 
   static Message withRoute(Message message, String exchange, String routingKey) {
@@ -186,13 +286,21 @@ public final class LocalDestination implements Destination {
     if (!commits().isIdle()) {
       return false;
     }
-    if (error instanceof RefusedException refused
+    if (isOfRoute(error)) {
+      listener().onLater(parcel, Context.reason(error));
+    } else if (error instanceof RefusedException refused
         && refused.reason() != RefusedException.Reason.PRECONDITION_FAILED) {
       listener().onLost(Context.reason(error));
     } else {
       listener().onInvalid(parcel, Context.reason(error));
     }
     return true;
+  }
+
+  private boolean isOfRoute(RuntimeException error) {
+    return (to.hasManyExchanges() && RefusedException.is(error, RefusedException.Reason.NOT_FOUND))
+        || (to.hasManyRoutes()
+            && RefusedException.is(error, RefusedException.Reason.ACCESS_REFUSED));
   }
 
   /** This node may not know the exchange or a binding yet. */
@@ -211,11 +319,12 @@ public final class LocalDestination implements Destination {
   private boolean send(Parcel parcel, Admitted routed) {
     if (routed.queues().isEmpty()) {
       intake.send(routed, outcome -> answer(parcel, outcome));
-    } else if (parcel.consumer() != null && Commits.fits(routed)) {
-      return commits().add(parcel, routed);
-    } else if (!commits().isIdle()) {
+    } else if ((parcel.consumer() != null || needsCommits) && Commits.fits(routed)) {
+      return unanswered == 0 && commits().add(parcel, routed);
+    } else if (!commits().isIdle() || !Objects.requireNonNull(memory).reserve(parcel.bytes())) {
       return false;
     } else {
+      unanswered++;
       intake.send(routed, outcome -> post(parcel, outcome));
     }
 
@@ -229,6 +338,9 @@ public final class LocalDestination implements Destination {
           () -> {
             hasAnswers.set(false);
             for (Answer next = answers.poll(); next != null; next = answers.poll()) {
+              unanswered--;
+              Objects.requireNonNull(memory).release(next.parcel.bytes());
+              needsCommits |= next.outcome == Outcome.REJECTED;
               answer(next.parcel, next.outcome);
             }
           });
@@ -255,9 +367,11 @@ public final class LocalDestination implements Destination {
     commits().flush();
   }
 
-  /** A commit that is under way ends by itself. */
   @Override
   public void close() {
     isRefreshing = true;
+    if (commits != null) {
+      commits.close();
+    }
   }
 }

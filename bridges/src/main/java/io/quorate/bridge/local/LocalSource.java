@@ -6,6 +6,8 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination.Protection;
 import io.quorate.bridge.From;
+import io.quorate.bridge.HeldMemory;
+import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
 import io.quorate.bridge.TransitNames;
@@ -23,6 +25,7 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.DeliveryListener;
+import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
@@ -30,6 +33,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.TransitQueue;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +58,8 @@ public final class LocalSource implements Source {
   private final BridgeSpec spec;
   private final From from;
   private final LocalEnd end;
+  private final Hooks hooks;
+  private final HeldMemory memory;
   private final Set<Parcel> unreleased = new HashSet<>();
 
   private @Nullable Listener listener;
@@ -64,12 +70,27 @@ public final class LocalSource implements Source {
 
   private @Nullable Reader reader;
   private @Nullable StreamFeed feed;
+
+  /** The messages that the bridge has got and not ended, and their bytes. */
+  private int held;
+
+  private long heldBytes;
+  private int kept;
+
+  /**
+   * A delivery has found no memory. It is given back with those after it, when those before it have
+   * ended.
+   */
+  private boolean lacksMemory;
+
   private boolean isExactlyOnce;
   private boolean isClosed;
   private long checkedVersion = -1;
   private CompletableFuture<Void> released = completedFuture(null);
 
-  public LocalSource(Context context, BridgeSpec spec) {
+  public LocalSource(Context context, BridgeSpec spec, Hooks hooks, HeldMemory memory) {
+    this.hooks = hooks;
+    this.memory = memory;
     this.context = context;
     this.broker = context.broker();
     this.spec = spec;
@@ -102,6 +123,31 @@ public final class LocalSource implements Source {
           events.onOpen(stats.ready(), stats.unacked());
         },
         events::onLost);
+  }
+
+  /** In place of {@link #open}: makes the source collect the messages that come from now on. */
+  public CompletableFuture<?> collect() {
+    return declare()
+        .thenCompose(
+            found ->
+                found.isStream()
+                    ? StreamFeed.keepStart(broker, found, from.consumerArguments(), consumerName())
+                    : completedFuture(null));
+  }
+
+  /** Whether the exchange of a bridge still leads to its queue. */
+  public static boolean isBound(Broker broker, From from) {
+    return broker
+        .catalog()
+        .isBound(
+            binding(
+                new LocalEnd(broker, from.uris().get(0), ""),
+                from,
+                Objects.requireNonNull(from.binding())));
+  }
+
+  private String consumerName() {
+    return spec.key().kind() + ": " + spec.key().name();
   }
 
   private CompletableFuture<QueueDefinition> declare() {
@@ -204,13 +250,17 @@ public final class LocalSource implements Source {
         return;
       }
     }
-    if (reader == null && isWanted) {
+    if (lacksMemory) {
+      if (held == 0) {
+        listener().onInterrupted();
+      }
+    } else if (reader == null && isWanted) {
       reader = new Reader(Objects.requireNonNull(queue));
       reader.start();
     } else if (reader != null && !isWanted) {
       reader.cancel();
     } else if (reader != null) {
-      reader.grant(room);
+      reader.grant(room - Math.max(0, kept - MAX_KEPT));
     }
   }
 
@@ -221,6 +271,9 @@ public final class LocalSource implements Source {
 
   /** One consumer. It begins without credit, so that no delivery comes before its handle. */
   private final class Reader implements DeliveryListener {
+    /** Counts deliveries on their way to the loop, so that the leaders wait meanwhile. */
+    private final MemoryPool.Account arriving = broker.memory().output().newAccount();
+
     private final QueueDefinition of;
     private final QueueTransformation transformation;
     private final CompletableFuture<ConsumerHandle> accepted = new CompletableFuture<>();
@@ -255,9 +308,10 @@ public final class LocalSource implements Source {
       if (!of.isStream()) {
         return broker.consume(of.ref(), options, this);
       }
-      String name = spec.key().kind() + ": " + spec.key().name();
+
       feed =
-          new StreamFeed(broker, context::post, of, options, from.consumerArguments(), name, this);
+          new StreamFeed(
+              broker, context::post, of, options, from.consumerArguments(), consumerName(), this);
       return feed.start();
     }
 
@@ -289,7 +343,29 @@ public final class LocalSource implements Source {
 
     @Override
     public void onDeliveries(List<Delivery> deliveries) {
-      context.post(() -> deliver(deliveries));
+      long bytes = MessageSize.payload(deliveries);
+      arriving.add(bytes);
+      context.post(
+          () -> {
+            arriving.release(bytes);
+            deliver(deliveries);
+          });
+    }
+
+    /**
+     * The window of the consumer dates from its start, when the node may have had fewer bridges.
+     */
+    private boolean findMemory(long bytes) {
+      long window = context.windowBytes().getAsLong();
+      if ((bytes <= window && heldBytes <= window) || memory.reserve(bytes)) {
+        return true;
+      }
+      boolean isReturnCounted =
+          !of.isStream() && broker.catalog().membership().level() < Release.LEVEL_3;
+      if (isReturnCounted) {
+        memory.add(bytes);
+      }
+      return isReturnCounted;
     }
 
     private void deliver(List<Delivery> deliveries) {
@@ -307,9 +383,16 @@ public final class LocalSource implements Source {
         if (!of.isStream()) { // a stream repeats what is not acked by itself
           unreleased.add(parcel);
         }
-        if (!isClosed) {
-          parcel.setMessage(
-              DeathOrigin.afterChange(one.getMessage(), transformation.apply(one.getMessage())));
+        lacksMemory = lacksMemory || (!isClosed && !findMemory(parcel.bytes()));
+        if (isClosed || lacksMemory) {
+          parcel.dropContent();
+        } else {
+          held++;
+          heldBytes += parcel.bytes();
+          if (!hooks.wantsStored()) {
+            parcel.setMessage(
+                DeathOrigin.afterChange(one.getMessage(), transformation.apply(one.getMessage())));
+          }
           if (of.isStream()) { // as a consumer of AMQP 0-9-1 gets it
             parcel.editHeaders(headers -> headers.put(StreamOptions.OFFSET, one.getPosition()));
           }
@@ -329,6 +412,7 @@ public final class LocalSource implements Source {
 
   @Override
   public void ack(List<Parcel> parcels) {
+    parcels.forEach(this::onEnded);
     counts().add(MessageEvent.ACK, parcels.size());
     if (feed != null) {
       ackInStream(feed, parcels);
@@ -340,7 +424,25 @@ public final class LocalSource implements Source {
   }
 
   @Override
+  public boolean keep(Parcel parcel) {
+    if (feed != null) {
+      reject(parcel);
+      return false;
+    }
+    kept++;
+    onEnded(parcel);
+    grantBytes(List.of(parcel));
+    return true;
+  }
+
+  private void onEnded(Parcel parcel) {
+    held--;
+    heldBytes -= parcel.bytes();
+  }
+
+  @Override
   public void reject(Parcel parcel) {
+    onEnded(parcel);
     if (feed != null) {
       ackInStream(feed, List.of(parcel)); // it has no dead letters
     } else {
@@ -350,6 +452,7 @@ public final class LocalSource implements Source {
 
   @Override
   public void postpone(Parcel parcel, Duration delay) {
+    onEnded(parcel);
     Feedback feedback = Broker.FAILED.toBuilder().setDelayMs(delay.toMillis()).build();
     release(
         List.of(parcel),
@@ -384,13 +487,13 @@ public final class LocalSource implements Source {
   }
 
   private void ackInStream(StreamFeed stream, List<Parcel> parcels) {
-    forgetInStream(parcels);
+    grantBytes(parcels);
     CompletableFuture<Void> done = new CompletableFuture<>();
     released = released.thenCompose(before -> done);
     stream.ack(parcels.stream().mapToLong(Parcel::tag).toArray(), outcome -> done.complete(null));
   }
 
-  private void forgetInStream(List<Parcel> parcels) {
+  private void grantBytes(List<Parcel> parcels) {
     if (reader != null && reader.handle != null) {
       reader.handle.grant(0, parcels.stream().mapToLong(Parcel::bytes).sum());
     }

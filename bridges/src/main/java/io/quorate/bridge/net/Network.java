@@ -14,6 +14,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
@@ -30,6 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Network implements AutoCloseable {
 
+  private static final int MAX_FAILED_URIS = 1_000;
+
+  /** The latest failure comes last. */
+  private final List<BridgeUri> failed = new ArrayList<>();
+
   private final AllowList allowed;
   private final String files;
   private final HttpSockets webhookSockets =
@@ -39,6 +46,22 @@ public final class Network implements AutoCloseable {
   public Network(List<AllowList.Entry> allowed, String files) {
     this.allowed = new AllowList(allowed);
     this.files = files;
+  }
+
+  /** One that has not failed, at random, or else the one that failed first. Does not block. */
+  public synchronized BridgeUri choose(List<BridgeUri> uris) {
+    List<BridgeUri> shuffled = new ArrayList<>(uris);
+    Collections.shuffle(shuffled);
+    return Collections.min(shuffled, Comparator.comparingInt(failed::indexOf));
+  }
+
+  /** Does not block. */
+  public synchronized void onFailed(BridgeUri uri) {
+    failed.remove(uri);
+    failed.add(uri);
+    if (failed.size() > MAX_FAILED_URIS) {
+      failed.remove(0);
+    }
   }
 
   public HttpSockets webhookSockets() {

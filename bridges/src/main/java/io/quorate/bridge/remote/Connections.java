@@ -9,6 +9,7 @@ import io.quorate.bridge.net.Network;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -132,6 +133,8 @@ public final class Connections implements AutoCloseable {
         } else if (signal.getCause() == null) {
           return "the connection has ended";
         }
+      } else if (cause instanceof NoSuchElementException) {
+        return "the connection has ended"; // the client misses a handler of the closed socket
       } else if (cause instanceof TimeoutException) {
         return "no answer in time";
       } else if (cause.getMessage() != null && !isWrapper(cause)) {

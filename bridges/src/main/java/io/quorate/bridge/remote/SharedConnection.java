@@ -82,6 +82,7 @@ public final class SharedConnection {
     try {
       connection = dialer.dial(uri, isPublishing ? "publishing" : "consuming", socket);
     } catch (IOException e) {
+      dialer.network().onFailed(uri);
       failure = e;
       failedNanos = System.nanoTime();
       throw e;

@@ -3,6 +3,8 @@ package io.quorate.bridge.remote;
 import com.google.protobuf.ByteString;
 import com.rabbitmq.client.AMQP;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -11,11 +13,11 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +35,32 @@ public final class Socket extends ChannelDuplexHandler {
 
   private static final int FRAME_HEADER_BYTES = 7;
 
-  private final Map<Integer, Consumer<ByteString>> readers = new HashMap<>();
+  private static final int BODY_SIZE_AT = 11;
+
+  /** Gets parts of a channel's deliveries before the client does. */
+  public interface Reader {
+    /** Returns whether it takes the body too. The client then delivers an empty one. */
+    boolean onHeader(ByteString properties, long bodyBytes);
+
+    /** The buffer is valid only during the call. */
+    void onBodyPart(ByteBuffer part);
+  }
+
+  /** A body that a reader takes. The client gets the header when the body is complete. */
+  private static final class Body {
+    final Reader reader;
+    final byte[] header;
+    long missingBytes;
+
+    Body(Reader reader, byte[] header, long bytes) {
+      this.reader = reader;
+      this.header = header;
+      this.missingBytes = bytes;
+    }
+  }
+
+  private final Map<Integer, Body> bodies = new HashMap<>();
+  private final Map<Integer, Reader> readers = new HashMap<>();
 
   /** The sources that have more bytes than they may. */
   private final Set<Object> full = new HashSet<>();
@@ -71,30 +98,70 @@ public final class Socket extends ChannelDuplexHandler {
   }
 
   /** The reader gets the properties of the channel's deliveries, and the client gets none. */
-  public void readProperties(int number, Consumer<ByteString> reader) {
+  public void readProperties(int number, Reader reader) {
     readers.put(number, reader);
   }
 
-  public void stopReading(int number, Consumer<ByteString> reader) {
+  public void stopReading(int number, Reader reader) {
     readers.remove(number, reader);
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    if (message instanceof ByteBuf frame && frame.readableBytes() >= PROPERTIES_AT + 3) {
-      int start = frame.readerIndex();
-      Consumer<ByteString> reader =
-          frame.getByte(start) == AMQP.FRAME_HEADER
-              ? readers.get(frame.getUnsignedShort(start + 1))
-              : null;
-      if (reader != null) {
-        int length = frame.readableBytes() - PROPERTIES_AT - 1;
-        reader.accept(ByteString.copyFrom(frame.nioBuffer(start + PROPERTIES_AT, length)));
-        frame.setInt(start + SIZE_AT, PROPERTIES_AT + 2 - FRAME_HEADER_BYTES);
-        frame.writerIndex(start + PROPERTIES_AT).writeShort(0).writeByte(AMQP.FRAME_END);
+    ctx.fireChannelRead(
+        message instanceof ByteBuf frame && frame.readableBytes() > FRAME_HEADER_BYTES
+            ? inspect(frame)
+            : message);
+  }
+
+  /** Returns the frame for the client. */
+  private ByteBuf inspect(ByteBuf frame) {
+    int start = frame.readerIndex();
+    int type = frame.getByte(start);
+    int number = frame.getUnsignedShort(start + 1);
+    Body body = type == AMQP.FRAME_BODY && !bodies.isEmpty() ? bodies.get(number) : null;
+    if (body != null) {
+      int length = frame.readableBytes() - FRAME_HEADER_BYTES - 1;
+      body.reader.onBodyPart(frame.nioBuffer(start + FRAME_HEADER_BYTES, length));
+      body.missingBytes -= length;
+      if (body.missingBytes > 0) {
+        return asHeartbeat(frame);
       }
+      frame.release();
+      bodies.remove(number);
+      return Unpooled.wrappedBuffer(body.header);
     }
-    ctx.fireChannelRead(message);
+    Reader reader =
+        type == AMQP.FRAME_HEADER && frame.readableBytes() >= PROPERTIES_AT + 3
+            ? readers.get(number)
+            : null;
+    if (reader == null) {
+      return frame;
+    }
+    int length = frame.readableBytes() - PROPERTIES_AT - 1;
+    long bodyBytes = frame.getLong(start + BODY_SIZE_AT);
+    boolean takesBody =
+        reader.onHeader(
+            ByteString.copyFrom(frame.nioBuffer(start + PROPERTIES_AT, length)), bodyBytes);
+    frame.setInt(start + SIZE_AT, PROPERTIES_AT + 2 - FRAME_HEADER_BYTES);
+    frame.writerIndex(start + PROPERTIES_AT).writeShort(0).writeByte(AMQP.FRAME_END);
+    if (!takesBody || bodyBytes <= 0) {
+      return frame;
+    }
+    bodies.put(
+        number,
+        new Body(reader, ByteBufUtil.getBytes(frame.setLong(start + BODY_SIZE_AT, 0)), bodyBytes));
+    return asHeartbeat(frame);
+  }
+
+  /** The client must see that the broker is alive while a large body arrives. */
+  private static ByteBuf asHeartbeat(ByteBuf frame) {
+    return frame
+        .writerIndex(frame.readerIndex())
+        .writeByte(AMQP.FRAME_HEARTBEAT)
+        .writeShort(0)
+        .writeInt(0)
+        .writeByte(AMQP.FRAME_END);
   }
 
   public void setFull(Object source, boolean isFull) {

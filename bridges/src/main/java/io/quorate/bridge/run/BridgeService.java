@@ -6,15 +6,18 @@ import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.bridge.BridgeSpec.Key;
 import io.quorate.bridge.Context;
+import io.quorate.bridge.Note;
 import io.quorate.bridge.Planner;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -45,6 +48,9 @@ public final class BridgeService implements Bridges, AutoCloseable {
   /** Begins the requests between nodes. */
   private static final ByteString PREFIX = ByteString.copyFromUtf8("bridges:");
 
+  /** From level 3 on: begins the request to wait for the start of a shovel. */
+  private static final ByteString START_PREFIX = ByteString.copyFromUtf8("bridge-start:");
+
   private static final Comparator<Status> ORDER =
       Comparator.comparing(Status::kind).thenComparing(Status::vhost).thenComparing(Status::name);
 
@@ -69,6 +75,9 @@ public final class BridgeService implements Bridges, AutoCloseable {
       frontend = context;
     }
     cluster.onAsked(PREFIX, this::reply);
+    cluster.onAsked(
+        START_PREFIX,
+        request -> awaitStartHere(Reports.decodeKey(request)).thenApply(done -> ByteString.EMPTY));
     catalog.onChanged(this::onCatalogChanged);
     onCatalogChanged();
   }
@@ -158,7 +167,9 @@ public final class BridgeService implements Bridges, AutoCloseable {
       throw invalid("a parameter needs a virtual host and a name");
     } else if (value.toString().length() > MAX_VALUE_CHARACTERS) {
       throw invalid("value too large: expected at most " + MAX_VALUE_CHARACTERS + " characters");
-    } else if (existing == null && catalog.parameters().size() >= MAX_PARAMETERS) {
+    } else if (existing == null
+        && catalog.parameters().stream().filter(one -> Note.keyOf(one) == null).count()
+            >= MAX_PARAMETERS) {
       throw invalid("too many parameters: expected at most " + MAX_PARAMETERS);
     }
     // The operator and the administrators of a token are not in the catalog.
@@ -242,7 +253,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
   @Override
   public CompletableFuture<Void> restart(String kind, String vhost, String name) {
     Key key = new Key(kind, vhost, name);
-    return askOthers(() -> Reports.encode(key))
+    return askOthers(PREFIX, () -> Reports.encode(key))
         .thenCombine(
             restartHere(key),
             (replies, isPlanned) -> isPlanned || replies.stream().anyMatch(one -> !one.isEmpty()))
@@ -252,6 +263,28 @@ public final class BridgeService implements Bridges, AutoCloseable {
                 throw missing(key);
               }
             });
+  }
+
+  @Override
+  public CompletableFuture<Void> awaitStart(String vhost, String component, String name) {
+    if (!component.equals(SHOVEL) || catalog.membership().level() < Release.LEVEL_3) {
+      return completedFuture(null);
+    }
+    Key key = new Key(component, vhost, name);
+    return CompletableFuture.allOf(
+        askOthers(START_PREFIX, () -> Reports.encode(key)), awaitStartHere(key));
+  }
+
+  private CompletableFuture<?> awaitStartHere(Key key) {
+    return CurrentCatalog.await(broker)
+        .thenComposeAsync(
+            current -> {
+              onCatalogChanged(); // its listeners may not have run yet
+              Runner started = runner;
+              return started == null ? completedFuture(null) : started.awaitStart(key);
+            })
+        .orTimeout(Run.START_MS, TimeUnit.MILLISECONDS)
+        .exceptionally(late -> null);
   }
 
   private CompletableFuture<Boolean> restartHere(Key key) {
@@ -265,7 +298,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
     if (started == null && catalog.parameters().isEmpty()) {
       return completedFuture(List.of());
     }
-    return askOthers(() -> ByteString.EMPTY)
+    return askOthers(PREFIX, () -> ByteString.EMPTY)
         .thenCombine(
             started == null ? completedFuture(List.<Status>of()) : started.status(true),
             (replies, own) -> {
@@ -290,14 +323,15 @@ public final class BridgeService implements Bridges, AutoCloseable {
   }
 
   /** Without the nodes that do not reply in time. */
-  private CompletableFuture<List<ByteString>> askOthers(Supplier<ByteString> request) {
+  private CompletableFuture<List<ByteString>> askOthers(
+      ByteString prefix, Supplier<ByteString> request) {
     List<CompletableFuture<ByteString>> replies =
         cluster.nodes().stream()
             .filter(node -> node.reachable() && node.id() != cluster.nodeId())
             .map(
                 node ->
                     cluster
-                        .ask(node.id(), PREFIX.concat(request.get()))
+                        .ask(node.id(), prefix.concat(request.get()))
                         .exceptionally(failure -> ByteString.EMPTY)
                         .completeOnTimeout(ByteString.EMPTY, ASK_MS, TimeUnit.MILLISECONDS))
             .toList();

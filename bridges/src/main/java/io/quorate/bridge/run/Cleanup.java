@@ -6,11 +6,14 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Note;
 import io.quorate.bridge.Source;
 import io.quorate.bridge.To;
 import io.quorate.bridge.amqp091.RemoteSource;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +41,7 @@ final class Cleanup {
   private final BridgeSpec spec;
   private final Hooks hooks;
   private final Supplier<Map<BridgeSpec.Key, BridgeSpec>> planned;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private int attempts;
 
   Cleanup(
@@ -51,12 +55,31 @@ final class Cleanup {
     this.planned = planned;
   }
 
-  /** This node's catalog may be behind, and the bridge may have been defined again. */
-  void start() {
-    if (leftovers(false) != null) {
+  /** Completes when it is done, or has given up. */
+  CompletableFuture<Void> start() {
+    if (leftovers(false) == null) {
+      finish();
+    } else {
+      // This node's catalog may be behind, and the bridge may have been defined again.
       context.then(
           context.broker().refreshCatalog(), refreshed -> compareBrokers(), this::onFailed);
     }
+    return ended;
+  }
+
+  static boolean isDeleted(Broker broker, BridgeSpec.Key key) {
+    return key.kind().equals(Bridges.SHOVEL)
+        && broker.catalog().parameter(key.vhost(), key.kind(), key.name()) == null;
+  }
+
+  static CompletableFuture<?> deleteNotes(Broker broker, BridgeSpec.Key key) {
+    return isDeleted(broker, key)
+        ? CompletableFuture.allOf(Note.SOURCE.delete(broker, key), Note.OFFSET.delete(broker, key))
+        : completedFuture(null);
+  }
+
+  private void finish() {
+    deleteNotes(context.broker(), spec.key()).whenComplete((done, failure) -> ended.complete(null));
   }
 
   /** A new address, as for TLS, often leads to the same broker, whose queue has the backlog. */
@@ -77,7 +100,7 @@ final class Cleanup {
     return context
         .connections()
         .call(
-            BridgeUri.anyOf(of.source().uris()),
+            context.network().choose(of.source().uris()),
             connection -> String.valueOf(connection.getServerProperties().get("cluster_name")));
   }
 
@@ -99,6 +122,7 @@ final class Cleanup {
   private void remove(boolean isSameBroker) {
     Source.Leftovers what = leftovers(isSameBroker);
     if (what == null) {
+      finish();
       return;
     }
     CompletableFuture<?> ofSource =
@@ -115,14 +139,14 @@ final class Cleanup {
           isQueueShared()
               .thenCompose(isShared -> isShared ? completedFuture(null) : removeOfHooks(uris));
     }
-    context.then(CompletableFuture.allOf(ofSource, ofHooks), done -> {}, this::onFailed);
+    context.then(CompletableFuture.allOf(ofSource, ofHooks), done -> finish(), this::onFailed);
   }
 
   private CompletableFuture<Void> removeOfHooks(List<BridgeUri> uris) {
     CompletableFuture<?> removed =
         uris.get(0).isLocal()
             ? hooks.onRemovedLocally()
-            : context.connections().run(BridgeUri.anyOf(uris), hooks::onRemoved);
+            : context.connections().run(context.network().choose(uris), hooks::onRemoved);
     return removed.thenAccept(done -> {});
   }
 
@@ -146,6 +170,8 @@ final class Cleanup {
     if (++attempts < ATTEMPTS) {
       long seconds = Math.min(MAX_RETRY_SECONDS, attempts * RETRY_SECONDS);
       context.loop().schedule(this::start, seconds, TimeUnit.SECONDS);
+    } else {
+      ended.complete(null);
     }
     if (attempts == WARN_AFTER) {
       String text = "%s was removed, but its queues at the source remain so far: %s";

@@ -12,6 +12,7 @@ import io.quorate.bridge.Work;
 import io.quorate.bridge.amqp091.RemoteDestination;
 import io.quorate.bridge.amqp091.RemoteSource;
 import io.quorate.bridge.amqp10.Amqp10Source;
+import io.quorate.bridge.amqp10.Amqp10Target;
 import io.quorate.bridge.local.LocalDestination;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.local.Mover;
@@ -33,13 +34,21 @@ final class Run {
 
   private static final Logger LOG = LoggerFactory.getLogger(Run.class);
 
+  /** How long the request that sets a shovel waits for {@link #started}. */
+  static final long START_MS = 2_000;
+
   final BridgeSpec spec;
   final Hooks hooks;
   final Outage outage = new Outage();
   private final Context context;
   private final Runnable restart;
   private final AtomicBoolean isWoken = new AtomicBoolean();
-  private final RemoteSource.Prefetch prefetch = new RemoteSource.Prefetch();
+  final Carryover carryover;
+
+  /** Completes when its source collects messages, or cannot do so. */
+  final CompletableFuture<Void> started = new CompletableFuture<>();
+
+  private final Collector collector;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
   /** Null while the bridge is paused. */
@@ -47,12 +56,17 @@ final class Run {
 
   private boolean isStopping;
   private boolean hasTimer;
+  private boolean wasOpen;
   private State state;
   private String reason = "";
   private String logged = "";
+  private String loggedNotice = "";
+  private long noticeDueNanos = System.nanoTime();
   private long sinceMs = System.currentTimeMillis();
 
-  Run(Context context, BridgeSpec spec, Runnable restart) {
+  Run(Context context, BridgeSpec spec, Carryover carryover, Runnable restart) {
+    this.carryover = carryover;
+    this.collector = new Collector(context, spec, carryover, this::wake);
     this.context = context;
     this.spec = spec;
     this.restart = restart;
@@ -66,16 +80,32 @@ final class Run {
     From.Choice choice = spec.source().choice();
     return choice != null
         ? new Mover(context, spec, choice, clockMs, this::wake)
-        : new Transfer(spec.options(), hooks, this::source, this::destination, clockMs, this::wake);
+        : new Transfer(
+            spec.options(),
+            hooks,
+            new Transfer.Ends(this::source, this::destination, addresses()),
+            carryover.returns(),
+            carryover.memory(),
+            clockMs,
+            this::wake);
+  }
+
+  private int addresses() {
+    int ofDestination =
+        spec.destination() instanceof To to
+            ? to.uris().size()
+            : spec.destination() instanceof Amqp10Target target ? target.uris().size() : 1;
+    return spec.source().uris().size() + ofDestination - 1;
   }
 
   private Source source() {
     if (spec.source().isAmqp10()) {
-      return new Amqp10Source(context, spec.source());
+      return new Amqp10Source(context, spec, carryover.place(), carryover.memory());
     }
     return spec.source().isLocal()
-        ? new LocalSource(context, spec)
-        : new RemoteSource(context, spec, hooks, prefetch);
+        ? new LocalSource(context, spec, hooks, carryover.memory())
+        : new RemoteSource(
+            context, spec, hooks, carryover.prefetch(), carryover.place(), carryover.memory());
   }
 
   private Destination destination() {
@@ -124,7 +154,7 @@ final class Run {
             TimeUnit.SECONDS);
   }
 
-  private void wake() {
+  void wake() {
     if (!isWoken.get() && !isWoken.getAndSet(true)) {
       context.post(
           () -> {
@@ -138,14 +168,54 @@ final class Run {
     if (work == null) {
       return;
     }
-    work.step();
+    if (!isStopping && !work.ended().isDone()) {
+      collector.step();
+    }
+    if (collector.hasTried() || isStopping) {
+      work.step();
+    }
+    carryover.place().saveIfDue();
     long pauseMs = work.pauseLeftMs();
     if (pauseMs > 0 && !hasTimer) {
       hasTimer = true;
       context.loop().schedule(this::onTimer, pauseMs, TimeUnit.MILLISECONDS);
     }
-    note(work.state(), work.reason());
+    observe(work);
+    logNotice(work.notice());
     outage.observe(state, work.forwarded(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+  }
+
+  private void observe(Work of) {
+    State now = of.state();
+    boolean isOpen = now == State.RUNNING || now == State.BLOCKED;
+    if (isOpen && !wasOpen) {
+      collector.onSourceOpened();
+    }
+    wasOpen = isOpen;
+    if (now == State.RUNNING && !collector.problem().isEmpty()) {
+      note(State.TERMINATED, collector.problem());
+    } else {
+      note(now, of.reason());
+    }
+    if (now == State.TERMINATED
+        || now == State.BLOCKED
+        || isStopping
+        || (now == State.STARTING && of.idleMs() > START_MS)) {
+      carryover.place().onLate();
+    }
+    if (collector.hasTried() && (now != State.STARTING || !carryover.place().mayBeStream())) {
+      started.complete(null);
+    }
+  }
+
+  private void logNotice(String notice) {
+    if (!notice.isEmpty()
+        && !notice.equals(loggedNotice)
+        && System.nanoTime() - noticeDueNanos >= 0) {
+      loggedNotice = notice;
+      noticeDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+      LOG.warn("{}", PlainText.printable(spec.key() + ": " + notice));
+    }
   }
 
   private void onTimer() {
@@ -182,7 +252,11 @@ final class Run {
       CompletableFuture<Boolean> ended = CompletableFuture.completedFuture(true);
       if (work != null) {
         work.stop();
-        ended = work.ended().thenApply(end -> true);
+        ended =
+            work.ended()
+                .thenComposeAsync(end -> collector.idle(), context::post)
+                .thenComposeAsync(idle -> carryover.place().save(), context::post)
+                .thenApply(saved -> true);
       }
       context.then(
           ended.completeOnTimeout(false, Transfer.STOP_MS + 2_000, TimeUnit.MILLISECONDS),

@@ -9,12 +9,17 @@ import io.quorate.bridge.BridgeSettings;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.BridgeSpec.Key;
 import io.quorate.bridge.Context;
+import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Hooks;
+import io.quorate.bridge.Note;
 import io.quorate.bridge.Transfer;
 import io.quorate.bridge.net.Network;
 import io.quorate.bridge.remote.Connections;
+import io.quorate.bridge.shovel.Shovels;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.FrontendContext;
+import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -29,12 +34,14 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +53,7 @@ final class Runner implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
 
+  private static final int CATALOG = -1;
   private static final long TICK_MS = 200;
   private static final int MAX_NAMED_FAILURES = 5;
 
@@ -63,9 +71,13 @@ final class Runner implements AutoCloseable {
   private final Context context;
   private final BridgeMetrics metrics;
   private final long memory;
+  private final MemoryPool largeMessages;
   private final LoopProgress progress;
   private final AtomicBoolean isStale = new AtomicBoolean(true);
   private final Map<Key, Run> runs = new HashMap<>();
+
+  /** The deleted shovels whose notes this node is working off. */
+  private final Set<Key> sweeping = new HashSet<>();
 
   private Map<Key, BridgeSpec> specs = Map.of();
   private volatile Set<Integer> ledGroups = Set.of();
@@ -85,6 +97,7 @@ final class Runner implements AutoCloseable {
         Math.min(
             frontend.settings().get(BridgeSettings.MEMORY),
             frontend.broker().memory().output().limitBytes());
+    this.largeMessages = new MemoryPool(memory);
     this.metrics = new BridgeMetrics(registry);
     EventLoop loop = thread.next();
     this.progress = new LoopProgress(loop);
@@ -117,8 +130,10 @@ final class Runner implements AutoCloseable {
     context.loop().scheduleWithFixedDelay(this::tick, 0, TICK_MS, TimeUnit.MILLISECONDS);
   }
 
+  /** A bridge can exceed its window by a message that is as large. */
   private long windowBytes() {
-    return Math.max(MIN_WINDOW_BYTES, Math.min(MAX_WINDOW_BYTES, memory / Math.max(1, running)));
+    return Math.max(
+        MIN_WINDOW_BYTES, Math.min(MAX_WINDOW_BYTES, memory / 2 / Math.max(1, running)));
   }
 
   /** Any thread. Clients can change the catalog thousands of times a second. */
@@ -191,7 +206,37 @@ final class Runner implements AutoCloseable {
         stop(run);
       }
     }
-    specs.keySet().forEach(key -> guard(() -> startIfOwn(key)));
+    specs.keySet().forEach(key -> guard(() -> startIfOwn(key, null)));
+    if (led.contains(CATALOG)) {
+      findNotesOfDeleted();
+    }
+  }
+
+  private void findNotesOfDeleted() {
+    for (ParameterDefinition parameter : context.broker().catalog().parameters()) {
+      Key key = Note.keyOf(parameter);
+      if (key != null && Cleanup.isDeleted(context.broker(), key) && sweeping.add(key)) {
+        context.loop().schedule(() -> sweep(key), SUCCESSOR_MS, TimeUnit.MILLISECONDS);
+      }
+    }
+  }
+
+  /** No node may remember the shovel: all have restarted, or have given up on its source. */
+  private void sweep(Key key) {
+    Optional<BridgeSpec> spec =
+        Cleanup.isDeleted(context.broker(), key)
+            ? Shovels.fromNote(context.broker(), key)
+            : Optional.empty();
+    CompletableFuture<?> swept =
+        spec.isPresent()
+            ? new Cleanup(context, spec.get(), Hooks.NONE, this::planned).start()
+            : Cleanup.deleteNotes(context.broker(), key);
+    swept.whenCompleteAsync(
+        (done, failure) -> {
+          sweeping.remove(key);
+          isStale.set(true);
+        },
+        context::post);
   }
 
   /** The node that ran a removed bridge may have failed before it cleaned up. */
@@ -207,13 +252,37 @@ final class Runner implements AutoCloseable {
     return ledGroups.contains(Plan.shard(spec, context.broker().catalog()));
   }
 
-  private void startIfOwn(Key key) {
+  private void startIfOwn(Key key, @Nullable Run before) {
     BridgeSpec spec = specs.get(key);
     if (spec != null && !isClosed && !runs.containsKey(key) && isOwn(spec)) {
-      Run run = new Run(context, spec, () -> restartHere(key));
+      boolean hasSameEnds =
+          before != null
+              && before.spec.source().equals(spec.source())
+              && before.spec.destination().equals(spec.destination());
+      Carryover carryover =
+          before != null && hasSameEnds
+              ? before.carryover
+              : Carryover.of(
+                  context,
+                  spec,
+                  new HeldMemory(largeMessages, () -> context.post(() -> wake(key))));
+      Run run = new Run(context, spec, carryover, () -> restartHere(key));
       runs.put(key, run);
       running = runs.size();
       run.start();
+      if (hasSameEnds) {
+        return;
+      }
+    }
+    if (before != null) {
+      before.carryover.memory().close();
+    }
+  }
+
+  private void wake(Key key) {
+    Run run = runs.get(key);
+    if (run != null) {
+      run.wake();
     }
   }
 
@@ -226,10 +295,11 @@ final class Runner implements AutoCloseable {
     run.stop()
         .thenRun(
             () -> {
+              // It can plan anew, which must not start the successor without the carryover.
+              guard(() -> new Cleanup(context, run.spec, run.hooks, this::planned).start());
               runs.remove(key);
               running = runs.size();
-              new Cleanup(context, run.spec, run.hooks, this::planned).start();
-              startIfOwn(key);
+              startIfOwn(key, run);
             });
   }
 
@@ -265,6 +335,20 @@ final class Runner implements AutoCloseable {
           return question.get();
         },
         context::post);
+  }
+
+  /** Completes when a shovel that runs here collects messages, or cannot do so. */
+  CompletableFuture<Void> awaitStart(Key key) {
+    return ask(() -> startOf(runs.get(key))).thenCompose(started -> started);
+  }
+
+  private CompletableFuture<Void> startOf(@Nullable Run run) {
+    if (run == null || isClosed || run.spec.options().isPaused()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return run.isStopping()
+        ? run.stop().thenCompose(stopped -> awaitStart(run.spec.key()))
+        : run.started;
   }
 
   /** Completes with whether the plan has the bridge. */

@@ -8,6 +8,7 @@ import io.quorate.bridge.Destination;
 import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Keys;
+import io.quorate.bridge.Note;
 import io.quorate.bridge.To;
 import io.quorate.bridge.amqp10.Amqp10Target;
 import io.quorate.bridge.local.LocalEnd;
@@ -20,12 +21,12 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.MoveShovel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -84,7 +85,7 @@ final class ShovelReader {
     keys.get("internal");
     keys.get("internal_owner");
     keys.requireNoOthers();
-    BridgeSpec.Key key = new BridgeSpec.Key(Bridges.SHOVEL, parameter.vhost(), parameter.name());
+    BridgeSpec.Key key = Shovels.key(parameter);
     return new BridgeSpec(key, source, destination, options, hooks, details);
   }
 
@@ -100,7 +101,7 @@ final class ShovelReader {
         new From(
             queue.uris(), queue.user(), queue.queue(), null, null, Map.of(), "", false, choice);
     return new BridgeSpec(
-        new BridgeSpec.Key(Bridges.SHOVEL, parameter.vhost(), parameter.name()),
+        Shovels.key(parameter),
         source,
         target,
         options(source, false),
@@ -197,7 +198,7 @@ final class ShovelReader {
 
   /** Two shovels that shared this queue would each get half of the messages. */
   private String ownQueue(BridgeUri source) {
-    String owner = source.isLocal() ? "local" : broker.clusterName();
+    String owner = source.isLocal() ? "local" : Note.clusterName(broker, Shovels.key(parameter));
     if (owner.equals("quorate")) { // the default name
       owner += "-" + digest(broker.catalog().membership().clusterId());
     }
@@ -271,7 +272,9 @@ final class ShovelReader {
     double seconds = keys.number("reconnect-delay", 0, Integer.MAX_VALUE, DEFAULT_DELAY_SECONDS);
     Duration delay = Duration.ofMillis((long) Math.ceil(seconds * 1_000));
     String ackMode = keys.oneOf("ack-mode", "on-confirm", "on-publish", "no-ack");
-    boolean rejects = keys.oneOf("on-invalid", "stop", "reject").equals("reject");
+    BridgeSpec.OnInvalid onInvalid =
+        BridgeSpec.OnInvalid.valueOf(
+            keys.oneOf("on-invalid", "keep", "stop", "reject").toUpperCase(Locale.ROOT));
     long limit = limit(ackMode);
     double lifetime =
         keys.number("src-delete-after-duration", MIN_LIFETIME_SECONDS, Integer.MAX_VALUE, 0);
@@ -281,13 +284,13 @@ final class ShovelReader {
             && limit == Options.UNLIMITED
             && source.consumerArguments().isEmpty()
             && !source.isAmqp10()
-            && !rejects;
+            && onInvalid != BridgeSpec.OnInvalid.REJECT;
     return new Options(
         prefetch == 0 ? most : prefetch,
         delay,
-        Options.usualMaximum(delay),
+        delay,
         isNumbered,
-        rejects,
+        onInvalid,
         limit,
         Duration.ofSeconds((long) lifetime),
         parameter.isPaused());

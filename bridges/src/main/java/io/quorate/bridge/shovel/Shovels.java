@@ -1,16 +1,21 @@
 package io.quorate.bridge.shovel;
 
 import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Note;
 import io.quorate.bridge.Planner;
+import io.quorate.bridge.To;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +24,12 @@ import org.slf4j.LoggerFactory;
 public final class Shovels implements Planner {
 
   private static final Logger LOG = LoggerFactory.getLogger(Shovels.class);
+
+  private static final List<String> SOURCE_KEYS =
+      List.of("src-uri", "src-protocol", "src-queue", "src-exchange", "src-exchange-key");
+
+  /** The notes of the shovels that began under another name of the cluster. */
+  private List<ParameterDefinition> renamed = List.of();
 
   /** The catalog keeps the object of a parameter until it changes. */
   private IdentityHashMap<ParameterDefinition, Optional<BridgeSpec>> read = new IdentityHashMap<>();
@@ -35,6 +46,19 @@ public final class Shovels implements Planner {
 
   @Override
   public List<BridgeSpec> plan(Broker broker) {
+    List<ParameterDefinition> notes =
+        broker.catalog().parameters().stream()
+            .filter(
+                one ->
+                    one.vhost().isEmpty()
+                        && one.value() instanceof Map<?, ?> note
+                        && note.get(Note.CLUSTER_NAME) instanceof String name
+                        && !name.equals(broker.clusterName()))
+            .toList();
+    if (!notes.equals(renamed)) {
+      renamed = notes;
+      read.clear();
+    }
     var before = read;
     read = new IdentityHashMap<>();
     for (ParameterDefinition parameter : broker.catalog().parameters()) {
@@ -53,5 +77,56 @@ public final class Shovels implements Planner {
       LOG.warn("this node cannot run a shovel: {}", e.getMessage());
       return Optional.empty();
     }
+  }
+
+  static BridgeSpec.Key key(ParameterDefinition parameter) {
+    return new BridgeSpec.Key(Bridges.SHOVEL, parameter.vhost(), parameter.name());
+  }
+
+  /**
+   * Stores where a shovel is going to declare queues, so that any node can remove them at any time.
+   */
+  public static CompletableFuture<?> noteSource(Broker broker, BridgeSpec spec) {
+    BridgeSpec.Key key = spec.key();
+    boolean mayHaveTransit =
+        spec.options().isNumbered()
+            && spec.destination() instanceof To to
+            && !(to.isLocal() && spec.source().isLocal());
+    ParameterDefinition parameter = broker.catalog().parameter(key.vhost(), key.kind(), key.name());
+    if (parameter == null || !(parameter.value() instanceof Map<?, ?> keys)) {
+      return CompletableFuture.completedFuture(null);
+    } else if (!mayHaveTransit
+        && spec.source().binding() == null
+        && Note.clusterName(broker, key).equals(broker.clusterName())) {
+      return Note.SOURCE.delete(broker, key);
+    }
+    Map<String, Object> note = sourceKeys(keys);
+    note.put(Note.CLUSTER_NAME, Note.clusterName(broker, key));
+    note.put(Note.CLUSTER_ID, broker.catalog().membership().clusterId());
+    return Note.SOURCE.write(broker, key, note);
+  }
+
+  /** A shovel with the source that a deleted one had, if that may have queues of this cluster. */
+  public static Optional<BridgeSpec> fromNote(Broker broker, BridgeSpec.Key key) {
+    Map<?, ?> note = Note.SOURCE.read(broker, key);
+    Map<String, Object> keys = sourceKeys(note);
+    keys.put("dest-uri", "amqp://");
+    return Note.isOwn(broker, note)
+        ? read(
+            broker,
+            new ParameterDefinition(
+                key.vhost(), key.kind(), key.name(), keys, "", false, ParameterDefinition.ANY))
+        : Optional.empty();
+  }
+
+  private static Map<String, Object> sourceKeys(Map<?, ?> all) {
+    Map<String, Object> keys = new HashMap<>();
+    for (String name : SOURCE_KEYS) {
+      Object value = all.get(name);
+      if (value != null) {
+        keys.put(name, value);
+      }
+    }
+    return keys;
   }
 }

@@ -12,6 +12,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueStats;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** Numbers messages, and commits them into a transit queue. */
 final class TransitDestination implements Destination {
 
-  private static final PeekOptions OLDEST = new PeekOptions(PeekOptions.FRONT, false, 1, 0);
+  private static final PeekOptions NEWEST = new PeekOptions(PeekOptions.END, true, 1, 0);
   private static final int POLL_FROM = 500;
   private static final long MIN_POLL_MICROS = 1_000;
   private static final long MAX_POLL_MICROS = 200_000;
@@ -29,14 +30,21 @@ final class TransitDestination implements Destination {
   private final Context context;
   private final QueueRef transit;
   private final Intake intake;
-  private final Numbering numbering = new Numbering(UUID.randomUUID().toString());
+  private final String prefix;
+  private Numbering numbering;
+
+  /** The messages before this position are not of the present numbering. */
+  private long firstPosition = PeekOptions.FRONT;
+
   private @Nullable Listener listener;
   private @Nullable Commits commits;
   private boolean isPolling;
   private boolean isClosed;
   private long pollMicros = MIN_POLL_MICROS;
 
-  TransitDestination(Context context, String vhost, QueueRef transit) {
+  TransitDestination(Context context, String vhost, QueueRef transit, String prefix) {
+    this.prefix = prefix;
+    this.numbering = new Numbering(prefix + UUID.randomUUID());
     this.intake = context.intake(vhost, Purpose.TRANSIT);
     this.context = context;
     this.transit = transit;
@@ -107,7 +115,7 @@ final class TransitDestination implements Destination {
     }
     long settled = numbering.settled();
     context.then(
-        context.broker().peek(transit, OLDEST),
+        context.broker().peek(transit, new PeekOptions(firstPosition, false, 1, 0)),
         page -> onOldest(settled, page),
         reason -> pollLater());
   }
@@ -126,7 +134,30 @@ final class TransitDestination implements Destination {
       pollMicros = MIN_POLL_MICROS;
       Objects.requireNonNull(listener).onRoom();
     }
-    pollLater();
+    if (numbering.room() == 0 && pollMicros == MAX_POLL_MICROS && commits().isIdle()) {
+      context.then(context.broker().stats(transit), this::onStuck, reason -> pollLater());
+    } else {
+      pollLater();
+    }
+  }
+
+  /**
+   * A message that its destination refuses keeps the floor down, while the others pass it. So they
+   * go on under a new producer. Nothing is added meanwhile, since there is no room.
+   */
+  private void onStuck(QueueStats stats) {
+    if (stats.messages() > numbering.outstanding() / 2) {
+      pollLater();
+      return;
+    }
+    context.then(
+        context.broker().peek(transit, NEWEST),
+        page -> {
+          page.messages().forEach(newest -> firstPosition = newest.getDelivery().getPosition() + 1);
+          numbering = new Numbering(prefix + UUID.randomUUID());
+          pollLater();
+        },
+        reason -> pollLater());
   }
 
   private void pollLater() {
@@ -145,5 +176,6 @@ final class TransitDestination implements Destination {
   @Override
   public void close() {
     isClosed = true;
+    commits().close();
   }
 }

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.TransitQueue;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +59,8 @@ public final class Transits implements Planner {
                 new Return(transit, source != null),
                 Map.of()));
       } else if (source != null && TransitQueue.fits(source)) {
-        Filling filling = new Filling(transit.ref());
+        Filling filling =
+            new Filling(transit.ref(), catalog.membership().level() >= Release.LEVEL_3);
         specs.add(
             new BridgeSpec(
                 key, From.queue(here, name, Map.of(), ""), filling, options, filling, Map.of()));
@@ -78,6 +80,11 @@ public final class Transits implements Planner {
     @Override
     public Hooks create(Context context, BridgeSpec spec) {
       return new Hooks() {
+        @Override
+        public boolean wantsStored() {
+          return true;
+        }
+
         @Override
         public boolean rewrite(Parcel parcel) {
           parcel.editHeaders(headers -> headers.remove(PublishHeaders.TRANSIT));

@@ -20,7 +20,13 @@ record Answer(Kind kind, String reason, Duration pause) {
     TAKEN,
     /** The receiver wants no more requests. */
     GONE,
-    /** The receiver is down or full. That says nothing about the message, so it is no attempt. */
+    /** No request has reached the receiver. */
+    UNREACHABLE,
+    /** The receiver asks for fewer requests. That is never an attempt. */
+    THROTTLED,
+    /**
+     * The receiver is down or full. That is an attempt only if it takes other messages meanwhile.
+     */
     UNAVAILABLE,
     FAILED
   }
@@ -36,9 +42,15 @@ record Answer(Kind kind, String reason, Duration pause) {
     } else if (status == 410) {
       return of(Kind.GONE, reason);
     } else if (retryAfter != null) {
-      return new Answer(Kind.UNAVAILABLE, reason, pause(retryAfter.strip()));
+      return new Answer(Kind.THROTTLED, reason, pause(retryAfter.strip()));
     }
-    return of(status == 429 || status == 503 ? Kind.UNAVAILABLE : Kind.FAILED, reason);
+    return of(
+        switch (status) {
+          case 429 -> Kind.THROTTLED;
+          case 502, 503, 504 -> Kind.UNAVAILABLE;
+          default -> Kind.FAILED;
+        },
+        reason);
   }
 
   private static Duration pause(String retryAfter) {

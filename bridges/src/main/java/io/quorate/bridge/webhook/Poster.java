@@ -112,7 +112,7 @@ final class Poster {
         .executeBlocking(() -> options(network.resolve(webhook.uri()), post), false)
         .compose(client::request)
         .onSuccess(request -> send(request, post, answer))
-        .onFailure(e -> answer.complete(Answer.of(Kind.UNAVAILABLE, Context.reason(e))));
+        .onFailure(e -> answer.complete(Answer.of(Kind.UNREACHABLE, Context.reason(e))));
     return answer;
   }
 
@@ -180,6 +180,6 @@ final class Poster {
     client.close();
     // Their turns must pass on, whatever the closed client still reports.
     running.forEach(
-        answer -> answer.complete(Answer.of(Kind.UNAVAILABLE, "the webhook has stopped")));
+        answer -> answer.complete(Answer.of(Kind.UNREACHABLE, "the webhook has stopped")));
   }
 }

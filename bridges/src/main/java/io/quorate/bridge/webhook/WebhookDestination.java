@@ -11,7 +11,9 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +30,17 @@ final class WebhookDestination implements Destination {
 
   private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
 
+  /** In an outage the oldest message is tried so often before the others are, to keep the order. */
+  private static final int TRIES_OF_OLDEST = 4;
+
+  /** A message is to blame when it was refused again so often after another one had passed. */
+  private static final int STRIKES = 2;
+
+  /** So long the others go on without a message that the receiver throttles again and again. */
+  private static final Duration THROTTLED_REST = Duration.ofSeconds(5);
+
+  private static final int MAX_RESTING = 1_000;
+
   private static final class Job {
     final Parcel parcel;
     final long group;
@@ -35,6 +48,13 @@ final class WebhookDestination implements Destination {
 
     /** Its request is under way, or it waits for its next attempt. */
     boolean isBusy;
+
+    /** It has been sent in vain. */
+    boolean isResting;
+
+    int refusals;
+    int strikes;
+    long takenAtRefusal;
 
     Job(Parcel parcel) {
       Map<String, @Nullable Object> headers = parcel.properties().headers();
@@ -64,10 +84,20 @@ final class WebhookDestination implements Destination {
   private boolean isPausing;
   private int requests;
 
+  /** Of requests at a time. After an outage it grows with each success. */
+  private int window;
+
+  private int resting;
+  private long taken;
+
+  /** The positions of the messages that were to blame, and wait in their queue for a retry. */
+  private final Set<Long> blamed = new LinkedHashSet<>();
+
   WebhookDestination(Context context, BridgeSpec spec, Webhook webhook) {
     this.context = context;
     this.spec = spec;
     this.webhook = webhook;
+    this.window = spec.options().prefetch();
   }
 
   @Override
@@ -97,17 +127,35 @@ final class WebhookDestination implements Destination {
   }
 
   @Override
+  public int resting() {
+    return Math.min(MAX_RESTING, resting);
+  }
+
+  @Override
   public boolean offer(Parcel parcel) {
-    return jobs.add(new Job(parcel));
+    Job job = new Job(parcel);
+    job.strikes = blamed.remove(parcel.tag()) ? STRIKES : 0;
+    return jobs.add(job);
   }
 
   /** The messages of a group go one after the other. */
   @Override
   public void flush() {
-    Set<Long> groups = new HashSet<>();
+    Map<Long, Job> firstOfGroup = new HashMap<>();
+    List<Job> due = new ArrayList<>();
+    resting = 0;
     for (Job job : jobs) {
-      boolean isFirst = job.group == 0 || groups.add(job.group);
-      if (isFirst && !job.isBusy && !isClosed && !isPausing && (outage == null || requests == 0)) {
+      Job first = job.group == 0 ? job : firstOfGroup.computeIfAbsent(job.group, group -> job);
+      resting += first.isResting ? 1 : 0;
+      if (first == job && !job.isBusy) {
+        due.add(job);
+      }
+    }
+    if (outage != null && !due.isEmpty() && due.get(0).refusals >= TRIES_OF_OLDEST) {
+      due.sort(Comparator.comparingInt(job -> job.refusals));
+    }
+    for (Job job : due) {
+      if (!isClosed && !isPausing && requests < window) {
         send(job);
       }
     }
@@ -132,11 +180,16 @@ final class WebhookDestination implements Destination {
     if (answer.kind() == Answer.Kind.TAKEN || answer.kind() == Answer.Kind.FAILED) {
       outage = isPausing ? outage : null;
       pause = Duration.ZERO;
+      window = isPausing ? 1 : Math.min(spec.options().prefetch(), window + 1);
     }
     switch (answer.kind()) {
-      case TAKEN -> end(job).onTaken(job.parcel);
+      case TAKEN -> {
+        taken++;
+        end(job).onTaken(job.parcel);
+      }
       case FAILED -> onFailed(job, answer.reason());
-      case UNAVAILABLE -> onUnavailable(answer);
+      case UNAVAILABLE, THROTTLED -> onRefused(job, answer);
+      case UNREACHABLE -> onUnavailable(answer);
       case GONE -> onGone(answer);
     }
     flush();
@@ -159,8 +212,33 @@ final class WebhookDestination implements Destination {
     } else {
       // A requeue would let its group overtake it, or bring it to the queue's delivery limit.
       // A stream would not count the attempt.
-      job.isBusy = true;
-      later(delay, () -> job.isBusy = false);
+      rest(job, delay);
+    }
+  }
+
+  private void rest(Job job, Duration delay) {
+    job.isBusy = true;
+    job.isResting = true;
+    later(delay, () -> job.isBusy = false);
+  }
+
+  /** Only the other messages can show whether the receiver is down, or fails at this one. */
+  private void onRefused(Job job, Answer answer) {
+    boolean hasOtherPassed = job.refusals++ > 0 && taken > job.takenAtRefusal;
+    job.strikes += hasOtherPassed ? 1 : 0;
+    job.takenAtRefusal = taken;
+    job.isResting = true;
+    if (job.strikes < STRIKES || (outage != null && !hasOtherPassed)) {
+      onUnavailable(answer);
+    } else if (answer.kind() == Answer.Kind.THROTTLED) {
+      rest(job, answer.pause().plus(THROTTLED_REST));
+      onUnavailable(answer);
+    } else {
+      blamed.add(job.parcel.tag());
+      if (blamed.size() > MAX_RESTING) {
+        blamed.remove(blamed.iterator().next());
+      }
+      onFailed(job, answer.reason());
     }
   }
 
@@ -172,6 +250,7 @@ final class WebhookDestination implements Destination {
 
   private void onUnavailable(Answer answer) {
     outage = answer.reason();
+    window = 1;
     if (!isPausing) {
       isPausing = true;
       Duration most = spec.options().maxReconnectDelay();

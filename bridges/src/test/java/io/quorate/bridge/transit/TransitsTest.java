@@ -9,6 +9,7 @@ import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.core.Purpose;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -18,12 +19,18 @@ import org.junit.jupiter.api.Test;
 class TransitsTest {
 
   private static String name(String cluster, String source) {
+    Object withoutNotes =
+        Proxy.newProxyInstance(
+            Catalog.class.getClassLoader(),
+            new Class<?>[] {Catalog.class},
+            (proxy, method, arguments) -> null);
     Broker named =
         (Broker)
             Proxy.newProxyInstance(
                 Broker.class.getClassLoader(),
                 new Class<?>[] {Broker.class},
-                (proxy, method, arguments) -> cluster);
+                (proxy, method, arguments) ->
+                    method.getName().equals("catalog") ? withoutNotes : cluster);
     return TransitNames.name(
         named,
         new BridgeSpec(

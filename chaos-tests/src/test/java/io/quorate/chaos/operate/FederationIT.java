@@ -117,6 +117,29 @@ class FederationIT {
     quorate.call("DELETE", "policies/renamed-down/federate", "");
   }
 
+  @Test
+  void aLinkWithoutADelayRestoresItsUpstreamExchange() throws Exception {
+    Channel source = open(rabbit, "repaired");
+    Channel channel = open(quorate, "repaired-down");
+    channel.exchangeDeclare("news", "topic", true);
+    BlockingQueue<Delivery> got = subscribe(channel, "news", "#");
+    quorate.call(
+        "PUT",
+        "parameters/federation-upstream/repaired-down/origin",
+        "{'value':{'uri':'%s','reconnect-delay':0}}".formatted(rabbit.uri("repaired")));
+    quorate.call(
+        "PUT",
+        "policies/repaired-down/federate",
+        "{'pattern':'^news$','definition':{'federation-upstream':'origin'}}");
+    awaitLink(quorate, "repaired-down");
+
+    source.exchangeDelete("news");
+    awaitKeys(rabbit, "exchanges/repaired/news/bindings/source", "#");
+    source.basicPublish("news", "any", null, bytes("again"));
+    assertThat(take(got).getBody()).isEqualTo(bytes("again"));
+    quorate.call("DELETE", "policies/repaired-down/federate", "");
+  }
+
   /** The status, the messages and what the link declares upstream, without the link's cluster. */
   private List<Object> observeExchange(
       ManagedBroker upstream, String up, Channel source, ManagedBroker downstream, String down)

@@ -34,6 +34,16 @@ record ShovelApi(URI address) {
     assertThat(send("DELETE", "parameters/shovel/%2F/" + name, "").statusCode()).isEqualTo(204);
   }
 
+  /** Only Quorate can pause a shovel. */
+  void pause(String name) throws Exception {
+    send("PUT", "shovels/%2F/" + name + "/pause", "");
+    awaitStatus(name, "paused");
+  }
+
+  void resume(String name) throws Exception {
+    send("PUT", "shovels/%2F/" + name + "/resume", "");
+  }
+
   boolean has(String name) throws Exception {
     return send("GET", "parameters/shovel/%2F/" + name, "").statusCode() == 200;
   }
@@ -51,13 +61,17 @@ record ShovelApi(URI address) {
   }
 
   void awaitRunning(String name) {
+    awaitStatus(name, "\"state\":\"running\"");
+  }
+
+  void awaitStatus(String name, String part) {
     String[] last = {""};
     Await.until(
-        name + " runs",
+        name + " has the status " + part,
         Duration.ofSeconds(60),
         () -> {
           last[0] = status(name).toString();
-          return last[0].contains("\"state\":\"running\"");
+          return last[0].contains(part);
         },
         () -> last[0]);
   }

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The same parameter gives the same messages and status in RabbitMQ and in Quorate. Each broker
@@ -123,6 +124,66 @@ class ShovelIT {
     Side remote = new Side(theirs.api, theirs.uri, theirs.connection);
     assertThat(observe(ours, remote, "push", TO_AMQP_10))
         .containsExactlyElementsOf(observe(theirs, remote, "push", TO_AMQP_10));
+  }
+
+  private static String pull(Channel from, String protocol, Map<String, Object> arguments)
+      throws Exception {
+    String name = "shovel" + ++count;
+    from.confirmSelect();
+    from.queueDeclare(name, true, false, false, arguments);
+    String source = protocol.equals("amqp10") ? "'src-address':'/queues/" : "'src-queue':'";
+    ours.api.put(
+        name,
+        "'src-protocol':'%s','src-uri':'%s',%s%s','src-prefetch-count':1,'dest-uri':'amqp://','dest-queue':'%s'"
+            .formatted(protocol, theirs.uri, source, name, name));
+    ours.api.awaitRunning(name);
+    return name;
+  }
+
+  private static void assertNext(Channel to, String queue, int body) throws Exception {
+    Await.until(
+        "message " + body,
+        Duration.ofSeconds(60),
+        () -> to.messageCount(queue) > 0,
+        () -> ours.api.status(queue).toString());
+    assertThat(to.basicGet(queue, true).getBody()).containsExactly(body);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"amqp091", "amqp10"})
+  void aStreamOfRabbitMqIsReadOnAfterEachPause(String protocol) throws Exception {
+    try (Channel from = theirs.connection.createChannel();
+        Channel to = ours.connection.createChannel()) {
+      String name = pull(from, protocol, Map.of("x-queue-type", "stream"));
+      for (byte i = 0; i < 2; i++) {
+        ours.api.pause(name);
+        from.basicPublish("", name, null, new byte[] {i});
+        from.waitForConfirmsOrDie(60_000);
+        ours.api.resume(name);
+        assertNext(to, name, i);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"amqp091", "amqp10"})
+  void anInvalidMessageOutlastsTheDeliveryLimitOfRabbitMq(String protocol) throws Exception {
+    try (Channel from = theirs.connection.createChannel();
+        Channel to = ours.connection.createChannel()) {
+      String name = pull(from, protocol, Map.of("x-queue-type", "quorum", "x-delivery-limit", 1));
+      Map<String, Object> invalid =
+          Map.of("x-producer", "p", "x-sequence", 0, "x-producer-epoch", 1);
+      from.basicPublish(
+          "", name, new BasicProperties.Builder().headers(invalid).build(), new byte[0]);
+      for (byte i = 0; i < 3; i++) {
+        ours.api.resume(name);
+        ours.api.awaitStatus(name, "stays in its queue");
+        from.basicPublish("", name, null, new byte[] {i});
+        assertNext(to, name, i);
+        ours.api.pause(name);
+        Await.until("it is back", Duration.ofSeconds(60), () -> from.messageCount(name) == 1);
+      }
+    }
   }
 
   private static List<String> observe(Side runner, Side other, String route, String keys)

@@ -14,6 +14,12 @@ public final class TransitQueue {
   /** The argument that names the queue from which its messages come. */
   public static final String OF = "x-transit-of";
 
+  /**
+   * From level 3 on it begins the producer of a message's number: the message is as its source
+   * stored it, and is transformed when it is delivered.
+   */
+  public static final String UNTRANSFORMED = "stored-";
+
   /** How many messages it gets in advance: enough for each step of their way to be busy. */
   public static final int WINDOW = 8_000;
 

@@ -44,6 +44,11 @@ public interface Bridges {
   /** Pauses or resumes the bridges of a parameter. Fails with NOT_FOUND. */
   CompletableFuture<Void> setPaused(String vhost, String component, String name, boolean isPaused);
 
+  /** Waits a moment until the shovel of a stored parameter collects messages. Never fails. */
+  default CompletableFuture<Void> awaitStart(String vhost, String component, String name) {
+    return CompletableFuture.completedFuture(null);
+  }
+
   /** Stops a bridge and starts it again, on whichever node it runs. Fails with NOT_FOUND. */
   CompletableFuture<Void> restart(String kind, String vhost, String name);
 

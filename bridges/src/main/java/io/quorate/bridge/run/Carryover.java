@@ -1,0 +1,17 @@
+package io.quorate.bridge.run;
+
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.Context;
+import io.quorate.bridge.HeldMemory;
+import io.quorate.bridge.Returns;
+import io.quorate.bridge.StreamPlace;
+import io.quorate.bridge.amqp091.RemoteSource;
+
+/** What a bridge keeps through pauses and restarts on one node, while its ends stay the same. */
+record Carryover(
+    Returns returns, StreamPlace place, HeldMemory memory, RemoteSource.Prefetch prefetch) {
+  static Carryover of(Context context, BridgeSpec spec, HeldMemory memory) {
+    return new Carryover(
+        new Returns(), new StreamPlace(context, spec), memory, new RemoteSource.Prefetch());
+  }
+}
