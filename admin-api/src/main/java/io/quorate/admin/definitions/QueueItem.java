@@ -1,5 +1,6 @@
 package io.quorate.admin.definitions;
 
+import io.quorate.raftqueue.api.ExtraRoom;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +37,7 @@ public record QueueItem(
    * type from its virtual host: it would get a delivery limit and other policies.
    */
   public Map<String, Object> newArguments(@Nullable String defaultType) {
-    Map<String, Object> typed = new LinkedHashMap<>(arguments);
+    Map<String, Object> typed = new LinkedHashMap<>(ExtraRoom.NONE.into(arguments));
     if (isClassic && defaultType != null && !defaultType.equals("classic")) {
       typed.putIfAbsent(QUEUE_TYPE, "classic");
     }

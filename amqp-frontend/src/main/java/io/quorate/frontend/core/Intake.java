@@ -224,7 +224,11 @@ public final class Intake {
               && !broker.vhostBytes().quotas().isEmpty()
               && broker.catalog().settings(source.queue()).historyStream() == null;
     }
-    return admit(arrivals.stamp(stored), options, queues, isMoved);
+    return admit(
+        arrivals.stamp(stored),
+        purpose.has(Rule.GOES_AHEAD) ? options.ahead() : options,
+        queues,
+        isMoved);
   }
 
   private Admitted admit(

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.DeliveryListener;
+import io.quorate.raftqueue.api.ExtraRoom;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
@@ -44,7 +45,9 @@ public final class ProtocolQueues {
   public CompletableFuture<Boolean> setArguments(
       QueueDefinition queue, Map<String, Object> arguments) {
     return broker
-        .changeCatalog(new CatalogChange.PutQueueArguments(queue.ref().id(), arguments))
+        .changeCatalog(
+            new CatalogChange.PutQueueArguments(
+                queue.ref().id(), ExtraRoom.of(queue.arguments()).into(arguments)))
         .thenCompose(done -> broker.redeclare(queue.ref()))
         .thenApply(stats -> true);
   }

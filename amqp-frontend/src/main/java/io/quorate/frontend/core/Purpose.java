@@ -13,6 +13,8 @@ public enum Purpose {
   FORWARD(Rule.IS_COUNTED, Rule.MAY_BE_DUPLICATE),
   /** A message comes from the same queue in RabbitMQ. It may have been here before. */
   MIGRATE(Rule.IS_COUNTED),
+  /** As {@link #MIGRATE}, for a queue whose publishers have sent their later messages here. */
+  MIGRATE_AHEAD(Rule.IS_COUNTED, Rule.GOES_AHEAD),
   /**
    * A message is published anew in place of a stored one: by move-messages, or out of a transit
    * queue.
@@ -44,6 +46,8 @@ public enum Purpose {
     FILLS_QUEUE,
     /** It leaves another queue of its virtual host in the same commit, and needs no quota. */
     IS_MOVED,
+    /** It is delivered before the messages that clients have published to the queue. */
+    GOES_AHEAD,
     /** A memory or disk alarm does not hold it back. */
     IGNORES_ALARMS
   }

@@ -29,6 +29,9 @@ public record PublishOptions(
   /** The header that names the group of a message. */
   public static final String GROUP = "x-group";
 
+  /** No protocol has a priority from here on: see {@link #ahead}. */
+  public static final int AHEAD = 1 << 10;
+
   /** Without keys. */
   public PublishOptions(
       long ttlMs, long delayMs, int priority, @Nullable Number number, long group) {
@@ -49,6 +52,14 @@ public record PublishOptions(
   /** Whether the message cancels delayed ones. Its outcome is UNROUTED if it finds none. */
   public boolean isCancellation() {
     return keys != null && keys.getCancelledKey() != 0;
+  }
+
+  /**
+   * The message is delivered before the others of its priority, also in a queue without priorities.
+   * Needs level 3.
+   */
+  public PublishOptions ahead() {
+    return new PublishOptions(ttlMs, delayMs, AHEAD + 1 + priority, number, group, keys);
   }
 
   public PublishOptions withDelay(long millis) {

@@ -101,11 +101,12 @@ public record QueueSettings(
         type.maxPriority == 0 && value.apply(QueueArgument.MAX_PRIORITY) instanceof Number own
             ? Math.max(1, own.intValue()) // as in RabbitMQ, also 0 gives two priorities
             : type.maxPriority;
+    ExtraRoom extra = ExtraRoom.of(arguments);
     return new QueueSettings(
         limit.applyAsLong(QueueArgument.MESSAGE_TTL),
         limit.applyAsLong(QueueArgument.EXPIRES),
-        limit.applyAsLong(QueueArgument.MAX_LENGTH),
-        limit.applyAsLong(QueueArgument.MAX_LENGTH_BYTES),
+        ExtraRoom.add(limit.applyAsLong(QueueArgument.MAX_LENGTH), extra.messages()),
+        ExtraRoom.add(limit.applyAsLong(QueueArgument.MAX_LENGTH_BYTES), extra.bytes()),
         overflow == null
             ? Overflow.DROP_HEAD
             : Overflow.valueOf(overflow.replace('-', '_').toUpperCase(Locale.ROOT)),

@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.ExtraRoom;
 import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -67,7 +68,7 @@ public final class QueueDeclarations {
         queue.autoDelete(),
         owner,
         queue.durable() && owner == null ? shard(vhost, queue, isBalanced) : broker.localShard(),
-        withoutUndefinedType(queue.arguments()));
+        ExtraRoom.NONE.into(withoutUndefinedType(queue.arguments())));
   }
 
   /** A transit queue is beside its source, so that one log entry moves a message. */

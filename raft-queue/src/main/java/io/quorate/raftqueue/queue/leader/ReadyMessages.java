@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.Enqueue;
+import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
@@ -40,10 +41,16 @@ final class ReadyMessages {
 
   /** The value of the column {@link Column#PRIORITY}. */
   static int priority(QueueSettings rules, Enqueue enqueue) {
-    if (rules.maxPriority() == 0 || !enqueue.hasPriority()) {
-      return 0;
-    }
-    return Math.min(enqueue.getPriority(), rules.maxPriority()) - rules.defaultPriority();
+    int given = enqueue.hasPriority() ? enqueue.getPriority() : -1;
+    return given < PublishOptions.AHEAD
+        ? priority(rules, given)
+        : priority(rules, given - PublishOptions.AHEAD - 1) + 1;
+  }
+
+  private static int priority(QueueSettings rules, int given) {
+    return rules.maxPriority() == 0 || given < 0
+        ? 0
+        : Math.min(given, rules.maxPriority()) - rules.defaultPriority();
   }
 
   void addPriorities(QueueMessages messages) {
