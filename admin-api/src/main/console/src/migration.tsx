@@ -20,6 +20,16 @@ interface MovingQueue {
   problem?: string
 }
 
+interface Tally {
+  vhost: string
+  name: string
+  taken: number
+  stored: number
+  returned: number
+  left: number
+  dropped: number
+}
+
 interface Status {
   source: string
   phase: string
@@ -30,6 +40,7 @@ interface Status {
   quorate: Side
   queues: MovingQueue[]
   clients: string[]
+  account: Tally[]
 }
 
 const DIRECTIONS: Record<string, string> = { pull: 'to here', push: 'to RabbitMQ', rest: 'stay' }
@@ -77,6 +88,22 @@ export function Migration() {
           { name: 'Here', number: true, wide: true, cell: (one) => both(one.quorate) },
         ]}
       />
+      {value.account.length > 0 && (
+        <Table<Tally>
+          label="Account of the migration"
+          items={value.account}
+          keyOf={(one) => one.vhost + '\n' + one.name}
+          empty="Nothing has crossed."
+          columns={[
+            { name: 'Account of', cell: (one) => (one.name ? nameOf(one) : 'Other queues') },
+            { name: 'Taken', number: true, wide: true, cell: (one) => count(one.taken) },
+            { name: 'Stored', number: true, cell: (one) => count(one.stored) },
+            { name: 'Returned', number: true, wide: true, cell: (one) => count(one.returned) },
+            { name: 'Left', number: true, cell: (one) => count(one.left) },
+            { name: 'Dropped', number: true, cell: (one) => count(one.dropped) },
+          ]}
+        />
+      )}
     </Section>
   )
 }

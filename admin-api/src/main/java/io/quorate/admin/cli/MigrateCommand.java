@@ -6,6 +6,7 @@ import io.quorate.admin.v1.MigratedQueue;
 import io.quorate.admin.v1.Migration;
 import io.quorate.admin.v1.MigrationServiceGrpc;
 import io.quorate.admin.v1.MigrationSide;
+import io.quorate.admin.v1.MigrationTally;
 import io.quorate.admin.v1.StartMigrationRequest;
 import io.quorate.admin.v1.StartMigrationResponse;
 import io.quorate.raftqueue.api.system.TextFile;
@@ -31,6 +32,9 @@ final class MigrateCommand extends CommandGroup {
 
   /** An import can take longer than other calls. The node ends the call before this. */
   private static final long START_MS = 10 * 60_000;
+
+  /** How long {@code finish} waits for the end. The migration goes on without the command. */
+  private static final int FINISH_SECONDS = 45;
 
   private static final Pattern USER_WITHOUT_PASSWORD = Pattern.compile("\\w+://([^:/@]+)@[^@]*");
 
@@ -82,7 +86,18 @@ final class MigrateCommand extends CommandGroup {
           @Nullable Path passwordFile,
       @Option(names = "--plan", description = NodeCommand.PLAN) boolean plan,
       @Option(names = "--skip-refused", description = "Leave out the definitions that are refused.")
-          boolean skipRefused) {
+          boolean skipRefused,
+      @Option(
+              names = "--accept-harm",
+              description =
+                  "Start although the plan names something that would lose or reorder messages.")
+          boolean acceptHarm,
+      @Option(
+              names = "--amqp10-queues",
+              paramLabel = "REGEX",
+              description =
+                  "The queues whose messages are of AMQP 1.0, and cross over that protocol.")
+          @Nullable String amqp10Queues) {
     StartMigrationRequest request =
         StartMigrationRequest.newBuilder()
             .addAllUrls(urls)
@@ -90,6 +105,8 @@ final class MigrateCommand extends CommandGroup {
             .setPassword(password(urls.get(0), passwordFile))
             .setPlan(plan)
             .setSkipRefused(skipRefused)
+            .setAcceptHarm(acceptHarm)
+            .setAmqp10Queues(amqp10Queues == null ? "" : amqp10Queues)
             .build();
     StartMigrationResponse reply;
     try (AdminClient client = root.connect()) {
@@ -101,6 +118,10 @@ final class MigrateCommand extends CommandGroup {
                       .startMigration(request));
     }
     root.print(reply, out -> print(reply, out));
+    if (!acceptHarm && reply.getHarmsCount() > 0) {
+      throw AdminException.failed(
+          "nothing was started, since the migration would do harm: follow the advice above, and use --accept-harm for what remains");
+    }
     if (!reply.getReport().getApplied() && reply.getReport().getRefusedCount() > 0) {
       throw AdminException.failed(
           skipRefused && !plan
@@ -129,6 +150,7 @@ final class MigrateCommand extends CommandGroup {
   private static void print(StartMigrationResponse reply, PrintWriter out) {
     DefinitionsCommand.print(reply.getReport(), out);
     DefinitionsCommand.print("What cannot cross:", reply.getWarningsList(), out);
+    DefinitionsCommand.print("What would do harm:", reply.getHarmsList(), out);
     if (reply.getReport().getApplied()) {
       out.println();
       out.println("The migration runs. Point your clients at Quorate, in any order.");
@@ -147,10 +169,13 @@ final class MigrateCommand extends CommandGroup {
       },
       footer = "  quorate migrate status --watch")
   void status() {
-    Migration reply =
-        root.call(
-            MigrationServiceGrpc.getGetMigrationMethod(), GetMigrationRequest.getDefaultInstance());
+    Migration reply = read();
     root.print(reply, out -> print(reply, out));
+  }
+
+  private Migration read() {
+    return root.call(
+        MigrationServiceGrpc.getGetMigrationMethod(), GetMigrationRequest.getDefaultInstance());
   }
 
   @Command(
@@ -158,7 +183,8 @@ final class MigrateCommand extends CommandGroup {
       description = {
         "Pull the rest of the messages from RabbitMQ, and end the migration.",
         "",
-        "Refused while RabbitMQ has clients. Stop RabbitMQ when the status says 'finished'."
+        "Refused while RabbitMQ has clients. Waits up to 45 s, and shows the account of each queue."
+            + " Stop RabbitMQ when the status says 'finished'."
       })
   void finish(@Mixin Ending options) {
     end(false, options);
@@ -184,10 +210,50 @@ final class MigrateCommand extends CommandGroup {
                 .setForce(options.force)
                 .setNow(options.now)
                 .build());
-    root.printLine(
-        reply,
-        headline(reply)
-            + (isOver(reply) ? "" : " 'quorate migrate status --watch' shows its end."));
+    Migration last = awaitFinish(reply);
+    root.print(
+        last,
+        out -> {
+          out.println(
+              Table.printable(headline(last))
+                  + (isOver(last) ? "" : " 'quorate migrate status --watch' shows its end."));
+          DefinitionsCommand.print("Problems:", last.getProblemsList(), out);
+          printAccount(last, out);
+        });
+  }
+
+  private Migration awaitFinish(Migration begun) {
+    Migration last = begun;
+    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(FINISH_SECONDS);
+    try {
+      while (last.getPhase().equals("finishing") && System.nanoTime() - endNanos < 0) {
+        Thread.sleep(500);
+        last = read();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return last;
+  }
+
+  private static void printAccount(Migration migration, PrintWriter out) {
+    if (migration.getAccountCount() == 0 || migration.getPhase().equals("running")) {
+      return;
+    }
+    out.println();
+    new Table<>(migration.getAccountList())
+        .left("VHOST", MigrationTally::getVhost)
+        .left("QUEUE", one -> one.getName().isEmpty() ? "(others)" : one.getName())
+        .right("TAKEN", MigrationTally::getTaken)
+        .right("STORED", MigrationTally::getStored)
+        .right("RETURNED", MigrationTally::getReturned)
+        .right("LEFT", MigrationTally::getLeft)
+        .right("DROPPED", MigrationTally::getDropped)
+        .print(out);
+    long left = migration.getAccountList().stream().mapToLong(MigrationTally::getLeft).sum();
+    if (left > 0 && migration.getPhase().equals("finished")) {
+      out.printf("%nRabbitMQ still has %d messages, as --now or --accept-harm allowed.%n", left);
+    }
   }
 
   private static boolean isOver(Migration migration) {
@@ -200,6 +266,7 @@ final class MigrateCommand extends CommandGroup {
 
   private static void print(Migration migration, PrintWriter out) {
     out.println(Table.printable(headline(migration)));
+    printAccount(migration, out);
     if (isOver(migration)) {
       return;
     }

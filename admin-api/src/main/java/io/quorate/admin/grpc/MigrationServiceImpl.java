@@ -33,7 +33,9 @@ final class MigrationServiceImpl extends MigrationServiceGrpc.MigrationServiceIm
             request.getUrlsList(),
             request.getAmqpUrlsList(),
             request.getUser(),
-            request.getPassword());
+            request.getPassword(),
+            request.getAcceptHarm(),
+            request.getAmqp10Queues());
     replies.replyWith(
         observer,
         call ->
@@ -44,6 +46,7 @@ final class MigrationServiceImpl extends MigrationServiceGrpc.MigrationServiceIm
                         StartMigrationResponse.newBuilder()
                             .setReport(DefinitionsServiceImpl.toMessage(started.report()))
                             .addAllWarnings(started.warnings())
+                            .addAllHarms(started.harms())
                             .build()));
   }
 
@@ -88,6 +91,17 @@ final class MigrationServiceImpl extends MigrationServiceGrpc.MigrationServiceIm
       if (queue.problem() != null) {
         row.setProblem(queue.problem());
       }
+    }
+    for (MigrationView.MigrationTally one : view.account()) {
+      message
+          .addAccountBuilder()
+          .setVhost(one.vhost())
+          .setName(one.name())
+          .setTaken(one.taken())
+          .setStored(one.stored())
+          .setReturned(one.returned())
+          .setLeft(one.left())
+          .setDropped(one.dropped());
     }
     return message.build();
   }

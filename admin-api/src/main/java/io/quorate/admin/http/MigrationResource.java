@@ -8,6 +8,7 @@ import io.quorate.admin.http.DefinitionsResource.ImportReportView;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.MigrationView;
 import io.quorate.raftqueue.api.admin.Migrations;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,8 +18,9 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
   /**
    * @param report the migration has started if this is applied
    * @param warnings what cannot cross between the brokers
+   * @param harms what would lose or reorder messages
    */
-  record MigrationStartView(ImportReportView report, List<String> warnings) {}
+  record MigrationStartView(ImportReportView report, List<String> warnings, List<String> harms) {}
 
   @Override
   public void addTo(Routes routes) {
@@ -33,7 +35,9 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
             "user string?",
             "password string?",
             "plan boolean?",
-            "skip_refused boolean?")
+            "skip_refused boolean?",
+            "accept_harm boolean?",
+            "amqp10_queues string?")
         .oneLater(MigrationStartView.class, this::start);
     routes
         .post("/migration/finish", ADMINISTRATOR, "pulls the rest of the messages from RabbitMQ")
@@ -53,18 +57,26 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
             addresses(body.text("url")),
             addresses(body.text("amqp_url", "")),
             body.text("user", ""),
-            body.text("password", ""));
+            body.text("password", ""),
+            body.flag("accept_harm", false),
+            body.text("amqp10_queues", ""));
     return control
         .start(source, isPlan, body.flag("skip_refused", false))
         .thenApply(
             started -> {
               if (!isPlan && !started.report().isApplied()) {
+                List<String> reasons = new ArrayList<>(started.report().refused());
+                if (!source.acceptsHarm() && !started.harms().isEmpty()) {
+                  reasons.addAll(started.harms());
+                  reasons.add("accept_harm starts the migration in spite of the harm");
+                }
                 throw HttpError.badRequest(
-                    "nothing was started; refused: "
-                        + String.join("; ", started.report().refused()));
+                    "nothing was started; refused: " + String.join("; ", reasons));
               }
               return new MigrationStartView(
-                  DefinitionsResource.describe(started.report()), started.warnings());
+                  DefinitionsResource.describe(started.report()),
+                  started.warnings(),
+                  started.harms());
             });
   }
 

@@ -31,8 +31,9 @@ public record MigrationControl(Services services) {
    *
    * @param report the migration has started if this is applied
    * @param warnings what cannot cross between the brokers
+   * @param harms what would lose or reorder messages
    */
-  public record Started(ImportReport report, List<String> warnings) {}
+  public record Started(ImportReport report, List<String> warnings, List<String> harms) {}
 
   private Migrations migrations() {
     return services.bridges().migrations();
@@ -41,21 +42,25 @@ public record MigrationControl(Services services) {
   /** Imports RabbitMQ's definitions, and starts the migration if that succeeds. */
   public CompletableFuture<Started> start(
       Migrations.Source source, boolean isPlan, boolean skipsRefused) {
-    Definitions.Options options = new Definitions.Options(null, isPlan, skipsRefused);
+
     return services
         .broker()
         .refreshCatalog()
         .thenCompose(refreshed -> migrations().survey(source))
         .thenCompose(
-            survey ->
-                services
-                    .definitions()
-                    .importFrom(new StringReader(survey.definitions()), options)
-                    .thenCompose(report -> begin(survey, report)));
+            survey -> {
+              boolean isRefused = !survey.harms().isEmpty() && !source.acceptsHarm();
+              Definitions.Options options =
+                  new Definitions.Options(null, isPlan || isRefused, skipsRefused);
+              return services
+                  .definitions()
+                  .importFrom(new StringReader(survey.definitions()), options)
+                  .thenCompose(report -> begin(survey, report));
+            });
   }
 
   private static CompletableFuture<Started> begin(Migrations.Survey survey, ImportReport report) {
-    Started started = new Started(report, survey.warnings());
+    Started started = new Started(report, survey.warnings(), survey.harms());
     return report.isApplied()
         ? survey.begin().thenApply(begun -> started)
         : completedFuture(started);

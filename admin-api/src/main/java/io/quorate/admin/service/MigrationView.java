@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param readAt when the figures of RabbitMQ were read; 0 without any
  * @param queues first those with problems, then those with the most messages
  * @param clients some of those that RabbitMQ still has
+ * @param account first the queues that do not balance
  */
 public record MigrationView(
     String source,
@@ -32,7 +33,8 @@ public record MigrationView(
     MigrationSide rabbitmq,
     MigrationSide quorate,
     List<MigratedQueue> queues,
-    List<String> clients) {
+    List<String> clients,
+    List<MigrationTally> account) {
 
   private static final int MAX_QUEUES = 1_000;
 
@@ -63,6 +65,21 @@ public record MigrationView(
       MigrationSide rabbitmq,
       MigrationSide quorate,
       @Nullable String problem) {}
+
+  /** As {@link Migrations.Tally}. */
+  public record MigrationTally(
+      String vhost, String name, long taken, long stored, long returned, long left, long dropped) {
+    private static MigrationTally of(Migrations.Tally one) {
+      return new MigrationTally(
+          one.vhost(),
+          one.name(),
+          one.taken(),
+          one.stored(),
+          one.returned(),
+          one.left(),
+          one.dropped());
+    }
+  }
 
   private record Name(String vhost, String queue) {}
 
@@ -97,7 +114,7 @@ public record MigrationView(
     Map<Name, MigrationSide> here = new HashMap<>();
     for (Figures one : figures) {
       Name name = new Name(one.queue().vhost(), one.queue().name());
-      here.put(name, side(one.stats(), isPushing(crossings.get(name))));
+      here.put(name, side(one.stats(), ownConsumers(crossings.get(name))));
       if (one.stats() == null) {
         problems.add("the figures of Quorate are incomplete: " + one.problem());
       }
@@ -111,18 +128,20 @@ public record MigrationView(
         MigrationSide.sum(reading.connections(), there.values()),
         MigrationSide.sum(connections, here.values()),
         queues(there, here, crossings, reasons),
-        reading.clients());
+        reading.clients(),
+        state.account().stream().map(MigrationTally::of).toList());
   }
 
-  private static boolean isPushing(@Nullable Crossing crossing) {
-    return crossing != null && crossing.direction().equals("push");
+  private static int ownConsumers(@Nullable Crossing crossing) {
+    return crossing == null
+        ? 0
+        : (crossing.direction().equals("push") ? 1 : 0) + (crossing.hasGate() ? 1 : 0);
   }
 
-  private static MigrationSide side(@Nullable QueueStats stats, boolean hasBridge) {
+  private static MigrationSide side(@Nullable QueueStats stats, int ownConsumers) {
     return stats == null
         ? MigrationSide.NONE
-        : new MigrationSide(
-            0, Math.max(0, stats.consumers() - (hasBridge ? 1 : 0)), stats.messages());
+        : new MigrationSide(0, Math.max(0, stats.consumers() - ownConsumers), stats.messages());
   }
 
   private static List<MigratedQueue> queues(
@@ -135,7 +154,7 @@ public record MigrationView(
     List<MigratedQueue> queues = new ArrayList<>();
     for (Name name : names) {
       Crossing crossing =
-          crossings.getOrDefault(name, new Crossing(name.vhost(), name.queue(), "rest", 0));
+          crossings.getOrDefault(name, new Crossing(name.vhost(), name.queue(), "rest", 0, false));
       queues.add(
           new MigratedQueue(
               name.vhost(),

@@ -5,15 +5,18 @@ import com.rabbitmq.client.Connection;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
+import io.quorate.bridge.Destination;
 import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
-import io.quorate.bridge.To;
+import io.quorate.bridge.local.Gate;
 import io.quorate.bridge.migration.Lane.Direction;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.frontend.core.Purpose;
+import io.quorate.frontend.message.Addresses;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.admin.Migrations;
 import java.io.IOException;
@@ -26,100 +29,129 @@ import org.jspecify.annotations.Nullable;
  * The bridge between a queue of this cluster and one of RabbitMQ. Consumers and dead-lettering
  * depend on the routing key, so a message keeps it. A pulled message keeps its exchange too.
  *
+ * @param queue the local queue, with the shard whose leader runs the bridge
  * @param remote the name of RabbitMQ's queue
+ * @param isVersion4 whether RabbitMQ stores messages of AMQP 1.0 as they are
+ * @param attempt another number starts the bridge again
  */
 record Crossing(
     Rabbit rabbit,
-    String vhost,
-    String local,
+    QueueDefinition queue,
     String remote,
     Kind kind,
     Direction direction,
-    Lane lane)
-    implements Hooks.Factory {
+    Protocol protocol,
+    boolean isVersion4,
+    Traffic traffic,
+    ReplyQueues replies,
+    long attempt)
+    implements Hooks.Factory, Destination.Spec {
 
   static final String CONSUMER_TAG = "quorate-migration";
+
+  static final int PREFETCH = 1_000;
 
   /** The exchange of a pushed message, until it is pulled back. */
   private static final String EXCHANGE_HEADER = "x-migrated-exchange";
 
-  private static final int PREFETCH = 1_000;
-
   /** For a queue with a limit of bytes, which says nothing about the number of messages. */
   private static final int SMALL_PREFETCH = 10;
 
-  BridgeSpec toSpec(QueueSettings settings) {
+  List<BridgeUri> here() {
+    return List.of(BridgeUri.local(queue.vhost()));
+  }
+
+  List<BridgeUri> there() {
+    return rabbit.urisOf(queue.vhost());
+  }
+
+  BridgeSpec toSpec(QueueSettings settings, long portion) {
     // What a full destination does not take goes back, and counts towards the delivery limit.
     long most = settings.maxBytes() == QueueSettings.UNLIMITED ? PREFETCH : SMALL_PREFETCH;
-    int prefetch = (int) Math.max(1, Math.min(most, settings.maxLength()));
+    int prefetch = (int) Math.max(1, Math.min(Math.min(most, portion), settings.maxLength()));
     BridgeSpec.Options options =
         BridgeSpec.Options.of(prefetch, Duration.ofMillis(200), false)
             .withMaxReconnectDelay(Duration.ofSeconds(1));
-    BridgeSpec.Key key = new BridgeSpec.Key(Migrations.COMPONENT, vhost, local);
-    List<BridgeUri> here = List.of(BridgeUri.local(vhost));
-    List<BridgeUri> there = rabbit.urisOf(vhost);
-    // A single active consumer is to be a client's.
+    BridgeSpec.Key key = new BridgeSpec.Key(Migrations.COMPONENT, queue.vhost(), queue.name());
+    return new BridgeSpec(key, source(), this, options, this, Map.of());
+  }
+
+  private From source() {
+    // Without a gate, the single active consumer is to be a client's.
     Map<String, Object> arguments = kind == Kind.ORDERED ? Map.of("x-priority", -1) : Map.of();
-    return direction == Direction.PULL
-        ? new BridgeSpec(
-            key,
-            From.queue(there, remote, arguments, CONSUMER_TAG),
-            To.queue(here, local, Purpose.MIGRATE),
-            options,
-            this,
-            Map.of())
-        : new BridgeSpec(
-            key,
-            From.queue(here, local, arguments, CONSUMER_TAG),
-            To.routed(there),
-            options,
-            this,
-            Map.of());
+    if (direction == Direction.PUSH) {
+      return From.queue(
+          here(),
+          queue.name(),
+          kind == Kind.GATED ? Map.of("x-priority", Gate.PASS) : arguments,
+          CONSUMER_TAG);
+    }
+    return protocol.isAmqp10()
+        ? new From(
+            there(), "", Addresses.ofQueue(remote), null, null, Map.of(), CONSUMER_TAG, true, null)
+        : From.queue(there(), remote, arguments, CONSUMER_TAG);
+  }
+
+  @Override
+  public QueueDefinition localQueue(Catalog catalog) {
+    return queue;
+  }
+
+  @Override
+  public Destination create(Context context, BridgeSpec spec, Hooks hooks) {
+    return new Landing(context, spec, hooks, this);
   }
 
   @Override
   public Hooks create(Context context, BridgeSpec spec) {
-    return direction == Direction.PULL ? new Pull() : new Push(context.broker().catalog());
-  }
-
-  private final class Pull implements Hooks {
-    @Override
-    public boolean isWanted() {
-      return lane.hasRoom();
-    }
-
-    @Override
-    public boolean rewrite(Parcel parcel) {
-      lane.moved.incrementAndGet();
-      if (parcel.message().getExchange().startsWith(Topology.OWN_PREFIX)) {
-        Map<String, @Nullable Object> headers = parcel.properties().headers();
-        if (headers != null && headers.get(EXCHANGE_HEADER) instanceof String exchange) {
-          parcel.editHeaders(all -> all.remove(EXCHANGE_HEADER));
-          parcel.setRoute(exchange, parcel.message().getRoutingKey());
-        } else {
-          parcel.setRoute("", local);
-        }
-      }
-      return true;
-    }
+    traffic.running.add(direction);
+    return new Steps(context.broker().catalog());
   }
 
   /** RabbitMQ has no way to publish to one queue with another key, so each gets an exchange. */
-  private final class Push implements Hooks {
-    private final Catalog catalog;
-    private final String exchange = Topology.ownName(remote);
+  private void address(Parcel parcel) {
+    BasicProperties properties = withAllowedUser(parcel);
+    String original = parcel.message().getExchange();
+    String key = parcel.message().getRoutingKey();
+    Map<String, @Nullable Object> headers = properties.headers();
+    if (!original.isEmpty()
+        || !key.equals(remote)
+        || (headers != null && headers.containsKey("CC"))) {
+      parcel.editHeaders(all -> all.put(EXCHANGE_HEADER, original));
+      parcel.setRoute(Topology.ownName(remote), key);
+    }
+  }
 
-    Push(Catalog catalog) {
+  private BasicProperties withAllowedUser(Parcel parcel) {
+    BasicProperties properties = parcel.properties();
+    String user = properties.userId();
+    if (user != null && !user.equals(rabbit.user()) && !rabbit.mayImpersonate()) {
+      parcel.removeUserId();
+    }
+    return properties;
+  }
+
+  /** Whether a message goes to RabbitMQ's queue over AMQP 1.0, which gives it no other route. */
+  boolean pushesAmqp10(Parcel parcel) {
+    return isVersion4
+        && direction == Direction.PUSH
+        && parcel.message().getFormat() == Message.Format.AMQP_1_0;
+  }
+
+  private final class Steps implements Hooks {
+    private final Catalog catalog;
+
+    Steps(Catalog catalog) {
       this.catalog = catalog;
     }
 
     @Override
     public void prepare(Connection connection) throws IOException {
-      if (kind != Kind.TWIN) {
+      if (direction == Direction.PUSH && kind != Kind.TWIN) {
         Channel channel = Probes.open(connection);
         try {
-          channel.exchangeDeclare(exchange, "fanout", true, true, null);
-          channel.queueBind(remote, exchange, "");
+          channel.exchangeDeclare(Topology.ownName(remote), "fanout", true, true, null);
+          channel.queueBind(remote, Topology.ownName(remote), "");
         } finally {
           channel.abort();
         }
@@ -128,43 +160,61 @@ record Crossing(
 
     @Override
     public boolean isWanted() {
-      return lane.hasRoom();
+      return traffic.hasRoom();
     }
 
     @Override
     public boolean rewrite(Parcel parcel) {
-      lane.moved.incrementAndGet();
-      BasicProperties properties = parcel.properties();
-      String user = properties.userId();
-      if (user != null && !user.equals(rabbit.user()) && !rabbit.mayImpersonate()) {
-        parcel.removeUserId();
+      traffic.moved.incrementAndGet();
+      if (direction == Direction.PULL) {
+        traffic.largestProperties.accumulateAndGet(
+            parcel.message().getProperties().size(), Math::max);
+        restoreRoute(parcel);
       }
-      String original = parcel.message().getExchange();
-      String key = parcel.message().getRoutingKey();
-      Map<String, @Nullable Object> headers = properties.headers();
-      boolean hasCopies = headers != null && headers.containsKey("CC");
       if (kind == Kind.TWIN) {
-        routeToTemporary(parcel, key);
-      } else if (!original.isEmpty() || !key.equals(remote) || hasCopies) {
-        parcel.editHeaders(all -> all.put(EXCHANGE_HEADER, original));
-        parcel.setRoute(exchange, key);
+        routeToTemporary(parcel);
+      } else if (direction == Direction.PUSH) {
+        if (protocol == Protocol.AMQP_1_0 && pushesAmqp10(parcel)) {
+          parcel.setRoute("", remote);
+        }
+        address(parcel);
       }
       return true;
+    }
+
+    private void restoreRoute(Parcel parcel) {
+      if (parcel.message().getExchange().startsWith(Topology.OWN_PREFIX)) {
+        Map<String, @Nullable Object> headers = parcel.properties().headers();
+        if (headers != null && headers.get(EXCHANGE_HEADER) instanceof String exchange) {
+          parcel.editHeaders(all -> all.remove(EXCHANGE_HEADER));
+          parcel.setRoute(exchange, parcel.message().getRoutingKey());
+        } else {
+          parcel.setRoute("", queue.name());
+        }
+      }
     }
 
     /**
      * Only its own connection can bind an exclusive queue. But the default exchange also routes by
      * the header BCC, which RabbitMQ removes; the key then must not name another queue.
      */
-    private void routeToTemporary(Parcel parcel, String key) {
+    private void routeToTemporary(Parcel parcel) {
+      withAllowedUser(parcel);
+      String key = parcel.message().getRoutingKey();
       boolean namesQueue =
-          catalog.queue(vhost, key) != null || catalog.queue(vhost, Topology.ownName(key)) != null;
+          catalog.queue(queue.vhost(), key) != null
+              || catalog.queue(queue.vhost(), Topology.ownName(key)) != null;
       parcel.editHeaders(
           all -> {
             all.remove("CC");
             all.put("BCC", List.of(remote));
           });
       parcel.setRoute("", namesQueue ? remote : key);
+    }
+
+    @Override
+    public void close() {
+      traffic.running.remove(direction);
     }
   }
 }

@@ -2,12 +2,9 @@ package io.quorate.bridge.migration;
 
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
-import io.quorate.bridge.migration.Lane.Direction;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.migration.Side.Counts;
-import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.Migrations;
@@ -38,184 +35,182 @@ final class Crossings implements AutoCloseable {
   /** Questions to RabbitMQ in one round. */
   private static final int MAX_PROBES = 200;
 
+  private static final int MAX_PROBLEMS = 50;
   private static final int STATS_SECONDS = 2;
 
   private final Context context;
-  private final Rabbit rabbit;
-  private final long revision;
+  private final Migration first;
   private final QuorateSide quorate;
   private final Probes probes;
+  private final ReplyQueues replies;
+  private final Account account;
   private final long startNanos = System.nanoTime();
-  private final Map<String, String> problems = new HashMap<>();
-  private Map<Long, Led> queues = new HashMap<>();
-
-  /** A queue that this node leads. */
-  private final class Led {
-    final QueueDefinition queue;
-    final Topology.Queue plain;
-    final Lane lane = new Lane();
-    final QueueSettings settings;
-    Kind kind;
-    long dueMs;
-    @Nullable BridgeSpec spec;
-
-    Led(QueueDefinition queue) {
-      this.queue = queue;
-      this.plain = Topology.Queue.of(queue);
-      this.settings = catalog().settings(queue);
-      Kind shared = settings.singleActiveConsumer() ? Kind.ORDERED : Kind.SHARED;
-      this.kind = plain.isShared() ? shared : plain.isTemporary() ? Kind.TEMPORARY : Kind.TWIN;
-    }
-
-    String remote() {
-      String original = plain.original();
-      return original != null
-          ? original
-          : kind == Kind.TEMPORARY ? Topology.ownName(queue.name()) : queue.name();
-    }
-
-    void decide(Phase phase, @Nullable Counts there) {
-      Direction before = lane.direction();
-      lane.decide(kind, phase, there, nowMs());
-      Direction now = lane.direction();
-      if (now != before) {
-        spec =
-            now == Direction.REST
-                ? null
-                : new Crossing(rabbit, queue.vhost(), queue.name(), remote(), kind, now, lane)
-                    .toSpec(settings);
-      }
-      if (there == null && plain.isTemporary()) {
-        // At the end, an auto-delete queue without a twin may have messages under its own name.
-        boolean triesName = kind == Kind.TEMPORARY && phase != Phase.RUNNING && plain.canBeCopied();
-        kind = triesName ? Kind.SHARED : Kind.TEMPORARY;
-      }
-    }
-  }
+  private final Map<String, String> unreachable = new HashMap<>();
+  private final Map<QueueName, LedQueue> queues = new HashMap<>();
+  private long attempt;
 
   Crossings(Context context, Migration migration) {
     this.context = context;
-    this.rabbit = migration.rabbit();
-    this.revision = migration.revision();
+    this.first = migration;
     this.quorate = new QuorateSide(context.broker());
-    this.probes = new Probes(context, rabbit);
+    this.probes = new Probes(context, migration.rabbit());
+    this.replies = new ReplyQueues(context, migration.rabbit());
+    this.account = Account.ofNode(context.broker(), migration);
   }
 
-  /** Each {@code migrate start} begins all bridges anew, also one that a message has stopped. */
   boolean isFor(Migration migration) {
-    return migration.rabbit().equals(rabbit)
-        && (migration.revision() == revision || migration.phase() != Phase.RUNNING);
+    return migration.continues(first);
   }
 
   @Override
   public void close() {
+    for (LedQueue one : queues.values()) {
+      one.openGate();
+      one.enterInto(account);
+    }
+    account.save(List.of());
+    replies.close();
     probes.close();
   }
 
-  private Catalog catalog() {
-    return context.broker().catalog();
+  /** The node stops. For any thread. */
+  void stop() {
+    replies.close();
   }
 
   private long nowMs() {
     return (System.nanoTime() - startNanos) / 1_000_000;
   }
 
-  Result update(Migration migration) {
-    Map<Long, Led> led = new HashMap<>();
-    for (QueueDefinition queue : quorate.queues(migration.vhosts())) {
-      if (context.leads().test(queue.ref().shard()) && !queue.type().equals("stream")) {
-        Led known = queues.get(queue.ref().id());
-        led.put(queue.ref().id(), known == null ? new Led(queue) : known);
-      }
-    }
-    queues = led;
+  Result update(Migration migration, @Nullable Map<QueueName, RabbitSide.Use> listed) {
+    // Each 'migrate start' begins the bridges again, also one that a message has stopped.
+    attempt = migration.phase() == Phase.RUNNING ? migration.revision() : attempt;
+    LedQueue.Round round =
+        new LedQueue.Round(
+            migration,
+            listed,
+            ImportedShovel.sources(context.broker().catalog(), migration),
+            replies,
+            attempt);
+    follow(round);
     probes.closeIdle();
-    Map<String, List<Led>> due =
-        observe(migration.phase()).stream()
-            .sorted(Comparator.comparingLong(one -> one.dueMs))
+    List<LedQueue> observed = observe(round);
+    long now = nowMs();
+    Map<String, List<LedQueue>> due =
+        observed.stream()
+            .sorted(Comparator.comparingLong(one -> one.lane.dueMs(now)))
             .limit(MAX_PROBES)
             .collect(
                 Collectors.groupingBy(
-                    one -> one.queue.vhost(), LinkedHashMap::new, Collectors.toList()));
-    problems.keySet().retainAll(due.keySet());
-    due.forEach((vhost, some) -> decide(vhost, some, migration.phase()));
-    return result();
+                    one -> one.queue().vhost(), LinkedHashMap::new, Collectors.toList()));
+    unreachable.keySet().retainAll(due.keySet());
+    due.forEach(this::decide);
+    return act(round);
+  }
+
+  private void follow(LedQueue.Round round) {
+    Map<QueueName, QueueDefinition> led = new HashMap<>();
+    long now = nowMs();
+    for (QueueDefinition queue : quorate.queues(round.migration().vhosts())) {
+      if (context.leads().test(queue.ref().shard()) && !queue.isStream()) {
+        led.put(QueueName.of(queue), queue);
+        queues.computeIfAbsent(
+            QueueName.of(queue), name -> new LedQueue(context.broker(), queue, now));
+      }
+    }
+    queues.forEach((name, one) -> one.follow(led.get(name), round, now));
   }
 
   /** Returns the queues whose direction is due. */
-  private List<Led> observe(Phase phase) {
-    List<Led> due = new ArrayList<>();
-    Map<Integer, List<QueueDefinition>> byShard =
-        queues.values().stream()
-            .map(one -> one.queue)
-            .collect(Collectors.groupingBy(queue -> queue.ref().shard()));
-    for (List<QueueDefinition> ofShard : byShard.values()) {
+  private List<LedQueue> observe(LedQueue.Round round) {
+    List<LedQueue> due = new ArrayList<>();
+    Map<Integer, List<LedQueue>> byShard =
+        queues.values().stream().collect(Collectors.groupingBy(one -> one.queue().ref().shard()));
+    for (List<LedQueue> ofShard : byShard.values()) {
+      long now = nowMs();
       Map<Long, QueueStats> all;
       try {
-        all = quorate.stats(ofShard, STATS_SECONDS);
+        all =
+            quorate.stats(
+                ofShard.stream().filter(one -> !one.isGone()).map(LedQueue::queue).toList(),
+                STATS_SECONDS);
       } catch (IOException | RefusedException withoutLeader) {
         continue; // the bridges stay as they are, until another node leads
       }
-      long now = nowMs();
-      all.forEach(
-          (id, stats) -> {
-            Led one = queues.get(id);
-            if (one != null && observe(one, stats, phase, now)) {
-              due.add(one);
-            }
-          });
+      for (LedQueue one : ofShard) {
+        QueueStats stats =
+            one.isGone() && one.keepsCopyAlive()
+                ? QueueStats.EMPTY
+                : all.get(one.queue().ref().id());
+        if (stats != null) {
+          one.observe(stats, round, now);
+          if (one.isDue(now)) {
+            due.add(one);
+          }
+        }
+      }
     }
     return due;
   }
 
-  private boolean observe(Led one, QueueStats stats, Phase phase, long now) {
-    one.lane.observe(new Counts(stats.ready(), stats.consumers()), stats.received(), now);
-    boolean expires = one.settings.expires() != QueueSettings.UNLIMITED;
-    one.dueMs = one.lane.dueMs(one.kind, phase, expires, now);
-    boolean cannotHaveTwin =
-        one.plain.isTemporary()
-            && (phase == Phase.RUNNING || !one.plain.canBeCopied())
-            && one.spec == null
-            && catalog().bindings(one.queue).isEmpty();
-    return one.dueMs <= now && !cannotHaveTwin;
-  }
-
-  private void decide(String vhost, List<Led> due, Phase phase) {
+  private void decide(String vhost, List<LedQueue> due) {
     // RabbitMQ's exclusive queues answer no question. Their twins end with them.
     List<String> names =
-        due.stream().filter(one -> one.kind != Kind.TWIN).map(Led::remote).toList();
-    Map<String, Optional<Counts>> replies;
+        due.stream().filter(one -> one.lane.kind() != Kind.TWIN).map(LedQueue::remote).toList();
+    Map<String, Optional<Counts>> counts;
     try {
-      replies = names.isEmpty() ? Map.of() : probes.ask(vhost, names);
-      problems.remove(vhost);
+      counts = names.isEmpty() ? Map.of() : probes.ask(vhost, names);
+      unreachable.remove(vhost);
     } catch (IOException e) {
-      problems.put(vhost, String.valueOf(e.getMessage()));
-      due.forEach(one -> one.decide(phase, null));
+      unreachable.put(vhost, String.valueOf(e.getMessage()));
+      due.stream()
+          .filter(one -> one.isGone() || !one.keepsCopyAlive())
+          .forEach(one -> one.lane.decide(null, nowMs()));
       return;
     }
-    for (Led one : due) {
+    for (LedQueue one : due) {
       Optional<Counts> reply =
-          one.kind == Kind.TWIN ? Optional.of(Counts.NONE) : replies.get(one.remote());
+          one.lane.kind() == Kind.TWIN ? Optional.of(Counts.NONE) : counts.get(one.remote());
       if (reply != null) {
-        one.decide(phase, reply.orElse(null));
+        one.decide(reply.orElse(null), nowMs());
       }
     }
   }
 
-  private Result result() {
+  private Result act(LedQueue.Round round) {
     List<BridgeSpec> specs = new ArrayList<>();
     List<Migrations.Crossing> report = new ArrayList<>();
-    for (Led one : queues.values()) {
-      if (one.spec != null) {
-        specs.add(one.spec);
-      }
-      if (one.spec != null || one.lane.moved.get() > 0) {
-        String direction = one.lane.direction().name().toLowerCase(Locale.ROOT);
-        report.add(
-            new Migrations.Crossing(
-                one.queue.vhost(), one.queue.name(), direction, one.lane.moved.get()));
-      }
-    }
-    return new Result(specs, report, List.copyOf(problems.values()));
+    List<String> problems = new ArrayList<>(unreachable.values());
+    List<Migrations.Tally> underWay = new ArrayList<>();
+    queues.forEach(
+        (name, one) -> {
+          try {
+            one.act(round, nowMs());
+          } catch (IOException | RefusedException e) {
+            problems.add("cannot prepare %s: %s".formatted(name, e.getMessage()));
+          }
+          one.enterInto(account);
+          Optional.ofNullable(one.spec()).ifPresent(specs::add);
+
+          long moved = one.lane.traffic.moved.get();
+          if (one.spec() != null || moved > 0 || one.hasGate()) {
+            report.add(
+                new Migrations.Crossing(
+                    name.vhost(),
+                    name.name(),
+                    one.lane.direction().name().toLowerCase(Locale.ROOT),
+                    moved,
+                    one.hasGate()));
+          }
+          long unanswered = one.lane.traffic.unanswered.get();
+          if (unanswered > 0) {
+            underWay.add(new Migrations.Tally(name.vhost(), name.name(), unanswered, 0, 0, 0, 0));
+          }
+        });
+    queues
+        .values()
+        .removeIf(one -> one.isGone() && one.spec() == null && one.lane.traffic.running.isEmpty());
+    account.saveIfDue(underWay, round.migration().phase());
+    return new Result(specs, report, problems.stream().limit(MAX_PROBLEMS).toList());
   }
 }

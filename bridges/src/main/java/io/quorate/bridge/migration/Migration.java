@@ -7,9 +7,11 @@ import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +28,25 @@ record Migration(
     Phase phase,
     Force force,
     long startedAtMs,
-    long revision) {
+    long revision,
+    Terms terms) {
+
+  /**
+   * What the start has found and was told. A migration of release 0.2.0 has none of it.
+   *
+   * @param leavesStreams whether the operator has accepted that the messages of streams stay
+   * @param amqp10Queues a regular expression; empty for no queue
+   * @param isVersion4 whether RabbitMQ has that version or a later one
+   * @param mqtt RabbitMQ's MQTT ports, if the bridges may connect to them
+   */
+  record Terms(
+      boolean leavesStreams, String amqp10Queues, boolean isVersion4, List<BridgeUri> mqtt) {
+    boolean choosesAmqp10(String queue) {
+      return isVersion4
+          && !amqp10Queues.isEmpty()
+          && Pattern.compile(amqp10Queues).matcher(queue).find();
+    }
+  }
 
   static @Nullable Migration in(Catalog catalog) {
     ParameterDefinition stored = catalog.parameter("", Migrations.COMPONENT, Migrations.COMPONENT);
@@ -45,10 +65,15 @@ record Migration(
         Phase.valueOf(String.valueOf(value.get("phase"))),
         Force.valueOf(String.valueOf(value.get("force"))),
         ((Number) Objects.requireNonNull(value.get("started"))).longValue(),
-        stored.revision());
+        stored.revision(),
+        new Terms(
+            !Boolean.FALSE.equals(value.get("leaves-streams")),
+            Objects.toString(value.get("amqp10-queues"), ""),
+            Boolean.TRUE.equals(value.get("version-4")),
+            texts(value.get("mqtt")).stream().map(BridgeUri::parse).toList()));
   }
 
-  private static List<?> list(@Nullable Object value) {
+  static List<?> list(@Nullable Object value) {
     return value instanceof List<?> list ? list : List.of();
   }
 
@@ -59,17 +84,22 @@ record Migration(
   /** Refused if the migration was changed since it was read. The password ends with it. */
   CatalogChange toChange() {
     Map<String, Object> value =
-        Map.of(
-            "apis", rabbit.apis().stream().map(Migration::text).toList(),
-            "brokers", rabbit.brokers().stream().map(Migration::text).toList(),
-            "user", rabbit.user(),
-            "password", phase.isOver() ? "" : rabbit.password(),
-            "impersonates", rabbit.mayImpersonate(),
-            "vhosts", vhosts,
-            "held", held,
-            "phase", phase.name(),
-            "force", force.name(),
-            "started", startedAtMs);
+        new HashMap<>(
+            Map.of(
+                "apis", rabbit.apis().stream().map(Migration::text).toList(),
+                "brokers", rabbit.brokers().stream().map(Migration::text).toList(),
+                "user", rabbit.user(),
+                "password", phase.isOver() ? "" : rabbit.password(),
+                "impersonates", rabbit.mayImpersonate(),
+                "vhosts", vhosts,
+                "held", held,
+                "phase", phase.name(),
+                "force", force.name(),
+                "started", startedAtMs));
+    value.put("leaves-streams", terms.leavesStreams());
+    value.put("amqp10-queues", terms.amqp10Queues());
+    value.put("version-4", terms.isVersion4());
+    value.put("mqtt", terms.mqtt().stream().map(Migration::text).toList());
     return new CatalogChange.PutParameter(
         new ParameterDefinition(
             "", Migrations.COMPONENT, Migrations.COMPONENT, value, "", false, revision));
@@ -82,6 +112,18 @@ record Migration(
   }
 
   Migration with(Phase next, Force nextForce) {
-    return new Migration(rabbit, vhosts, held, next, nextForce, startedAtMs, revision);
+    return new Migration(rabbit, vhosts, held, next, nextForce, startedAtMs, revision, terms);
+  }
+
+  /** Whether both are the same migration, with the same addresses. */
+  boolean continues(Migration earlier) {
+    return startedAtMs == earlier.startedAtMs && rabbit.equals(earlier.rabbit);
+  }
+
+  /** Stores another parameter of the migration. Release 0.2.0 keeps it without reading it. */
+  static CatalogChange put(String name, Object value) {
+    return new CatalogChange.PutParameter(
+        new ParameterDefinition(
+            "", Migrations.COMPONENT, name, value, "", false, ParameterDefinition.ANY));
   }
 }

@@ -5,9 +5,13 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Planner;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.Migrations;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -28,8 +32,8 @@ public final class MigrationPlanner implements Planner {
 
   private static final int CATALOG = -1;
 
-  /** Two for the rounds, and the others for requests of the administration. */
-  private static final int MAX_THREADS = 6;
+  /** Three for the rounds, and the others for requests of the administration. */
+  private static final int MAX_THREADS = 7;
 
   private final ExecutorService threads =
       new ThreadPoolExecutor(
@@ -42,6 +46,13 @@ public final class MigrationPlanner implements Planner {
 
   private final Rounds directing = new Rounds(0);
   private final Rounds mirroring = new Rounds(600);
+  private final Rounds watching = new Rounds(1_000);
+
+  /** RabbitMQ's queues; null if they are not known. */
+  private volatile @Nullable Map<QueueName, RabbitSide.Use> listed;
+
+  /** The revision of the ended migration after which no queue had extra room any more. */
+  private volatile long narrowedRevision = -1;
 
   private volatile @Nullable Crossings crossings;
   private volatile @Nullable Migrator migrator;
@@ -115,6 +126,34 @@ public final class MigrationPlanner implements Planner {
     if (led != null || migrator != null) {
       mirroring.start(() -> mirror(context, led));
     }
+    if (running != null) {
+      watching.start(() -> watch(context, running));
+    } else {
+      listed = null;
+      if (stored != null
+          && stored.revision() != narrowedRevision
+          && context.leads().test(CATALOG)) {
+        watching.start(() -> narrow(context, stored));
+      }
+    }
+  }
+
+  private void watch(Context context, Migration migration) {
+    try (RabbitSide rabbit = new RabbitSide(context, migration.rabbit())) {
+      listed = rabbit.uses();
+    } catch (IOException | RefusedException reportedByTheMigrator) {
+      listed = null;
+    }
+  }
+
+  private void narrow(Context context, Migration ended) {
+    try {
+      if (!new Limits(new QuorateSide(context.broker())).narrow()) {
+        narrowedRevision = ended.revision();
+      }
+    } catch (IOException | RefusedException e) {
+      LOG.debug("queues keep their extra room until the next round: {}", e.getMessage());
+    }
   }
 
   private void direct(Context context, @Nullable Migration migration) {
@@ -129,7 +168,7 @@ public final class MigrationPlanner implements Planner {
       if (crossings == null) {
         crossings = new Crossings(context, migration);
       }
-      directed = crossings.update(migration);
+      directed = crossings.update(migration, listed);
     }
     if (!directed.specs().equals(before)) {
       context.replan().run();
@@ -137,7 +176,7 @@ public final class MigrationPlanner implements Planner {
   }
 
   private void mirror(Context context, @Nullable Migration migration) {
-    if (migrator != null && (migration == null || !migrator.rabbit().equals(migration.rabbit()))) {
+    if (migrator != null && (migration == null || !migrator.isFor(migration))) {
       migrator.close();
       migrator = null;
     }
@@ -146,7 +185,7 @@ public final class MigrationPlanner implements Planner {
       return;
     }
     if (migrator == null) {
-      migrator = new Migrator(context, migration.rabbit());
+      migrator = new Migrator(context, migration);
     }
     mirrored = migrator.update(migration);
   }
@@ -154,5 +193,6 @@ public final class MigrationPlanner implements Planner {
   @Override
   public void close() {
     threads.shutdownNow();
+    Optional.ofNullable(crossings).ifPresent(Crossings::stop);
   }
 }

@@ -5,6 +5,8 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.admin.Migrations;
+import io.quorate.raftqueue.api.admin.Migrations.Force;
+import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,11 +20,11 @@ record MigrationRequests(
     Broker broker, Supplier<Context> context, Executor threads, Supplier<Report> reporter)
     implements Migrations {
 
-  private interface Request<T> {
+  interface Request<T> {
     T run() throws IOException;
   }
 
-  private <T> CompletableFuture<T> run(Request<T> request) {
+  <T> CompletableFuture<T> run(Request<T> request) {
     try {
       return CompletableFuture.supplyAsync(
           () -> {
@@ -45,7 +47,7 @@ record MigrationRequests(
 
   @Override
   public CompletableFuture<Survey> survey(Source source) {
-    return run(() -> RabbitSurvey.of(context.get(), source));
+    return run(() -> RabbitSurvey.of(this, source));
   }
 
   @Override
@@ -54,7 +56,11 @@ record MigrationRequests(
     return stored == null
         ? null
         : new State(
-            stored.rabbit().toString(), stored.phase(), stored.startedAtMs(), stored.vhosts());
+            stored.rabbit().toString(),
+            stored.phase(),
+            stored.startedAtMs(),
+            stored.vhosts(),
+            Account.read(broker.catalog(), stored));
   }
 
   @Override

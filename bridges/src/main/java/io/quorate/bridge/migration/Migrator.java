@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import io.quorate.raftqueue.api.admin.Migrations.Reading;
@@ -24,8 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The part of the migration that the leader of the catalog runs: it mirrors definitions, reads
- * RabbitMQ's figures, and ends the migration when the broker that is given up is empty. It stores
- * nothing else, so another node can take over at any time. For one thread.
+ * RabbitMQ's figures, and ends the migration when the broker that is given up is empty. All that it
+ * needs is in the catalog, so another node can take over at any time. For one thread.
  */
 final class Migrator implements AutoCloseable {
 
@@ -44,10 +45,14 @@ final class Migrator implements AutoCloseable {
     static final Result NONE = new Result(null, List.of());
   }
 
-  private final Rabbit address;
+  private final Context context;
+  private final Migration first;
+  private final Account account;
   private final RabbitSide rabbit;
   private final QuorateSide quorate;
   private final Map<String, Mirror> mirrors = new HashMap<>();
+
+  private @Nullable Ledger ledger;
 
   private @Nullable Reading reading;
   private Set<List<String>> downQueues = Set.of();
@@ -58,14 +63,37 @@ final class Migrator implements AutoCloseable {
 
   private long emptyNanos;
 
-  Migrator(Context context, Rabbit address) {
-    this.address = address;
-    this.rabbit = new RabbitSide(context, address);
+  Migrator(Context context, Migration migration) {
+    this.context = context;
+    this.first = migration;
+    this.rabbit = new RabbitSide(context, migration.rabbit());
     this.quorate = new QuorateSide(context.broker());
+    this.account = Account.ofRabbit(context.broker(), migration);
   }
 
-  Rabbit rabbit() {
-    return address;
+  boolean isFor(Migration migration) {
+    return migration.continues(first);
+  }
+
+  /** Makes this cluster ready for the clients that move as soon as the start has returned. */
+  void prepare() throws IOException {
+    Map<String, Topology> there = mirror(first, new ArrayList<>());
+    for (QueueDefinition queue : quorate.queues(first.vhosts())) {
+      new Limits(quorate).widen(queue, Limits.own(context.broker().catalog(), queue));
+    }
+    new RetainedTopics(context, first).copy(there);
+  }
+
+  private Ledger ledger() throws IOException {
+    if (ledger == null) {
+      ledger = Ledger.load(context.broker(), Ledger.MIRRORED);
+    }
+    return ledger;
+  }
+
+  private Mirror mirrorOf(String vhost) throws IOException {
+    Ledger known = ledger();
+    return mirrors.computeIfAbsent(vhost, name -> new Mirror(name, known));
   }
 
   Result update(Migration migration) {
@@ -84,7 +112,9 @@ final class Migrator implements AutoCloseable {
     return new Result(reading, problems.stream().limit(MAX_PROBLEMS).toList());
   }
 
-  private void run(Migration migration, List<String> problems) throws IOException {
+  /** Returns RabbitMQ's definitions. */
+  private Map<String, Topology> mirror(Migration migration, List<String> problems)
+      throws IOException {
     Map<String, Topology> there = rabbit.read();
     Map<String, Topology> here = quorate.read(migration.vhosts());
     Phase phase = migration.phase();
@@ -96,12 +126,25 @@ final class Migrator implements AutoCloseable {
                 .formatted(vhost.getKey()));
         continue;
       }
-      Mirror mirror = mirrors.computeIfAbsent(vhost.getKey(), Mirror::new);
+      Mirror mirror = mirrorOf(vhost.getKey());
       mirror.update(
           new View(rabbit, vhost.getValue(), phase == Phase.ABORTING),
           new View(quorate, local, phase == Phase.FINISHING));
       problems.addAll(mirror.problems());
     }
+    for (Map.Entry<String, Topology> vhost : here.entrySet()) {
+      if (!there.containsKey(vhost.getKey())) {
+        mirrorOf(vhost.getKey()).remember(vhost.getValue(), new Topology());
+      }
+    }
+    ledger().sweep();
+    ledger().save();
+    return there;
+  }
+
+  private void run(Migration migration, List<String> problems) throws IOException {
+    Map<String, Topology> there = mirror(migration, problems);
+    Phase phase = migration.phase();
     Reading figures = reading;
     if (figures == null
         || phase != Phase.RUNNING
@@ -116,6 +159,7 @@ final class Migrator implements AutoCloseable {
           "queue '%s' in vhost '%s' is down in RabbitMQ, so its messages cannot cross"
               .formatted(queue.get(1), queue.get(0)));
     }
+    account.saveIfDue(left(figures, there), phase);
     if (phase != Phase.RUNNING) {
       String obstacle =
           phase == Phase.FINISHING ? inRabbit(migration, there, figures) : inQuorate(migration);
@@ -123,11 +167,29 @@ final class Migrator implements AutoCloseable {
         problems.add(0, "the end waits for " + obstacle);
         emptyRevision = -1;
       } else if (hasStayedEmpty(migration)) {
+        if (phase == Phase.FINISHING) {
+          new RetainedTopics(context, migration).copy(there);
+        }
+        Blocking.await(account.save(left(figures, there)), STATS_SECONDS);
+
         removeTwins(rabbit, there);
         rabbit.deleteOwnExchanges();
         end(migration);
       }
     }
+  }
+
+  private static List<Migrations.Tally> left(Reading figures, Map<String, Topology> there) {
+    List<Migrations.Tally> all = new ArrayList<>();
+    for (RemoteQueue one : figures.queues()) {
+      Topology.Queue queue =
+          there.getOrDefault(one.vhost(), new Topology()).queues().get(one.name());
+      if (one.messages() > 0 && queue != null && !queue.isTemporary()) {
+
+        all.add(new Migrations.Tally(one.vhost(), one.name(), 0, 0, 0, one.messages(), 0));
+      }
+    }
+    return all;
   }
 
   private boolean hasStayedEmpty(Migration migration) {
@@ -140,7 +202,7 @@ final class Migrator implements AutoCloseable {
 
   /** Whether its messages can cross, and so have to. */
   private static boolean counts(Topology.Queue queue) {
-    return queue.canBeCopied() && !queue.isStream();
+    return !queue.isTemporary() && !queue.isStream();
   }
 
   /** What RabbitMQ still has; null if nothing. */
@@ -156,6 +218,17 @@ final class Migrator implements AutoCloseable {
           one.messages() > 0 || downQueues.contains(List.of(one.vhost(), one.name()));
       if (mayHaveMessages && (queue == null || counts(queue))) {
         return messagesOf(one.vhost(), one.name());
+      } else if (mayHaveMessages
+          && queue != null
+          && queue.isStream()
+          && !migration.terms().leavesStreams()) {
+        return messagesOf(one.vhost(), one.name())
+            + ", a stream: delete it in RabbitMQ, or start again with --accept-harm";
+      }
+    }
+    for (Migrations.Tally tally : Account.read(context.broker().catalog(), migration)) {
+      if (tally.taken() != tally.stored()) {
+        return messagesOf(tally.vhost(), tally.name()) + ", which are taken and not stored";
       }
     }
     for (Map.Entry<String, Topology> vhost : there.entrySet()) {
@@ -201,7 +274,9 @@ final class Migrator implements AutoCloseable {
   private void endAtOnce(Migration migration) throws IOException {
     end(migration);
     try {
-      removeTwins(rabbit, rabbit.read());
+      Map<String, Topology> there = rabbit.read();
+      account.save(left(rabbit.figures(migration.vhosts()), there));
+      removeTwins(rabbit, there);
       rabbit.deleteOwnExchanges();
     } catch (IOException | RefusedException e) {
       LOG.info("the twins of the migration stay in RabbitMQ until they expire: {}", e.getMessage());
@@ -211,23 +286,21 @@ final class Migrator implements AutoCloseable {
   private void end(Migration migration) throws IOException {
     removeTwins(quorate, quorate.read(migration.vhosts()));
     boolean isFinish = migration.phase() == Phase.FINISHING;
-    if (isFinish) {
-      for (List<String> name : migration.held()) {
-        ParameterDefinition held =
-            quorate.broker().catalog().parameter(name.get(0), name.get(1), name.get(2));
-        if (held != null && held.isPaused()) {
-          quorate.change(new CatalogChange.PutParameter(held.withPaused(false)));
-        }
+    for (List<String> name : migration.held()) {
+      ParameterDefinition held =
+          quorate.broker().catalog().parameter(name.get(0), name.get(1), name.get(2));
+      if (held != null && held.isPaused() == isFinish) {
+        quorate.change(new CatalogChange.PutParameter(held.withPaused(!isFinish)));
       }
     }
     Phase last = isFinish ? Phase.FINISHED : Phase.ABORTED;
     quorate.change(migration.with(last, Force.NONE).toChange());
-    LOG.info("the migration from {} is {}", address, last.label());
+    LOG.info("the migration from {} is {}", migration.rabbit(), last.label());
   }
 
-  private static void removeTwins(Side side, Map<String, Topology> all) throws IOException {
+  private void removeTwins(Side side, Map<String, Topology> all) throws IOException {
     for (Map.Entry<String, Topology> vhost : all.entrySet()) {
-      new Mirror(vhost.getKey()).pruneTwins(new View(side, vhost.getValue(), false), Set.of());
+      mirrorOf(vhost.getKey()).pruneTwins(new View(side, vhost.getValue(), false), Set.of());
     }
   }
 

@@ -11,17 +11,21 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Keeps the definitions of a virtual host equal in both brokers. What is new in one is declared in
  * the other, and a binding that a client has removed is removed in both. A temporary queue gets a
- * twin with its bindings. Only twins are ever deleted: an operator who tidies up RabbitMQ must not
- * delete anything in Quorate. For one thread.
+ * twin with its bindings. Only twins and unused copies of auto-delete queues are ever deleted: an
+ * operator who tidies up RabbitMQ must not delete anything in Quorate. For one thread.
  */
 final class Mirror {
 
   /** After so many rounds a refused change is tried again. */
   private static final int RETRY_ROUNDS = 30;
+
+  /** The copy of an auto-delete queue waits so many rounds for the clients of the original. */
+  static final int ORPHAN_ROUNDS = 30;
 
   /**
    * A broker in one round. The topology follows the changes of the round.
@@ -36,10 +40,13 @@ final class Mirror {
 
   private final String vhost;
 
-  // What both brokers have had: if one of them lacks it now, it is not new in the other.
-  private final Set<String> knownQueues = new HashSet<>();
-  private final Set<String> knownExchanges = new HashSet<>();
-  private final Set<BindingDefinition> knownBindings = new HashSet<>();
+  /** What both brokers have had: if one of them lacks it now, it is not new in the other. */
+  private final Ledger known;
+
+  /** For how many rounds each copy has been without its original. */
+  private Map<List<String>, Integer> orphans = new HashMap<>();
+
+  private boolean wasAway;
 
   /** Lists are not read at one moment, so a removal counts only when it is seen a second time. */
   private Set<Object> missedBefore = new HashSet<>();
@@ -49,7 +56,8 @@ final class Mirror {
   private final List<String> deletions = new ArrayList<>();
   private int rounds;
 
-  Mirror(String vhost) {
+  Mirror(String vhost, Ledger known) {
+    this.known = known;
     this.vhost = vhost;
   }
 
@@ -60,16 +68,23 @@ final class Mirror {
     missedBefore = missed;
     missed = new HashSet<>();
     deletions.clear();
+    Map<List<String>, Integer> earlier = orphans;
+    orphans = new HashMap<>();
+    pruneCopies(one, other, earlier);
+    pruneCopies(other, one, earlier);
     carryRemovals(one, other);
     carryRemovals(other, one);
     carry(one, other);
     carry(other, one);
     remember(one.topology(), other.topology());
+    remember(other.topology(), one.topology());
+    wasAway = false;
   }
 
   /** A broker that was away may come back without its transient parts: nobody has removed them. */
   void forgetBindings() {
-    knownBindings.clear();
+    wasAway = true;
+    missed.clear();
   }
 
   List<String> problems() {
@@ -79,16 +94,91 @@ final class Mirror {
   }
 
   private void carryRemovals(View from, View to) throws IOException {
-    for (BindingDefinition binding : knownBindings) {
-      if (!from.topology().bindings().contains(binding)
-          && to.topology().bindings().contains(binding)
-          && from.topology().exchanges().containsKey(binding.source())
-          && from.topology().sharesDestination(binding)
+    for (BindingDefinition binding : List.copyOf(to.topology().bindings())) {
+      if (from.topology().bindings().contains(binding) || !known.has(Ledger.of(binding))) {
+        continue;
+      }
+      boolean hasEnds = from.topology().hasEndsOf(binding);
+      if (!to.topology().isLasting(binding) && (wasAway || !hasEnds)) {
+        known.forget(Ledger.of(binding));
+      } else if (!hasEnds || known.has(endedKey(binding))) {
+        known.keep(endedKey(binding));
+        if (from.topology().sharesDestination(binding)) {
+          noteDeletion(binding, from, to);
+        }
+      } else if (from.topology().sharesDestination(binding)
           && isMissedAgain(binding)
           && attempt(to, "remove", binding, () -> to.side().unbind(binding))) {
         to.topology().bindings().remove(binding);
       }
     }
+  }
+
+  /**
+   * Marks a binding that went with its queue or exchange. Like these, it stays in the other broker.
+   */
+  private static long endedKey(BindingDefinition binding) {
+    return Ledger.key("ended", Ledger.of(binding));
+  }
+
+  private void noteDeletion(Object definition, View without, View with) {
+    deletions.add(
+        "%s in vhost '%s' is gone in %s, and stays in %s until you delete it there"
+            .formatted(describe(definition), vhost, without.side().name(), with.side().name()));
+  }
+
+  /** No consumer may ever end the copy of an auto-delete queue, so it follows its original. */
+  private void pruneCopies(View view, View other, Map<List<String>, Integer> earlier)
+      throws IOException {
+    boolean isEnding = view.takesAll() || other.takesAll();
+    for (Queue queue : List.copyOf(view.topology().queues().values())) {
+      Queue original = other.topology().queues().get(queue.name());
+      if (!queue.isCopy() || (original != null && !original.isCopy())) {
+        continue;
+      }
+      List<String> key = List.of(view.side().name(), queue.name());
+      int age = earlier.getOrDefault(key, 0);
+      if (!isEnding && age < ORPHAN_ROUNDS) {
+        orphans.put(key, age + 1);
+      } else if (isUnused(view, queue, age > 0 && original == null)
+          && (original == null || isUnused(other, original, false))
+          && attempt(
+              view, "delete", queue, () -> view.side().deleteUnusedQueue(vhost, queue.name()))) {
+        view.topology().queues().remove(queue.name());
+      }
+    }
+  }
+
+  /**
+   * A client may await replies in a queue without bindings, and consume only later.
+   *
+   * @param mayHaveMessages whether its messages would have ended with the original
+   */
+  private boolean isUnused(View view, Queue queue, boolean mayHaveMessages) throws IOException {
+    boolean isBound = view.topology().bindings().stream().anyMatch(one -> leadsTo(one, queue));
+    if (!isBound && queue.expires()) {
+      return false;
+    }
+    Side.Counts counts = view.side().counts(vhost, queue.name());
+    return counts.consumers() == 0 && (counts.ready() == 0 || (isBound && mayHaveMessages));
+  }
+
+  private static boolean leadsTo(BindingDefinition binding, Queue queue) {
+    return binding.toQueue() && binding.destination().equals(queue.name());
+  }
+
+  /** Release 0.2.0 gave twins to auto-delete queues too. Such a queue keeps the one that it has. */
+  private static boolean needsTwin(Queue queue, View to) {
+    return queue.isTemporary()
+        || (queue.autoDelete()
+            && to.topology().queues().containsKey(Topology.ownName(queue.name())));
+  }
+
+  /** What the migration declares again gets its bindings again, also if this node fails now. */
+  private void renewBindings(View from, Predicate<BindingDefinition> isAffected)
+      throws IOException {
+    from.topology().bindings().stream().filter(isAffected).map(Ledger::of).forEach(known::forget);
+    known.save();
   }
 
   private boolean isMissedAgain(Object definition) {
@@ -98,25 +188,29 @@ final class Mirror {
 
   private void carry(View from, View to) throws IOException {
     for (ExchangeDefinition exchange : from.topology().exchanges().values()) {
-      if (!knownExchanges.contains(exchange.name())) {
+      if (!known.has(Ledger.ofExchange(vhost, exchange.name()))) {
         ensureExchange(from, to, exchange.name());
       }
     }
     for (Queue queue : from.topology().queues().values()) {
       if (!to.topology().queues().containsKey(queue.name()) && isWanted(queue, from, to)) {
-        declare(to, queue);
+        if (known.has(Ledger.ofQueue(vhost, queue.name()))) {
+          renewBindings(from, binding -> leadsTo(binding, queue));
+        }
+        declare(to, queue.copy());
       }
     }
     Set<BindingDefinition> ofTwins = new HashSet<>();
     for (BindingDefinition binding : from.topology().bindings()) {
       Queue queue = from.topology().queueOf(binding);
-      if (queue != null && queue.isTemporary()) {
+      if (queue != null && needsTwin(queue, to)) {
         if (!to.topology().queues().containsKey(queue.name())) {
           ofTwins.add(bindTwin(from, to, queue.twin(), binding));
         }
       } else if (from.topology().sharesDestination(binding)
           && to.topology().sharesDestination(binding)
-          && !missed.contains(binding)) {
+          && !to.topology().bindings().contains(binding)
+          && !known.has(Ledger.of(binding))) {
         bind(from, to, binding);
       }
     }
@@ -125,25 +219,28 @@ final class Mirror {
 
   private boolean isWanted(Queue queue, View from, View to) throws IOException {
     if (!queue.isShared()) {
-      return to.takesAll()
-          && queue.autoDelete()
-          && queue.canBeCopied()
-          && from.side().counts(vhost, queue.name()).ready() > 0;
-    }
-    if (!knownQueues.contains(queue.name())) {
+      return false;
+    } else if (needsTwin(queue, to)) {
+      return to.takesAll() && from.side().counts(vhost, queue.name()).ready() > 0;
+    } else if (queue.autoDelete()
+        ? !queue.isCopy()
+        : !known.has(Ledger.ofQueue(vhost, queue.name()))) {
       return true;
     }
     // It was deleted, has expired or was lost with a node. Its own bridge ends within a round.
     if (!isMissedAgain(queue.name())) {
       return false;
     }
+    if (queue.expires() && !to.takesAll() && !from.side().mayHaveClients(vhost, queue.name())) {
+      return false;
+    }
     Side.Counts counts = from.side().counts(vhost, queue.name());
     if (counts.consumers() > 0 || (to.takesAll() && counts.ready() > 0)) {
       return true;
     }
-    deletions.add(
-        "queue '%s' in vhost '%s' is gone in %s, and stays in %s until you delete it there"
-            .formatted(queue.name(), vhost, to.side().name(), from.side().name()));
+    if (!queue.autoDelete()) {
+      noteDeletion(queue, to, from);
+    }
     return false;
   }
 
@@ -202,9 +299,13 @@ final class Mirror {
     ExchangeDefinition exchange = from.topology().exchanges().get(name);
     if (exchange != null
         && !name.startsWith("amq.")
-        && !to.topology().exchanges().containsKey(name)
-        && attempt(to, "declare", exchange, () -> to.side().declare(exchange))) {
-      to.topology().exchanges().put(name, exchange);
+        && !to.topology().exchanges().containsKey(name)) {
+      if (known.has(Ledger.ofExchange(vhost, name))) {
+        renewBindings(from, binding -> binding.source().equals(name));
+      }
+      if (attempt(to, "declare", exchange, () -> to.side().declare(exchange))) {
+        to.topology().exchanges().put(name, exchange);
+      }
     }
     return to.topology().exchanges().containsKey(name);
   }
@@ -229,7 +330,7 @@ final class Mirror {
     }
   }
 
-  private static String describe(Object definition) {
+  static String describe(Object definition) {
     if (definition instanceof BindingDefinition binding) {
       return "the binding of '%s' to '%s'".formatted(binding.destination(), binding.source());
     }
@@ -238,21 +339,26 @@ final class Mirror {
         : "exchange '" + ((ExchangeDefinition) definition).name() + "'";
   }
 
-  private void remember(Topology one, Topology other) {
-    remember(knownQueues, one.queues().keySet(), other.queues().keySet());
-    remember(knownExchanges, one.exchanges().keySet(), other.exchanges().keySet());
-    knownBindings.retainAll(missed);
+  /** Keeps those definitions of a broker in the ledger that the other one has, or has had. */
+  void remember(Topology one, Topology other) {
+    for (String name : one.queues().keySet()) {
+      remember(Ledger.ofQueue(vhost, name), other.queues().containsKey(name));
+    }
+    for (String name : one.exchanges().keySet()) {
+      remember(Ledger.ofExchange(vhost, name), other.exchanges().containsKey(name));
+    }
     for (BindingDefinition binding : one.bindings()) {
-      if (other.bindings().contains(binding)
-          && one.sharesDestination(binding)
-          && other.sharesDestination(binding)) {
-        knownBindings.add(binding);
-      }
+      remember(
+          Ledger.of(binding),
+          other.bindings().contains(binding)
+              && one.sharesDestination(binding)
+              && other.sharesDestination(binding));
     }
   }
 
-  private static void remember(Set<String> known, Set<String> one, Set<String> other) {
-    known.removeIf(name -> !one.contains(name) && !other.contains(name));
-    one.stream().filter(other::contains).forEach(known::add);
+  private void remember(long key, boolean isInBoth) {
+    if (isInBoth || known.has(key)) {
+      known.keep(key);
+    }
   }
 }

@@ -1,84 +1,198 @@
 package io.quorate.bridge.migration;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.admin.Bridges;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/** Names what cannot cross between a RabbitMQ and this cluster. */
+/**
+ * Names what cannot cross between a RabbitMQ and this cluster. A <i>harm</i> loses or reorders the
+ * messages of something that RabbitMQ has now, and refuses the start. A <i>warning</i> is about
+ * what no broker shows, or loses nothing.
+ */
 final class Obstacles {
 
-  private static final int MAX_NAMES = 10;
+  private static final int MAX_WARNED_NAMES = 10;
+  private static final int MAX_NAMES = 1_000;
 
-  private final Map<String, Topology> all;
-  private final List<String> texts = new ArrayList<>();
+  private final Export export;
+  private final List<String> warnings = new ArrayList<>();
+  private final List<String> harms = new ArrayList<>();
 
-  private Obstacles(Map<String, Topology> all) {
-    this.all = all;
+  Obstacles(Migration migration, Export export, List<String> amqp10Clients, JsonNode overview) {
+    this.export = export;
+    addRoutes();
+    addBridges(migration);
+    addProtocols(migration, amqp10Clients, overview);
   }
 
-  /**
-   * @param held the number of RabbitMQ's shovels and upstreams
-   */
-  static List<String> of(Rabbit rabbit, Map<String, Topology> all, int held) {
-    Obstacles found = new Obstacles(all);
-    found.texts.add(
+  List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  List<String> harms() {
+    return List.copyOf(harms);
+  }
+
+  private void addRoutes() {
+    warnings.add(
         "replies by direct reply-to, or to an exclusive or server-named queue, stay in their broker:"
             + " move such clients together with their servers");
-    found.addQueues("the messages of streams stay in RabbitMQ", Topology.Queue::isStream);
-    found.addQueues(
-        "each broker has its own single active consumer while both have consumers",
-        queue -> Boolean.TRUE.equals(queue.arguments().get("x-single-active-consumer")));
-    found.addExchanges(
-        "messages that wait in a delayed exchange cross only when they are due; finish after that",
-        exchange -> exchange.type().equals("x-delayed-message"));
-    found.addExchanges(
-        "a hash exchange may choose another queue for the same key in each broker",
-        exchange -> exchange.type().endsWith("-hash"));
-    if (!rabbit.mayImpersonate()) {
-      found.texts.add(
-          "messages that go to RabbitMQ lose their user-id, since user '%s' lacks the tag impersonator"
-              .formatted(rabbit.user()));
+    refuse(
+        queues(Topology.Queue::isStream),
+        "the messages of streams stay in the broker that received them. Move the publishers first,"
+            + " and each consumer when it has read to the end in RabbitMQ");
+    refuse(
+        exchanges(exchange -> exchange.type().equals("x-delayed-message")),
+        "the finish cannot see the messages that wait in a delayed exchange. Move its publishers,"
+            + " and finish after the longest delay");
+    refuse(
+        exchanges(exchange -> exchange.type().endsWith("-hash")),
+        "each broker chooses another queue for the same key, so the key loses its order. Let the"
+            + " queues run empty, and move all publishers together");
+    warn(
+        queues(
+            queue ->
+                queue.arguments().containsKey("x-message-ttl")
+                    && queue.arguments().containsKey("x-dead-letter-exchange")),
+        "a delay of more than 25 s begins again at the finish. To avoid that, finish when RabbitMQ"
+            + " has no message in such a queue");
+    boolean limitsBytes =
+        export.file().findValue("max-length-bytes") != null
+            || export.file().findValue("x-max-length-bytes") != null;
+    if (limitsBytes) {
+      warnings.add(
+          "max-length-bytes counts properties too in Quorate: queues get extra room for their"
+              + " backlogs, but check that your limits suffice afterwards");
     }
-    if (held > 0) {
-      found.texts.add(
+  }
+
+  private void addBridges(Migration migration) {
+    refuse(
+        shovels(ImportedShovel::readsExchange),
+        "a shovel from an exchange misses what is published between its deletion in RabbitMQ and"
+            + " the finish. Bind a durable queue to the exchange, and shovel from that queue");
+    refuse(
+        shovels(
+            one ->
+                one.keepsExchange()
+                    && !export.runsInBoth(one)
+                    && one.source().map(export::queue).isPresent()),
+        "the shovel publishes to the exchange of each message, and loses those that come from"
+            + " Quorate. Give it a dest-exchange, or a src-uri without a host");
+    Set<JsonNode> withUpstreams =
+        export.parameters("federation-upstream").stream()
+            .map(item -> item.path("vhost"))
+            .collect(Collectors.toSet());
+    refuse(
+        export.section("policies").stream()
+            .filter(
+                policy -> Export.federates(policy) && withUpstreams.contains(policy.path("vhost")))
+            .filter(policy -> Set.of("all", "exchanges").contains(Export.target(policy)))
+            .map(policy -> name("policy", policy))
+            .toList(),
+        "a federated exchange misses what is published between the deletion of its upstream in"
+            + " RabbitMQ and the finish. Resume the upstream in Quorate before you delete it in"
+            + " RabbitMQ, and expect duplicates meanwhile");
+    List<String> inBoth = shovels(export::runsInBoth);
+    warn(
+        inBoth,
+        "each broker runs it for its own messages, so bridge.allow needs its destination now."
+            + " Delete it in RabbitMQ before you finish");
+    if (migration.held().size() > inBoth.size()) {
+      warnings.add(
           ("%d shovels and upstreams are imported paused, and start when the migration is finished;"
                   + " delete them in RabbitMQ before you finish")
-              .formatted(held));
+              .formatted(migration.held().size() - inBoth.size()));
     }
-    return List.copyOf(found.texts);
   }
 
-  private void addQueues(String text, Predicate<Topology.Queue> isAffected) {
+  private void addProtocols(Migration migration, List<String> amqp10Clients, JsonNode overview) {
+    Migration.Terms terms = migration.terms();
+    if (!terms.isVersion4() || terms.amqp10Queues().isEmpty()) {
+      refuse(
+          amqp10Clients.stream().map(client -> "client " + client).toList(),
+          "messages of AMQP 1.0 can lose properties such as their subject. "
+              + (terms.isVersion4()
+                  ? "Name their queues with --amqp10-queues"
+                  : "Let their queues run empty, and move these clients together"));
+    }
+    if (!terms.isVersion4()) {
+      warn(
+          queues(queue -> "quorum".equals(queue.arguments().get("x-queue-type"))),
+          "as in RabbitMQ 4, a quorum queue has a delivery limit of 20 unless you set another one");
+    }
+    if (overview.path("listeners").findValuesAsText("protocol").stream()
+        .anyMatch(name -> name.contains("mqtt"))) {
+      warnings.add(
+          terms.mqtt().isEmpty()
+              ? "retained MQTT messages stay in RabbitMQ: add its MQTT port to bridge.allow, or publish them again"
+              : "RabbitMQ cannot list retained MQTT messages: only those come over whose exact topic has a subscription");
+    }
+    if (!migration.rabbit().mayImpersonate()) {
+      warnings.add(
+          "messages that go to RabbitMQ lose their user-id, since user '%s' lacks the tag impersonator"
+              .formatted(migration.rabbit().user()));
+    }
+  }
+
+  private List<String> queues(Predicate<Topology.Queue> isAffected) {
     List<String> names = new ArrayList<>();
-    all.forEach(
-        (vhost, topology) ->
-            topology.queues().values().stream()
-                .filter(isAffected)
-                .forEach(queue -> names.add(name(vhost, queue.name()))));
-    add(text, names);
+    export
+        .all()
+        .forEach(
+            (vhost, topology) ->
+                topology.queues().values().stream()
+                    .filter(isAffected)
+                    .forEach(queue -> names.add(name("queue", vhost, queue.name()))));
+    return names;
   }
 
-  private void addExchanges(String text, Predicate<ExchangeDefinition> isAffected) {
-    add(
-        text,
-        all.values().stream()
-            .flatMap(topology -> topology.exchanges().values().stream())
-            .filter(isAffected)
-            .map(exchange -> name(exchange.vhost(), exchange.name()))
-            .toList());
+  private List<String> exchanges(Predicate<ExchangeDefinition> isAffected) {
+    return export.all().values().stream()
+        .flatMap(topology -> topology.exchanges().values().stream())
+        .filter(isAffected)
+        .map(exchange -> name("exchange", exchange.vhost(), exchange.name()))
+        .toList();
   }
 
-  private static String name(String vhost, String name) {
-    return "'%s' in vhost '%s'".formatted(name, vhost);
+  private List<String> shovels(Predicate<ImportedShovel> isAffected) {
+    return export.parameters(Bridges.SHOVEL).stream()
+        .filter(item -> isAffected.test(new ImportedShovel(item.path("value"))))
+        .map(item -> name("shovel", item))
+        .toList();
   }
 
-  private void add(String text, List<String> names) {
+  private static String name(String kind, JsonNode item) {
+    return name(kind, item.path("vhost").asText(), item.path("name").asText());
+  }
+
+  static String name(String kind, String vhost, String name) {
+    return "%s '%s' in vhost '%s'".formatted(kind, name, vhost);
+  }
+
+  void refuse(List<String> names, String text) {
+    add(harms, names, MAX_NAMES, text);
+  }
+
+  private void warn(List<String> names, String text) {
+    add(warnings, names, MAX_WARNED_NAMES, text);
+  }
+
+  /** A warning that the operator has to read name by name. */
+  void announce(List<String> names, String text) {
+    add(warnings, names, MAX_NAMES, text);
+  }
+
+  private static void add(List<String> texts, List<String> names, int most, String text) {
     if (!names.isEmpty()) {
-      String first = String.join(", ", names.stream().sorted().limit(MAX_NAMES).toList());
-      int more = names.size() - MAX_NAMES;
-      texts.add(text + ": " + first + (more > 0 ? " and " + more + " more" : ""));
+      String first = String.join(", ", names.stream().sorted().limit(most).toList());
+      int more = names.size() - most;
+      texts.add(first + (more > 0 ? " and " + more + " more" : "") + ": " + text);
     }
   }
 }

@@ -7,7 +7,9 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueDetails;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.TransitQueue;
@@ -26,6 +28,9 @@ record QuorateSide(Broker broker) implements Side {
 
   /** Queues in one request for figures. */
   private static final int PART = 500;
+
+  static final List<MessageEvent> GETS =
+      List.of(MessageEvent.GET, MessageEvent.GET_NO_ACK, MessageEvent.GET_EMPTY);
 
   @Override
   public String name() {
@@ -123,7 +128,40 @@ record QuorateSide(Broker broker) implements Side {
     if (queue != null && stats == null && broker.catalog().queue(queue.ref().id()) != null) {
       throw new IOException("queue '%s' is being moved or deleted".formatted(name));
     }
-    return stats == null ? Counts.NONE : new Counts(stats.messages(), stats.consumers());
+    return queue == null || stats == null
+        ? Counts.NONE
+        : new Counts(stats.messages(), clients(queue, stats));
+  }
+
+  /**
+   * A worker that polls counts as a client. A gate, which has no credit and no message, does not.
+   */
+  private int clients(QueueDefinition queue, QueueStats stats) {
+    QueueDetails details = stats.details();
+    if (details == null) {
+      return stats.consumers();
+    }
+    boolean isGate =
+        stats.consumers() == 1
+            && stats.unacked() == 0
+            && details.freeCredit() == 0
+            && broker.catalog().settings(queue).singleActiveConsumer();
+    boolean isPolled = GETS.stream().anyMatch(event -> details.count(event).perSecond() > 0);
+    return (isGate ? 0 : stats.consumers()) + (isPolled ? 1 : 0);
+  }
+
+  boolean isEmptyAndUnused(String vhost, String name) throws IOException {
+    QueueDefinition queue = broker.catalog().queue(vhost, name);
+    QueueStats stats =
+        queue == null ? QueueStats.EMPTY : Blocking.await(broker.stats(queue.ref()), REPLY_SECONDS);
+    return stats.messages() == 0 && stats.consumers() == 0;
+  }
+
+  static long gets(QueueStats stats) {
+    QueueDetails details = stats.details();
+    return details == null
+        ? 0
+        : GETS.stream().mapToLong(event -> details.count(event).total()).sum();
   }
 
   @Override
@@ -142,9 +180,18 @@ record QuorateSide(Broker broker) implements Side {
 
   @Override
   public void deleteQueue(String vhost, String name) throws IOException {
+    delete(vhost, name, DeleteCondition.NONE);
+  }
+
+  @Override
+  public void deleteUnusedQueue(String vhost, String name) throws IOException {
+    delete(vhost, name, DeleteCondition.of(true, false));
+  }
+
+  void delete(String vhost, String name, DeleteCondition condition) throws IOException {
     QueueDefinition queue = broker.catalog().queue(vhost, name);
     if (queue != null) {
-      Blocking.await(broker.delete(queue.ref(), DeleteCondition.NONE), REPLY_SECONDS);
+      Blocking.await(broker.delete(queue.ref(), condition), REPLY_SECONDS);
     }
   }
 

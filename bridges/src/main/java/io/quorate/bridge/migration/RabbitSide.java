@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,9 @@ final class RabbitSide implements Side, AutoCloseable {
 
   /** The bridges of every Quorate begin the names of their connections so. */
   private static final String OWN_CONNECTION = "quorate bridge";
+
+  /** How their connections of AMQP 1.0 and MQTT call themselves. */
+  private static final Pattern OWN_ID = Pattern.compile("quorate-[0-9a-f-]{36}");
 
   private static final int MAX_CLIENTS = 20;
   private static final Set<String> DOWN = Set.of("down", "stopped", "crashed", "minority");
@@ -140,6 +144,43 @@ final class RabbitSide implements Side, AutoCloseable {
         table.isObject() ? Management.JSON.convertValue(table, Map.class) : Map.of());
   }
 
+  /** Refused if there is no such queue. */
+  Topology.Queue find(String vhost, String name) throws IOException {
+    return queue(api.get(path("/queues/%s/%s?disable_stats=true", vhost, name)));
+  }
+
+  /** The consumers of a queue, and how often it was polled. */
+  record Use(int consumers, long gets) {}
+
+  /** Of all queues. The figures are seconds old, but reading them renews no lease. */
+  Map<QueueName, Use> uses() throws IOException {
+    Map<QueueName, Use> all = new HashMap<>();
+    for (JsonNode item :
+        api.get(
+            "/queues?columns=vhost,name,consumers,message_stats.get,message_stats.get_no_ack,message_stats.get_empty")) {
+      long gets =
+          QuorateSide.GETS.stream()
+              .mapToLong(event -> item.path("message_stats").path(event.label()).asLong())
+              .sum();
+      all.put(
+          new QueueName(item.path("vhost").asText(), item.path("name").asText()),
+          new Use(item.path("consumers").asInt(), gets));
+    }
+    return all;
+  }
+
+  @Override
+  public boolean mayHaveClients(String vhost, String queue) throws IOException {
+    try {
+      return api.get(path("/queues/%s/%s?columns=consumers", vhost, queue))
+              .path("consumers")
+              .asInt(1)
+          > 0;
+    } catch (RefusedException gone) {
+      return false;
+    }
+  }
+
   /** The figures of these virtual hosts. */
   Reading figures(List<String> vhosts) throws IOException {
     Map<List<String>, Integer> consumers = consumers();
@@ -191,7 +232,7 @@ final class RabbitSide implements Side, AutoCloseable {
       return counts; // only the status shows them
     }
     for (JsonNode item : all) {
-      if (!item.path("consumer_tag").asText().equals(Crossing.CONSUMER_TAG)) {
+      if (!item.path("consumer_tag").asText().startsWith(Crossing.CONSUMER_TAG)) {
         JsonNode queue = item.path("queue");
         counts.merge(
             List.of(queue.path("vhost").asText(), queue.path("name").asText()), 1, Integer::sum);
@@ -202,11 +243,21 @@ final class RabbitSide implements Side, AutoCloseable {
 
   /** The connections of applications, shovels and federation links. */
   List<String> clients() throws IOException {
+    return clients("");
+  }
+
+  /** Those whose protocol has this text in its name. */
+  List<String> clients(String protocol) throws IOException {
     List<String> clients = new ArrayList<>();
     for (JsonNode item :
-        api.get("/connections?columns=name,user,client_properties.connection_name")) {
-      String label = item.path("client_properties").path("connection_name").asText("");
-      if (!label.startsWith(OWN_CONNECTION)) {
+        api.get(
+            "/connections?columns=name,user,protocol,container_id,client_properties.connection_name,client_properties.client_id")) {
+      JsonNode properties = item.path("client_properties");
+      String label = properties.path("connection_name").asText("");
+      String id = item.path("container_id").asText(properties.path("client_id").asText(""));
+      if (!label.startsWith(OWN_CONNECTION)
+          && !OWN_ID.matcher(id).matches()
+          && item.path("protocol").asText().contains(protocol)) {
         String address = item.path("name").asText().replaceFirst(" -> .*", "");
         String client = item.path("user").asText() + "@" + address;
         clients.add(label.isEmpty() ? client : client + " (" + label + ")");
@@ -250,6 +301,11 @@ final class RabbitSide implements Side, AutoCloseable {
   @Override
   public void deleteQueue(String vhost, String queue) throws IOException {
     delete(path("/queues/%s/%s", vhost, queue));
+  }
+
+  @Override
+  public void deleteUnusedQueue(String vhost, String queue) throws IOException {
+    delete(path("/queues/%s/%s?if-unused=true", vhost, queue));
   }
 
   /** Those that the last {@link #read} has found. */

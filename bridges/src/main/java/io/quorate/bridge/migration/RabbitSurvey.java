@@ -3,49 +3,68 @@ package io.quorate.bridge.migration;
 import static io.quorate.bridge.migration.MigrationRequests.refuse;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.rabbitmq.client.Connection;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
 
 /**
  * Checks that a migration from a RabbitMQ can work, and prepares its definitions for the import.
  */
-record RabbitSurvey(Broker broker, Migration migration, String definitions, List<String> warnings)
+record RabbitSurvey(
+    MigrationRequests requests,
+    Migration migration,
+    Leftovers leftovers,
+    String definitions,
+    List<String> warnings,
+    List<String> harms)
     implements Migrations.Survey {
 
-  private static final Set<String> HELD = Set.of(Bridges.SHOVEL, "federation-upstream");
   private static final int CLOSE_MS = 1_000;
 
   @Override
   public CompletableFuture<Void> begin() {
-    return broker.changeCatalog(migration.toChange()).thenAccept(changed -> {});
+    return requests
+        .run(this::prepare)
+        .thenCompose(requests.broker()::changeCatalog)
+        .thenAccept(changed -> {});
+  }
+
+  private CatalogChange prepare() throws IOException {
+    leftovers.remove();
+    Migration stored = Migration.in(requests.broker().catalog());
+    if (stored == null || stored.phase().isOver()) {
+      try (Migrator migrator = new Migrator(requests.context().get(), migration)) {
+        migrator.prepare();
+      }
+    }
+    return migration.toChange();
   }
 
   /**
    * Blocks. Throws {@link RefusedException} or {@link IOException} with a text for the operator.
    */
-  static RabbitSurvey of(Context context, Migrations.Source source) throws IOException {
+  static RabbitSurvey of(MigrationRequests requests, Migrations.Source source) throws IOException {
+    Context context = requests.context().get();
     Broker broker = context.broker();
     if (broker.catalog().membership().level() < Release.LEVEL_2) {
       throw refuse("a migration needs feature level 2: upgrade all nodes of the cluster first");
@@ -56,10 +75,11 @@ record RabbitSurvey(Broker broker, Migration migration, String definitions, List
     }
     try (RabbitSide side = new RabbitSide(context, given)) {
       List<String> tags = tags(side.api(), given);
+      JsonNode overview = side.api().get("/overview");
       Rabbit rabbit =
           new Rabbit(
               given.apis(),
-              given.brokers().isEmpty() ? brokers(side.api(), given.apis()) : given.brokers(),
+              given.brokers().isEmpty() ? brokers(overview, given.apis()) : given.brokers(),
               given.user(),
               given.password(),
               tags.contains("impersonator"));
@@ -69,13 +89,35 @@ record RabbitSurvey(Broker broker, Migration migration, String definitions, List
       requirePermissions(file, rabbit.user(), vhosts);
       tryBrokers(context, rabbit, vhosts);
       Map<String, Topology> all = side.read();
-      List<List<String>> held = adapt(file, all);
+      Migration.Terms terms = terms(context, source, rabbit, overview);
+      Export export = new Export(file, all);
+      Migration migration = next(broker, rabbit, vhosts, export.adapt(), terms);
+      Obstacles obstacles = new Obstacles(migration, export, side.clients("1-0"), overview);
+      Leftovers leftovers = Leftovers.find(new QuorateSide(broker), export, obstacles);
       return new RabbitSurvey(
-          broker,
-          next(broker, rabbit, vhosts, held),
-          file.toString(),
-          Obstacles.of(rabbit, all, held.size()));
+          requests, migration, leftovers, file.toString(), obstacles.warnings(), obstacles.harms());
     }
+  }
+
+  private static Migration.Terms terms(
+      Context context, Migrations.Source source, Rabbit rabbit, JsonNode overview) {
+    try {
+      Pattern.compile(source.amqp10Queues());
+    } catch (PatternSyntaxException e) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid --amqp10-queues: expected a regular expression: " + e.getDescription());
+    }
+    List<BridgeUri> mqtt = ports(overview, "mqtt", rabbit.brokers());
+    try {
+      for (BridgeUri uri : mqtt) {
+        context.network().resolve(uri);
+      }
+    } catch (IOException notAllowed) {
+      mqtt = List.of();
+    }
+    boolean isVersion4 = !overview.path("rabbitmq_version").asText("3.").startsWith("3.");
+    return new Migration.Terms(source.acceptsHarm(), source.amqp10Queues(), isVersion4, mqtt);
   }
 
   private static Rabbit parse(Migrations.Source source) {
@@ -143,12 +185,12 @@ record RabbitSurvey(Broker broker, Migration migration, String definitions, List
     return tags;
   }
 
-  /** The hosts of the management API, with RabbitMQ's AMQP port. HTTPS leads to TLS. */
-  private static List<BridgeUri> brokers(Management api, List<BridgeUri> apis) throws IOException {
-    JsonNode listeners = api.get("/overview").path("listeners");
+  /** These hosts, with RabbitMQ's port for a protocol. An encrypted address leads to TLS. */
+  private static List<BridgeUri> ports(JsonNode overview, String plain, List<BridgeUri> hosts) {
+    JsonNode listeners = overview.path("listeners");
     Set<BridgeUri> brokers = new LinkedHashSet<>();
-    for (BridgeUri one : apis) {
-      String protocol = one.isEncrypted() ? "amqp/ssl" : "amqp";
+    for (BridgeUri one : hosts) {
+      String protocol = one.isEncrypted() ? plain + "/ssl" : plain;
       for (JsonNode listener : listeners) {
         if (listener.path("protocol").asText().equals(protocol)) {
           int port = listener.path("port").asInt();
@@ -158,10 +200,15 @@ record RabbitSurvey(Broker broker, Migration migration, String definitions, List
         }
       }
     }
+    return List.copyOf(brokers);
+  }
+
+  private static List<BridgeUri> brokers(JsonNode overview, List<BridgeUri> apis) {
+    List<BridgeUri> brokers = ports(overview, "amqp", apis);
     if (brokers.isEmpty()) {
       throw refuse("RabbitMQ has no AMQP port with the same encryption: name one with --amqp");
     }
-    return List.copyOf(brokers);
+    return brokers;
   }
 
   /** A user that RabbitMQ does not store, such as one of LDAP, is only tried. */
@@ -210,50 +257,13 @@ record RabbitSurvey(Broker broker, Migration migration, String definitions, List
     }
   }
 
-  /**
-   * Takes the temporary queues out of an export, since they exist only where their clients are, and
-   * pauses its shovels and upstreams, since RabbitMQ still runs them.
-   *
-   * @return the paused parameters
-   */
-  private static List<List<String>> adapt(JsonNode file, Map<String, Topology> all) {
-    remove(file, "queues", item -> !RabbitSide.queue(item).isShared());
-    remove(file, "exchanges", item -> item.path("name").asText().startsWith(Topology.OWN_PREFIX));
-    remove(
-        file,
-        "bindings",
-        item -> {
-          Topology topology = all.getOrDefault(item.path("vhost").asText(), new Topology());
-          Topology.Queue queue = topology.queues().get(item.path("destination").asText());
-          return item.path("source").asText().startsWith(Topology.OWN_PREFIX)
-              || (item.path("destination_type").asText().equals("queue")
-                  && (queue == null || !queue.isShared()));
-        });
-    for (JsonNode item : file.path("exchanges")) {
-      ((ObjectNode) item).put("type", RabbitSide.localType(item.path("type").asText()));
-    }
-    List<List<String>> held = new ArrayList<>();
-    for (JsonNode item : file.path("parameters")) {
-      String component = item.path("component").asText();
-      if (HELD.contains(component)) {
-        ((ObjectNode) item).put("paused", true);
-        held.add(List.of(item.path("vhost").asText(), component, item.path("name").asText()));
-      }
-    }
-    return held;
-  }
-
-  private static void remove(JsonNode file, String section, Predicate<JsonNode> isRemoved) {
-    for (Iterator<JsonNode> items = file.path(section).iterator(); items.hasNext(); ) {
-      if (isRemoved.test(items.next())) {
-        items.remove();
-      }
-    }
-  }
-
   /** A migration that runs goes on with the new addresses, if one of them is an old one. */
   private static Migration next(
-      Broker broker, Rabbit rabbit, List<String> vhosts, List<List<String>> held) {
+      Broker broker,
+      Rabbit rabbit,
+      List<String> vhosts,
+      List<List<String>> held,
+      Migration.Terms terms) {
     Migration stored = Migration.in(broker.catalog());
     long revision = stored == null ? ParameterDefinition.NEW : stored.revision();
     long startedAtMs = System.currentTimeMillis();
@@ -269,6 +279,13 @@ record RabbitSurvey(Broker broker, Migration migration, String definitions, List
       allHeld.addAll(stored.held());
     }
     return new Migration(
-        rabbit, vhosts, List.copyOf(allHeld), Phase.RUNNING, Force.NONE, startedAtMs, revision);
+        rabbit,
+        vhosts,
+        List.copyOf(allHeld),
+        Phase.RUNNING,
+        Force.NONE,
+        startedAtMs,
+        revision,
+        terms);
   }
 }

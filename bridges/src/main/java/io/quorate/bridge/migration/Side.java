@@ -22,11 +22,19 @@ interface Side {
   /** {@link Counts#NONE} for a queue that does not exist. */
   Counts counts(String vhost, String queue) throws IOException;
 
+  /** Unlike {@link #counts}, this question does not keep a queue from expiring. */
+  default boolean mayHaveClients(String vhost, String queue) throws IOException {
+    return true;
+  }
+
   void declare(String vhost, Topology.Queue queue) throws IOException;
 
   void declare(ExchangeDefinition exchange) throws IOException;
 
   void deleteQueue(String vhost, String queue) throws IOException;
+
+  /** Refused if the queue has a consumer. */
+  void deleteUnusedQueue(String vhost, String queue) throws IOException;
 
   void bind(BindingDefinition binding) throws IOException;
 

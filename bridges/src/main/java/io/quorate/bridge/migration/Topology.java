@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.bridge.PlainTables;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.ExtraRoom;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,9 @@ record Topology(
   static final String OWN_PREFIX = "quorate.migration.";
 
   private static final String TWIN_OF = "x-twin-of";
+
+  /** Marks an auto-delete queue that the migration has declared. No declaration compares it. */
+  private static final String COPY = "x-migration-copy";
 
   /** A twin whose bridge is gone must not collect messages for ever. */
   private static final long TWIN_EXPIRES_MS = 10 * 60_000;
@@ -53,23 +58,52 @@ record Topology(
           queue.durable(),
           queue.exclusive(),
           queue.autoDelete(),
-          PlainTables.of(queue.arguments()),
+          PlainTables.of(ExtraRoom.NONE.into(queue.arguments())),
           false);
     }
 
-    /** Whether the other broker can have a queue with this name. */
-    boolean canBeCopied() {
-      return !exclusive && !name.startsWith("amq.");
-    }
-
-    /** Whether it belongs to its present clients, and so exists only in their broker. */
+    /** Whether the other broker cannot have a queue with this name. */
     boolean isTemporary() {
-      return autoDelete || !canBeCopied();
+      return exclusive || name.startsWith("amq.");
     }
 
     /** Whether both brokers are to have it. */
     boolean isShared() {
       return !isTemporary() && original() == null;
+    }
+
+    /** Whether it is gone only if somebody has deleted it. */
+    boolean isLasting() {
+      return durable && !autoDelete && !expires();
+    }
+
+    boolean expires() {
+      return arguments.containsKey("x-expires");
+    }
+
+    boolean isCopy() {
+      return autoDelete && arguments.containsKey(COPY);
+    }
+
+    /** As the migration declares it in the other broker. */
+    Queue copy() {
+      Map<String, Object> marked = new TreeMap<>(arguments);
+      marked.put(COPY, true);
+      return autoDelete ? new Queue(name, durable, false, true, marked, false) : this;
+    }
+
+    /** Whether one declaration could have made both. */
+    boolean isLike(Queue other) {
+      return durable == other.durable
+          && autoDelete == other.autoDelete
+          && declared().equals(other.declared());
+    }
+
+    private Map<String, Object> declared() {
+      Map<String, Object> own = new TreeMap<>(arguments);
+      own.remove(COPY);
+      own.remove("x-queue-type", "classic");
+      return own;
     }
 
     boolean isStream() {
@@ -102,6 +136,25 @@ record Topology(
     return name.getBytes(UTF_8).length <= MAX_NAME_BYTES
         ? name
         : OWN_PREFIX + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));
+  }
+
+  /** Whether neither end of a binding goes away by itself. */
+  boolean isLasting(BindingDefinition binding) {
+    Queue queue = queueOf(binding);
+    return isLastingExchange(binding.source())
+        && (binding.toQueue()
+            ? queue != null && queue.isLasting()
+            : isLastingExchange(binding.destination()));
+  }
+
+  private boolean isLastingExchange(String name) {
+    ExchangeDefinition exchange = exchanges.get(name);
+    return exchange != null && exchange.durable() && !exchange.autoDelete();
+  }
+
+  boolean hasEndsOf(BindingDefinition binding) {
+    return exchanges.containsKey(binding.source())
+        && (binding.toQueue() ? queues : exchanges).containsKey(binding.destination());
   }
 
   /** Null if the binding leads to an exchange, or if its queue is missing. */

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.bridge.migration.Lane.Direction;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.migration.Side.Counts;
+import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +22,8 @@ class LaneTest {
     int published;
     long received;
     long consumed;
+    boolean polls;
+    long gets;
 
     void add(long messages) {
       ready += messages;
@@ -28,7 +32,8 @@ class LaneTest {
 
     /** A consumer handles 100 messages in a tick. */
     void consume() {
-      long taken = Math.min(ready, 100L * consumers);
+      long taken = Math.min(ready, 100L * consumers + (polls ? 10 : 0));
+      gets += polls ? 1 : 0;
       ready -= taken;
       consumed += taken;
     }
@@ -39,6 +44,7 @@ class LaneTest {
   private final Place there = new Place();
   private Kind kind = Kind.SHARED;
   private Phase phase = Phase.RUNNING;
+  private Map<String, Object> arguments = Map.of();
   private long nowMs;
   private int questions;
 
@@ -53,19 +59,25 @@ class LaneTest {
         long share = from.ready / (from.consumers + 1);
         long moved = Math.min(2_000, Math.max(share, from.ready - 100L * from.consumers));
         // The bridge asks for room after each message, and has a hundred on their way.
-        for (; moved > 0 && lane.hasRoom(); moved -= 100) {
+        for (; moved > 0 && lane.traffic.hasRoom(); moved -= 100) {
           long part = Math.min(100, moved);
           from.ready -= part;
           (way == Direction.PULL ? here : there).add(part);
-          lane.moved.addAndGet(part);
+          lane.traffic.moved.addAndGet(part);
         }
       }
-      here.consume();
+      lane.follow(kind, QueueSettings.of(arguments, Map.of(), Map.of()), phase, nowMs);
+      if (!lane.isGateClosed(nowMs)) {
+        here.consume();
+      }
+      if (nowMs % 5_000 == 0) {
+        lane.observeListed(there.consumers, there.gets, nowMs);
+      }
       there.consume();
-      lane.observe(counts(here, way == Direction.PUSH), here.received, nowMs);
-      if (lane.dueMs(kind, phase, false, nowMs) <= nowMs) {
+      lane.observe(counts(here, way == Direction.PUSH), here.received, here.gets, nowMs);
+      if (lane.dueMs(nowMs) <= nowMs) {
         questions++;
-        lane.decide(kind, phase, counts(there, way == Direction.PULL), nowMs);
+        lane.decide(counts(there, way == Direction.PULL), nowMs);
       }
     }
   }
@@ -102,7 +114,7 @@ class LaneTest {
     there.consumers = 1;
     run(25); // one consumer alone needs 40 s
     assertThat(here.ready + there.ready).isZero();
-    assertThat(lane.moved.get()).as("little goes back and forth").isLessThan(20_000);
+    assertThat(lane.traffic.moved.get()).as("little goes back and forth").isLessThan(20_000);
   }
 
   @Test
@@ -112,7 +124,7 @@ class LaneTest {
     here.add(10);
     there.add(20);
     run(5);
-    assertThat(lane.moved.get()).isZero();
+    assertThat(lane.traffic.moved.get()).isZero();
     phase = Phase.ABORTING;
     run(5);
     assertThat(there.ready).isEqualTo(30);
@@ -129,6 +141,104 @@ class LaneTest {
     there.consumers = 1;
     here.published = 500;
     run(10);
+    assertThat(there.received).isZero();
+  }
+
+  @Test
+  void messagesFollowAWorkerThatPollsAndWaitWhereItPolledLast() {
+    there.polls = true;
+    here.add(50);
+    run(8);
+    assertThat(there.consumed).isEqualTo(50);
+
+    there.polls = false;
+    here.polls = true;
+    there.add(500);
+    run(12);
+    assertThat(here.consumed).isEqualTo(500);
+    assertThat(lane.traffic.moved.get()).as("its late gets bring nothing back").isEqualTo(550);
+
+    here.polls = false;
+    run(3_600);
+    there.add(7);
+    run(10);
+    assertThat(here.ready).isEqualTo(7);
+  }
+
+  @Test
+  void workersThatPollInBothBrokersShareABacklog() {
+    here.polls = true;
+    there.polls = true;
+    run(20);
+    there.add(4_000);
+    run(55); // one alone needs 80 s
+    assertThat(here.ready + there.ready).isZero();
+  }
+
+  @Test
+  void aSingleActiveConsumerWaitsForItsPredecessorAndForTheBacklog() {
+    kind = Kind.GATED;
+    there.consumers = 1;
+    here.consumers = 1;
+    here.published = 10;
+    run(5);
+    assertThat(here.consumed).isZero();
+    assertThat(there.consumed).isPositive();
+
+    there.consumers = 0;
+    there.add(50_000);
+    run(4);
+    assertThat(there.ready).isPositive();
+    assertThat(here.consumed).isZero();
+    run(4);
+    assertThat(here.consumed).isPositive();
+  }
+
+  @Test
+  void aFinishLetsAShortDelayEndInRabbitMq() {
+    arguments = Map.of("x-message-ttl", 20_000, "x-dead-letter-exchange", "");
+    there.add(5);
+    phase = Phase.FINISHING;
+    run(19);
+    assertThat(here.received).isZero();
+    run(3);
+    assertThat(here.received).isEqualTo(5);
+  }
+
+  @Test
+  void questionsDoNotKeepAnUnusedQueueFromExpiring() {
+    arguments = Map.of("x-expires", 10_000);
+    here.add(5);
+    run(11);
+    questions = 0;
+    run(60);
+    assertThat(questions).isZero();
+    there.consumers = 1;
+    run(7);
+    assertThat(there.consumed).isEqualTo(5);
+  }
+
+  @Test
+  void theBridgeOfAnAutoDeleteQueueOutlivesItForAWhile() {
+    kind = Kind.AUTO_DELETE;
+    here.consumers = 1;
+    run(1);
+    here.consumers = 0;
+    lane.onReplaced(false, nowMs);
+    run(9);
+    assertThat(lane.direction()).isEqualTo(Direction.PULL);
+    run(2);
+    assertThat(lane.direction()).isEqualTo(Direction.REST);
+  }
+
+  @Test
+  void nothingIsPushedToAShovelThatNeedsTheExchange() {
+    kind = Kind.SHOVELLED;
+    there.consumers = 1;
+    here.add(5);
+    run(5);
+    phase = Phase.ABORTING;
+    run(5);
     assertThat(there.received).isZero();
   }
 }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -72,6 +73,11 @@ class MirrorTest {
     }
 
     @Override
+    public void deleteUnusedQueue(String vhost, String queue) {
+      deleteQueue(vhost, queue);
+    }
+
+    @Override
     public void bind(BindingDefinition binding) {
       changes++;
       assertThat(topology.queues()).containsKey(binding.destination());
@@ -87,7 +93,18 @@ class MirrorTest {
 
   private final Broker rabbit = new Broker("RabbitMQ");
   private final Broker quorate = new Broker("Quorate");
-  private final Mirror mirror = new Mirror("/");
+  private Set<Long> stored = Set.of();
+  private Ledger ledger = load();
+  private Mirror mirror = new Mirror("/", ledger);
+
+  private Ledger load() {
+    return new Ledger(stored, keys -> stored = Set.copyOf(keys));
+  }
+
+  private void restart() {
+    ledger = load();
+    mirror = new Mirror("/", ledger);
+  }
 
   private static Queue queue(String name, boolean isExclusive) {
     return new Queue(name, true, isExclusive, false, Map.of(), false);
@@ -100,6 +117,8 @@ class MirrorTest {
   private void settle() throws IOException {
     for (int round = 0; round < 3; round++) {
       mirror.update(rabbit.view(false), quorate.view(false));
+      ledger.sweep();
+      ledger.save();
     }
   }
 
@@ -126,6 +145,9 @@ class MirrorTest {
       } else {
         side.unbind(binding);
         shared.remove(binding);
+      }
+      if (random.nextInt(3) == 0) {
+        restart();
       }
       settle();
       assertRoutes(rabbit, quorate, shared);
@@ -157,6 +179,7 @@ class MirrorTest {
   void aDeletedQueueStaysOnTheOtherSideAndComesBackOnlyForConsumers() throws IOException {
     share("q");
     rabbit.deleteQueue("/", "q");
+    restart();
     settle();
     assertThat(rabbit.topology.queues()).isEmpty();
     assertThat(quorate.topology.bindings()).containsExactly(binding("q", "key"));
@@ -180,13 +203,47 @@ class MirrorTest {
   }
 
   @Test
-  void theEndTakesTheMessagesOfAnAutoDeleteQueue() throws IOException {
-    rabbit.declare("/", new Queue("q", true, false, true, Map.of(), false));
+  void anAutoDeleteQueueKeepsAnOldTwinAndTheEndTakesItsMessages() throws IOException {
+    Queue queue = new Queue("q", true, false, true, Map.of(), false);
+    rabbit.declare("/", queue);
+    rabbit.bind(binding("q", "key"));
+    quorate.declare("/", queue.twin());
     rabbit.counts.put("q", new Side.Counts(5, 0));
     settle();
-    assertThat(quorate.topology.queues()).isEmpty();
+    assertThat(quorate.topology.queues()).containsOnlyKeys(queue.twin().name());
     mirror.update(rabbit.view(false), quorate.view(true));
     assertThat(quorate.topology.queues()).containsOnlyKeys("q");
+  }
+
+  @Test
+  void theCopyOfAnAutoDeleteQueueWaitsForItsClientAndThenEnds() throws IOException {
+    rabbit.declare("/", new Queue("q", false, false, true, Map.of(), false));
+    rabbit.bind(binding("q", "key"));
+    settle();
+    rabbit.deleteQueue("/", "q");
+    quorate.counts.put("q", new Side.Counts(5, 0));
+    settle();
+    assertThat(quorate.topology.bindings()).containsExactly(binding("q", "key"));
+    for (int round = 0; round < Mirror.ORPHAN_ROUNDS; round += 3) {
+      settle();
+    }
+    assertThat(quorate.topology.queues()).isEmpty();
+    assertThat(rabbit.topology.queues()).isEmpty();
+  }
+
+  @Test
+  void theBindingsOfADeletedExchangeNeitherBringItBackNorEndInTheOtherBroker() throws IOException {
+    share("q");
+    ExchangeDefinition exchange = Objects.requireNonNull(rabbit.topology.exchanges().remove("x"));
+    rabbit.topology.bindings().clear();
+    restart();
+    settle();
+    assertThat(rabbit.topology.exchanges()).isEmpty();
+    rabbit.declare(exchange);
+    settle();
+    assertThat(rabbit.topology.bindings()).isEmpty();
+    assertThat(quorate.topology.bindings()).hasSize(1);
+    assertThat(mirror.problems()).singleElement().asString().contains("is gone in RabbitMQ");
   }
 
   @Test

@@ -133,9 +133,11 @@ class MigrationIT {
   }
 
   @Test
-  void theCommandsPlanRefuseFollowClientsAndAbort() throws Exception {
+  void theCommandsPlanRefuseFollowClientsAbortAndFinish() throws Exception {
     String vhost = "talk";
     rabbit.addVhost(vhost);
+    rabbit.call("PUT", "users/gone", "{'password':'secret','tags':''}");
+    rabbit.call("PUT", "policies/talk/gone", "{'pattern':'^none','definition':{'max-length':1}}");
     rabbit.call(
         "PUT",
         "parameters/federation-upstream/talk/away",
@@ -183,8 +185,7 @@ class MigrationIT {
   }
 
   /** RabbitMQ shows such a queue as running and empty. */
-  @Test
-  void aFinishWaitsForAQuorumQueueThatIsDownInRabbitMq() throws Exception {
+  private static void stopAQuorumQueue() throws Exception {
     String version =
         rabbit.call("GET", "overview", "").getAsJsonObject().get("rabbitmq_version").getAsString();
     Requirements.check(
@@ -199,10 +200,16 @@ class MigrationIT {
       old.waitForConfirmsOrDie(60_000);
     }
     rabbitMq.evaluate("ra:stop_server(quorum_queues, {down_mail, node()}).");
-    startMigration();
+  }
+
+  private static void assertTheFinishWaitsForTheStoppedQueue() throws Exception {
     await("the queue is named", () -> status().toString().contains("is down in RabbitMQ"));
-    quorate.call("POST", "migration/finish", "{'force':true}");
-    await("the end waits", () -> status().toString().contains("waits for the messages of queue"));
+    await(
+        "RabbitMQ has no client",
+        () -> quorate.send("POST", "migration/finish", "{}").statusCode() == 200);
+    await(
+        "the end waits",
+        () -> status().toString().contains("waits for the messages of queue 'mail'"));
 
     rabbitMq.evaluate("ra:restart_server(quorum_queues, {down_mail, node()}).");
     awaitPhase("finished");
@@ -293,13 +300,27 @@ class MigrationIT {
   }
 
   private static void assertAFinishTakesTheRest(String vhost) throws Exception {
-    startMigration();
+    rabbit.call("DELETE", "users/gone", "");
+    rabbit.call("DELETE", "policies/talk/gone", "");
+    stopAQuorumQueue();
+    OrdinaryQueues ordinary = new OrdinaryQueues(rabbit, quorate);
+    ordinary.fill();
+    assertThat(quorate.send("PUT", "migration", "{'url':'%s'}".formatted(rabbitMq.api())).body())
+        .contains("nothing was started", "log", "messages of streams");
+    assertThat(quorate.list("vhosts", "name")).doesNotContain(OrdinaryQueues.VHOST);
+    assertThat(quorate.list("users", "name")).contains("gone");
+    quorate.call("PUT", "migration", "{'url':'%s','accept_harm':true}".formatted(rabbitMq.api()));
     assertThat(isPaused()).isTrue();
-    await(
-        "RabbitMQ has no client",
-        () -> quorate.send("POST", "migration/finish", "{}").statusCode() == 200);
-    awaitPhase("finished");
-    assertThat(succeed("status")).contains("is finished");
+    assertThat(quorate.list("users", "name")).doesNotContain("gone");
+    assertThat(quorate.list("policies/talk", "name")).isEmpty();
+    assertThat(quorate.list("queues/talk", "name")).doesNotContain("later");
+    assertThat(rabbit.list("queues/talk", "name")).doesNotContain("later");
+    ordinary.assertClientsMove();
+    assertTheFinishWaitsForTheStoppedQueue();
+    assertThat(succeed("finish"))
+        .contains("is finished")
+        .containsPattern("sized +100 +100 +0 +0 +0");
+    ordinary.assertAllHasArrived();
     assertThat(isPaused()).isFalse();
     try (Connection here = quorate.connect(vhost)) {
       GetResponse last = here.createChannel().basicGet("rest", true);

@@ -39,8 +39,21 @@ public interface Migrations {
    *
    * @param urls of the management API, one for each node that is to be tried
    * @param amqpUrls empty for the same hosts, with the port that RabbitMQ names
+   * @param acceptsHarm whether the migration starts in spite of {@link Survey#harms}
+   * @param amqp10Queues a regular expression for the queues whose messages are of AMQP 1.0, or
+   *     empty
    */
-  record Source(List<String> urls, List<String> amqpUrls, String user, String password) {
+  record Source(
+      List<String> urls,
+      List<String> amqpUrls,
+      String user,
+      String password,
+      boolean acceptsHarm,
+      String amqp10Queues) {
+    public Source(List<String> urls, List<String> amqpUrls, String user, String password) {
+      this(urls, amqpUrls, user, password, false, "");
+    }
+
     @Override
     public String toString() {
       return String.join(", ", urls);
@@ -55,6 +68,9 @@ public interface Migrations {
 
     /** What cannot cross between the brokers. */
     List<String> warnings();
+
+    /** What would lose or reorder messages, each with what to do. */
+    List<String> harms();
 
     /** Starts the migration, or continues it with these addresses. Call it after the import. */
     CompletableFuture<Void> begin();
@@ -90,7 +106,35 @@ public interface Migrations {
    *
    * @param source the addresses of the management API, without secrets
    */
-  record State(String source, Phase phase, long startedAtMs, List<String> vhosts) {}
+  record State(
+      String source, Phase phase, long startedAtMs, List<String> vhosts, List<Tally> account) {}
+
+  /**
+   * The account of a queue. One without a name sums the queues for which the account has no room.
+   *
+   * @param taken messages from RabbitMQ, without those that it got back unacknowledged
+   * @param stored those of them that this cluster has confirmed
+   * @param returned messages of this cluster that RabbitMQ has confirmed
+   * @param left messages that RabbitMQ has
+   * @param dropped by the queue's own rules in this cluster, without a dead-letter exchange
+   */
+  record Tally(
+      String vhost, String name, long taken, long stored, long returned, long left, long dropped) {
+    public Tally plus(Tally other) {
+      return new Tally(
+          vhost,
+          name,
+          taken + other.taken,
+          stored + other.stored,
+          returned + other.returned,
+          left + other.left,
+          dropped + other.dropped);
+    }
+
+    public boolean balances() {
+      return taken == stored && left == 0;
+    }
+  }
 
   /**
    * The part of one node.
@@ -114,6 +158,7 @@ public interface Migrations {
    *
    * @param direction {@code pull}, {@code push} or {@code rest}
    * @param moved messages since this node began to lead the queue
+   * @param hasGate whether a consumer of the migration makes those of clients wait
    */
-  record Crossing(String vhost, String name, String direction, long moved) {}
+  record Crossing(String vhost, String name, String direction, long moved, boolean hasGate) {}
 }

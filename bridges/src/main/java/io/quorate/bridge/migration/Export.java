@@ -1,0 +1,176 @@
+package io.quorate.bridge.migration;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.admin.Bridges;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * RabbitMQ's definitions.
+ *
+ * @param file as RabbitMQ exports them
+ * @param all by virtual host, also with what an export leaves out
+ */
+record Export(JsonNode file, Map<String, Topology> all) {
+
+  private static final Set<String> HELD = Set.of(Bridges.SHOVEL, "federation-upstream");
+
+  // RabbitMQ applies no part of a policy to a queue whose type lacks one of its keys.
+  private static final Set<String> NOT_CLASSIC =
+      Set.of(
+          "delivery-limit",
+          "dead-letter-strategy",
+          "max-in-memory-length",
+          "max-in-memory-bytes",
+          "target-group-size");
+  private static final Set<String> NOT_QUORUM =
+      Set.of(
+          "queue-mode",
+          "ha-mode",
+          "ha-params",
+          "ha-sync-mode",
+          "ha-promote-on-shutdown",
+          "ha-promote-on-failure",
+          "queue-master-locator");
+
+  static final String OPERATOR_POLICY = "operator_policy";
+
+  Topology.@Nullable Queue queue(QueueName name) {
+    return all.getOrDefault(name.vhost(), new Topology()).queues().get(name.name());
+  }
+
+  List<JsonNode> section(String name) {
+    List<JsonNode> items = new ArrayList<>();
+    file.path(name).forEach(items::add);
+    return items;
+  }
+
+  List<JsonNode> parameters(String component) {
+    return section("parameters").stream()
+        .filter(item -> item.path("component").asText().equals(component))
+        .toList();
+  }
+
+  /**
+   * Changes the file so that it means in this cluster what it means in RabbitMQ. The queues that
+   * end with their clients are left to the {@link Mirror}.
+   *
+   * @return the shovels and upstreams, which RabbitMQ still runs
+   */
+  List<List<String>> adapt() {
+    remove("queues", item -> !isImported(RabbitSide.queue(item)));
+    remove("exchanges", item -> item.path("name").asText().startsWith(Topology.OWN_PREFIX));
+    remove(
+        "bindings",
+        item ->
+            item.path("source").asText().startsWith(Topology.OWN_PREFIX)
+                || (item.path("destination_type").asText().equals("queue")
+                    && !isImported(
+                        queue(
+                            new QueueName(
+                                item.path("vhost").asText(), item.path("destination").asText())))));
+    for (JsonNode item : file.path("exchanges")) {
+      ((ObjectNode) item).put("type", RabbitSide.localType(item.path("type").asText()));
+    }
+    narrowPolicies();
+    List<List<String>> held = new ArrayList<>();
+    for (JsonNode item : file.path("parameters")) {
+      String component = item.path("component").asText();
+      if (HELD.contains(component)) {
+        ((ObjectNode) item).put("paused", !runsInBoth(new ImportedShovel(item.path("value"))));
+        held.add(List.of(item.path("vhost").asText(), component, item.path("name").asText()));
+      }
+    }
+    return held;
+  }
+
+  boolean runsInBoth(ImportedShovel shovel) {
+    return shovel.runsInBoth(
+        shovel.source().map(this::queue).filter(Topology.Queue::isStream).isPresent());
+  }
+
+  private static boolean isImported(Topology.@Nullable Queue queue) {
+    return queue != null && queue.isShared() && !queue.autoDelete();
+  }
+
+  private void narrowPolicies() {
+    Set<JsonNode> withExchangeKeys =
+        section("policies").stream()
+            .filter(
+                policy -> federates(policy) || policy.path("definition").has("alternate-exchange"))
+            .map(policy -> policy.path("vhost"))
+            .collect(Collectors.toSet());
+    for (JsonNode policy : section("policies")) {
+      boolean wasForAll = target(policy).equals("all");
+      narrow(policy);
+      if (wasForAll
+          && target(policy).endsWith("_queues")
+          && withExchangeKeys.contains(policy.path("vhost"))) {
+        ObjectNode rest = policy.deepCopy();
+        ((ArrayNode) file.path("policies"))
+            .add(
+                rest.put("name", policy.path("name").asText() + " (exchanges)")
+                    .put("apply-to", "exchanges"));
+      }
+    }
+    for (JsonNode item : parameters(OPERATOR_POLICY)) {
+      ObjectNode policy = table(item.path("value"));
+      policy.set("definition", table(policy.path("definition")));
+      narrow(policy);
+      ((ObjectNode) item).set("value", policy);
+    }
+  }
+
+  /** Some versions export a table as a list of pairs. */
+  private static ObjectNode table(JsonNode value) {
+    if (value instanceof ObjectNode table) {
+      return table;
+    }
+    ObjectNode table = Management.JSON.createObjectNode();
+    value.forEach(pair -> table.set(pair.path(0).asText(), pair.path(1)));
+    return table;
+  }
+
+  static String target(JsonNode policy) {
+    return policy.path("apply-to").asText("all");
+  }
+
+  static boolean federates(JsonNode policy) {
+    return PolicyDefinition.OF_FEDERATION.stream().anyMatch(policy.path("definition")::has);
+  }
+
+  /** Leaves a policy only the types of queues to which RabbitMQ applies it. */
+  private static void narrow(JsonNode policy) {
+    String target = target(policy);
+    boolean fitsClassic = NOT_CLASSIC.stream().noneMatch(policy.path("definition")::has);
+    boolean fitsQuorum = NOT_QUORUM.stream().noneMatch(policy.path("definition")::has);
+    if ((fitsClassic && fitsQuorum) || !(target.equals("all") || target.endsWith("queues"))) {
+      return;
+    }
+    // No stream takes a policy with such keys, so that target stands for no queue at all.
+    String narrowed = target.equals("all") ? "exchanges" : "streams";
+    if (fitsClassic && !target.equals("quorum_queues")) {
+      narrowed = "classic_queues";
+    } else if (fitsQuorum && !target.equals("classic_queues")) {
+      narrowed = "quorum_queues";
+    }
+    ((ObjectNode) policy).put("apply-to", narrowed);
+  }
+
+  private void remove(String section, Predicate<JsonNode> isRemoved) {
+    for (Iterator<JsonNode> items = file.path(section).iterator(); items.hasNext(); ) {
+      if (isRemoved.test(items.next())) {
+        items.remove();
+      }
+    }
+  }
+}

@@ -1,0 +1,276 @@
+package io.quorate.bridge.migration;
+
+import io.quorate.bridge.BridgeSpec;
+import io.quorate.bridge.local.Gate;
+import io.quorate.bridge.migration.Lane.Direction;
+import io.quorate.bridge.migration.Lane.Kind;
+import io.quorate.bridge.migration.Side.Counts;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.ConsumerHandle;
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue that this node leads. It shows its {@link Lane} both brokers, and does what the lane has
+ * decided. For one thread.
+ */
+final class LedQueue {
+
+  private static final int REPLY_SECONDS = 5;
+  private static final long RENEW_MS = 60_000;
+  private static final long RENEW_AT_END_MS = 1_000;
+
+  /** A shorter queue would overflow behind a gate. */
+  private static final long MIN_GATED_LENGTH = 100;
+
+  /**
+   * What all queues of a round share.
+   *
+   * @param listed RabbitMQ's queues; null if they are not known
+   * @param shovelled the queues that a shovel reads in each broker
+   * @param attempt counts the starts of the migration
+   */
+  record Round(
+      Migration migration,
+      @Nullable Map<QueueName, RabbitSide.Use> listed,
+      Set<QueueName> shovelled,
+      ReplyQueues replies,
+      long attempt) {}
+
+  final Lane lane = new Lane();
+  private final Broker broker;
+  private final Limits limits;
+
+  private QueueDefinition queue;
+  private Topology.Queue plain;
+  private QueueSettings settings = QueueSettings.NONE;
+  private @Nullable Object settingsVersion;
+  private boolean isGone;
+  private boolean hasTwin;
+
+  private @Nullable QueueStats stats;
+
+  /** The figures when the finish began. */
+  private @Nullable QueueStats beforeFinish;
+
+  private long largestBacklog;
+  private long dropped;
+  private long renewedMs = -RENEW_MS;
+  private @Nullable CompletableFuture<ConsumerHandle> gate;
+  private @Nullable BridgeSpec spec;
+
+  LedQueue(Broker broker, QueueDefinition queue, long nowMs) {
+    this.broker = broker;
+    this.limits = new Limits(new QuorateSide(broker));
+    this.queue = queue;
+    this.plain = Topology.Queue.of(queue);
+    lane.onReplaced(!plain.isCopy(), nowMs);
+  }
+
+  QueueDefinition queue() {
+    return queue;
+  }
+
+  boolean isGone() {
+    return isGone;
+  }
+
+  boolean hasGate() {
+    return gate != null;
+  }
+
+  /** Whether the end of its bridge would delete RabbitMQ's queue. */
+  boolean keepsCopyAlive() {
+    return lane.kind() == Kind.AUTO_DELETE && lane.direction() == Direction.PULL;
+  }
+
+  /**
+   * @param present null if the queue is deleted, or has another leader
+   */
+  void follow(@Nullable QueueDefinition present, Round round, long nowMs) {
+    boolean isReplaced =
+        present == null ? !isGone : isGone || present.ref().id() != queue.ref().id();
+    isGone = present == null;
+    if (present != null && !present.equals(queue)) {
+      queue = present;
+      plain = Topology.Queue.of(present);
+      settingsVersion = null;
+    }
+    if (isReplaced) {
+      openGate();
+      stats = null;
+      lane.onReplaced(!isGone && !plain.isCopy(), nowMs);
+    }
+    Object version = broker.catalog().settingsVersion();
+    if (!version.equals(settingsVersion)) {
+      settingsVersion = version;
+      settings = Limits.own(broker.catalog(), queue);
+    }
+    if (round.listed() != null) {
+      hasTwin = queue.autoDelete() && listed(round, Topology.ownName(queue.name())) != null;
+    }
+    lane.follow(kind(round), settings, round.migration().phase(), nowMs);
+    RabbitSide.Use use = listed(round, remote());
+    if (use != null) {
+      lane.observeListed(use.consumers(), use.gets(), nowMs);
+    }
+  }
+
+  private RabbitSide.@Nullable Use listed(Round round, String name) {
+    return round.listed() == null ? null : round.listed().get(new QueueName(queue.vhost(), name));
+  }
+
+  private Kind kind(Round round) {
+    if (plain.original() != null) {
+      return Kind.TWIN;
+    } else if (plain.isTemporary() || hasTwin) {
+      return Kind.TEMPORARY;
+    } else if (queue.autoDelete()) {
+      return Kind.AUTO_DELETE;
+    } else if (round.shovelled().contains(QueueName.of(queue))) {
+      return Kind.SHOVELLED;
+    } else if (!settings.singleActiveConsumer()) {
+      return Kind.SHARED;
+    }
+    boolean canWait =
+        settings.messageTtl() >= Lane.SHORT_LIFE_MS && settings.maxLength() >= MIN_GATED_LENGTH;
+    return canWait && broker.catalog().membership().level() >= Release.LEVEL_3
+        ? Kind.GATED
+        : Kind.ORDERED;
+  }
+
+  String remote() {
+    String original = plain.original();
+    return original != null
+        ? original
+        : lane.kind() == Kind.TEMPORARY ? Topology.ownName(queue.name()) : queue.name();
+  }
+
+  void observe(QueueStats now, Round round, long nowMs) {
+    if (stats != null && settings.deadLetterExchange() == null) {
+      dropped += Math.max(0, drops(now) - drops(stats));
+    }
+    stats = now;
+    Phase phase = round.migration().phase();
+    beforeFinish = phase == Phase.FINISHING ? Objects.requireNonNullElse(beforeFinish, now) : null;
+    int consumers = Math.max(0, now.consumers() - (hasGate() ? 1 : 0));
+    lane.observe(new Counts(now.ready(), consumers), now.received(), QuorateSide.gets(now), nowMs);
+
+    // The clients that use the queue may all be RabbitMQ's. At the end, a message that has come
+    // over
+    // needs the whole lease, because its time to live has begun again.
+    boolean isNeeded =
+        phase != Phase.RUNNING || round.listed() == null || listed(round, remote()) != null;
+    long intervalMs =
+        Math.min(settings.expires() / 4, phase == Phase.RUNNING ? RENEW_MS : RENEW_AT_END_MS);
+    if (settings.expires() != QueueSettings.UNLIMITED
+        && isNeeded
+        && !isGone
+        && plain.isShared()
+        && now.consumers() == 0
+        && nowMs - renewedMs >= intervalMs) {
+      renewedMs = nowMs;
+      broker.redeclare(queue.ref());
+    }
+  }
+
+  private static long drops(QueueStats stats) {
+    QueueStats.Dropped all = stats.dropped();
+    return all.expired() + all.overLength() + all.overDeliveryLimit();
+  }
+
+  boolean isDue(long nowMs) {
+    boolean cannotHaveTwin =
+        plain.isTemporary() && spec == null && broker.catalog().bindings(queue).isEmpty();
+    return lane.dueMs(nowMs) <= nowMs && !cannotHaveTwin;
+  }
+
+  void decide(@Nullable Counts there, long nowMs) {
+    lane.decide(there, nowMs);
+    if (there != null && lane.direction() == Direction.PULL) {
+      largestBacklog = Math.max(largestBacklog, there.ready());
+    }
+  }
+
+  /** Prepares the local queue, and only then plans its bridge. */
+  void act(Round round, long nowMs) throws IOException {
+    if (settings.limitsLength() && !isGone) {
+      QueueStats held = Objects.requireNonNullElse(beforeFinish, QueueStats.EMPTY);
+      limits.widen(
+          queue,
+          Limits.needed(
+              settings,
+              largestBacklog,
+              held.messages(),
+              held.payload(),
+              lane.traffic.largestProperties.get()));
+    }
+    if (lane.direction() == Direction.REST || (isGone && !keepsCopyAlive())) {
+      spec = null;
+    } else if (!(keepsCopyAlive()
+        && spec != null
+        && spec.destination() instanceof Crossing running
+        && running.kind() == Kind.AUTO_DELETE
+        && running.direction() == Direction.PULL)) {
+      spec = crossing(round).toSpec(settings, lane.portion());
+    }
+    if (isGone || !lane.isGateClosed(nowMs) || (gate != null && gate.isCompletedExceptionally())) {
+      Blocking.await(openGate(), REPLY_SECONDS);
+    } else if (gate == null) {
+      gate = Gate.close(broker, queue.ref());
+      Blocking.await(gate, REPLY_SECONDS);
+    }
+  }
+
+  private Crossing crossing(Round round) {
+    Migration.Terms terms = round.migration().terms();
+    Protocol protocol = Protocol.BASIC;
+    if (terms.choosesAmqp10(queue.name())) {
+      protocol = Protocol.AMQP_1_0;
+    } else if (terms.isVersion4() && lane.kind().isLasting() && Protocol.canChange(settings)) {
+      protocol = lane.traffic.protocol;
+    }
+    // More room must not start the bridge again.
+    QueueDefinition stable = queue.withArguments(Map.of("x-queue-type", queue.type()));
+    return new Crossing(
+        round.migration().rabbit(),
+        keepsCopyAlive() ? stable.withShard(broker.localShard()) : stable,
+        remote(),
+        lane.kind(),
+        lane.direction(),
+        protocol,
+        terms.isVersion4(),
+        lane.traffic,
+        round.replies(),
+        round.attempt());
+  }
+
+  CompletableFuture<Void> openGate() {
+    CompletableFuture<ConsumerHandle> closed = gate;
+    gate = null;
+    return closed == null
+        ? CompletableFuture.completedFuture(null)
+        : closed.thenCompose(ConsumerHandle::cancel);
+  }
+
+  @Nullable BridgeSpec spec() {
+    return spec;
+  }
+
+  /** Enters what has happened since the last call. */
+  void enterInto(Account account) {
+    Traffic traffic = lane.traffic;
+    account.add(
+        QueueName.of(queue), traffic.stored.getAndSet(0), traffic.returned.getAndSet(0), dropped);
+    dropped = 0;
+  }
+}

@@ -1,0 +1,40 @@
+package io.quorate.bridge.migration;
+
+import io.quorate.bridge.migration.Lane.Direction;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** What the bridges of one queue tell its {@link Lane}. They write on their own thread. */
+final class Traffic {
+
+  /** Deliveries to the bridges, in both directions. */
+  final AtomicLong moved = new AtomicLong();
+
+  /** Pulled messages for which this cluster has not answered yet. */
+  final AtomicLong unanswered = new AtomicLong();
+
+  /** Confirmed by this cluster, and not in the {@link Account} yet. */
+  final AtomicLong stored = new AtomicLong();
+
+  /** Confirmed by RabbitMQ, and not in the {@link Account} yet. */
+  final AtomicLong returned = new AtomicLong();
+
+  /** The directions of the bridges that have started, and have not ended. */
+  final Queue<Direction> running = new ConcurrentLinkedQueue<>();
+
+  /** What {@link #moved} may reach. Whoever took all of a backlog would have to give it back. */
+  volatile long limit = Long.MAX_VALUE;
+
+  final AtomicLong largestProperties = new AtomicLong();
+
+  /** Whether a destination has refused a message for good. */
+  volatile boolean hasInvalid;
+
+  volatile Protocol protocol = Protocol.BASIC_SO_FAR;
+
+  /** Whether the bridge may take more. */
+  boolean hasRoom() {
+    return moved.get() < limit;
+  }
+}

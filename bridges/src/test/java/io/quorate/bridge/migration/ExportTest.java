@@ -1,0 +1,60 @@
+package io.quorate.bridge.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ExportTest {
+
+  private static Export adapted(String json) throws IOException {
+    Export export = new Export(Management.JSON.readTree(json.replace('\'', '"')), Map.of());
+    export.adapt();
+    return export;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "all, max-length, all",
+    "all, ha-mode, classic_queues",
+    "queues, delivery-limit, quorum_queues",
+    "quorum_queues, queue-mode, streams",
+    "exchanges, ha-mode, exchanges"
+  })
+  void aPolicyKeepsTheQueuesThatItHasInRabbitMq(String target, String key, String expected)
+      throws IOException {
+    Export export =
+        adapted(
+            ("{'policies':[{'apply-to':'%1$s','definition':{'%2$s':1}}],'parameters':[{'component':"
+                    + "'operator_policy','value':[['apply-to','%1$s'],['definition',[['%2$s',1]]]]}]}")
+                .formatted(target, key));
+    assertThat(export.file().findValuesAsText("apply-to")).containsExactly(expected, expected);
+  }
+
+  @Test
+  void aNarrowedPolicyKeepsItsExchanges() throws IOException {
+    Export export =
+        adapted(
+            "{'policies':[{'name':'p','definition':{'ha-mode':'all','alternate-exchange':'x'}}]}");
+    assertThat(export.file().findValuesAsText("apply-to"))
+        .containsExactly("classic_queues", "exchanges");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "amqp://, ack-mode, false",
+    "amqp://, dest-queue, true",
+    "amqp://far, ack-mode, true"
+  })
+  void onlyALocalShovelThatKeepsExchangesRunsAtOnce(String source, String key, String isPaused)
+      throws IOException {
+    Export export =
+        adapted(
+            "{'parameters':[{'component':'shovel','value':{'src-uri':'%s','src-queue':'q','%s':'x'}}]}"
+                .formatted(source, key));
+    assertThat(export.file().findValuesAsText("paused")).containsExactly(isPaused);
+  }
+}
