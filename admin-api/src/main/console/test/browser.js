@@ -270,10 +270,12 @@ await api('PUT', 'policies/%2F/linked', { pattern: '^moved', 'apply-to': 'exchan
 // A real migration needs RabbitMQ. The fields are those of Migration in docs/openapi.json.
 const side = (messages) => ({ messages, consumers: 1, connections: 2 })
 const moving = { vhost: '/', name: 'moved.to', direction: 'pull', moved: 1200, rabbitmq: side(300), quorate: side(5) }
-const migration = { source: 'http://rabbit:15672', phase: 'running', started_at: Date.now(), read_at: Date.now(), problems: [], rabbitmq: side(300), quorate: side(5), queues: [moving], clients: ['app@10.0.0.9:40000'] }
+const tally = { vhost: '/', name: 'counted', taken: 1200, stored: 1190, returned: 4, left: 300, dropped: 0 }
+const migration = { source: 'http://rabbit:15672', phase: 'running', started_at: Date.now(), read_at: Date.now(), problems: [], rabbitmq: side(300), quorate: side(5), queues: [moving], clients: ['app@10.0.0.9:40000'], account: [tally] }
 await page.route('**/api/migration', (route) => route.fulfill({ json: migration }))
 await open('Bridges')
 await page.getByRole('row', { name: 'moved.to to here 1,200 300 / 1 5 / 1' }).waitFor()
+await page.getByRole('row', { name: 'counted 1,200 1,190 4 300 0' }).waitFor()
 await page.getByRole('row', { name: 'exchange moved.events' }).waitFor()
 await button('New shovel').click()
 await page.getByLabel('Name', { exact: true }).fill('back')

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param queue the local queue, with the shard whose leader runs the bridge
  * @param remote the name of RabbitMQ's queue
  * @param isVersion4 whether RabbitMQ stores messages of AMQP 1.0 as they are
+ * @param renewsLease whether a push begins with a get, which renews {@code x-expires} of a quorum
+ *     queue
  * @param attempt another number starts the bridge again
  */
 record Crossing(
@@ -42,6 +44,7 @@ record Crossing(
     Direction direction,
     Protocol protocol,
     boolean isVersion4,
+    boolean renewsLease,
     Traffic traffic,
     ReplyQueues replies,
     long attempt)
@@ -152,6 +155,9 @@ record Crossing(
         try {
           channel.exchangeDeclare(Topology.ownName(remote), "fanout", true, true, null);
           channel.queueBind(remote, Topology.ownName(remote), "");
+          if (renewsLease) {
+            channel.basicGet(remote, false);
+          }
         } finally {
           channel.abort();
         }

@@ -95,6 +95,9 @@ final class Lane {
   /** When a client of either broker was last seen to use the queue. */
   private long usedMs;
 
+  /** For a while after this time, RabbitMQ lists the bridge as a consumer. */
+  private long pulledMs = -Polls.LAG_MS;
+
   /** Whether the local queue belongs to a client, and is not only a copy; and when it last did. */
   private boolean isOwned = true;
 
@@ -178,7 +181,8 @@ final class Lane {
   /** Notes what RabbitMQ's management API says, which is seconds old. */
   void observeListed(int consumers, long gets, long nowMs) {
     polls.observeThere(gets, nowMs);
-    if (polls.hasAskedThereSince(usedMs) || (consumers > 0 && direction != Direction.PULL)) {
+    pulledMs = direction == Direction.PULL ? nowMs : pulledMs;
+    if (polls.hasAskedThereSince(usedMs) || (consumers > 0 && nowMs - pulledMs >= Polls.LAG_MS)) {
       usedMs = nowMs;
     }
   }
@@ -299,7 +303,7 @@ final class Lane {
   private Direction withoutClients(Counts there, long nowMs) {
     if (isAbandoned(nowMs)) {
       return Direction.REST;
-    } else if (polls.wereHere()) {
+    } else if (polls.wereHere() || mayExpireThere(nowMs)) {
       return whileAny(Direction.PULL, there, nowMs);
     }
     return polls.wereThere() || !isOwned ? whileAny(Direction.PUSH, here, nowMs) : Direction.REST;
@@ -310,6 +314,14 @@ final class Lane {
     boolean mayHoldOne =
         direction == way && (traffic.hasInvalid || (phase != Phase.RUNNING && bridges > 1));
     return source.ready() > 0 || isBusy(way, nowMs) || mayHoldOne ? way : Direction.REST;
+  }
+
+  /** A client may keep the queue by declaring it here, which RabbitMQ's copy does not notice. */
+  private boolean mayExpireThere(long nowMs) {
+    return kind.isLasting()
+        && !polls.wereThere()
+        && settings.deadLetterExchange() == null
+        && nowMs - usedMs > settings.expires() / 2;
   }
 
   private boolean awaitsDelay(long nowMs) {

@@ -239,6 +239,11 @@ final class LedQueue {
     } else if (terms.isVersion4() && lane.kind().isLasting() && Protocol.canChange(settings)) {
       protocol = lane.traffic.protocol;
     }
+    boolean renewsLease =
+        round.migration().phase() == Phase.ABORTING
+            && queue.type().equals("quorum")
+            && settings.expires() != QueueSettings.UNLIMITED
+            && settings.deliveryLimit() > 1;
     // More room must not start the bridge again.
     QueueDefinition stable = queue.withArguments(Map.of("x-queue-type", queue.type()));
     return new Crossing(
@@ -249,6 +254,7 @@ final class LedQueue {
         lane.direction(),
         protocol,
         terms.isVersion4(),
+        renewsLease,
         lane.traffic,
         round.replies(),
         round.attempt());

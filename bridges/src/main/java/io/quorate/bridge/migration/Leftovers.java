@@ -56,7 +56,7 @@ final class Leftovers {
   }
 
   /** Before the import. Changes nothing. */
-  static Leftovers find(QuorateSide quorate, Export export, Obstacles obstacles)
+  static Leftovers find(QuorateSide quorate, Rabbit rabbit, Export export, Obstacles obstacles)
       throws IOException {
     Migration earlier = Migration.in(quorate.broker().catalog());
     Phase phase = earlier == null ? Phase.FINISHED : earlier.phase();
@@ -74,9 +74,16 @@ final class Leftovers {
         quorate.read(earlier == null ? List.of() : earlier.vhosts()).entrySet()) {
       found.findInVhost(vhost.getKey(), vhost.getValue());
     }
-    obstacles.announce(
-        found.removed,
-        "deleted or changed in RabbitMQ since the last start, so the start removes Quorate's copy");
+    if (earlier == null || earlier.rabbit().sharesAddress(rabbit)) {
+      obstacles.announce(
+          found.removed,
+          "deleted or changed in RabbitMQ since the last start, so the start removes Quorate's copy");
+    } else {
+      obstacles.refuse(
+          found.removed,
+          "an aborted migration from another address has brought it, and the start would"
+              + " remove it. If you need it, export the definitions first");
+    }
     obstacles.refuse(
         found.inUse,
         "deleted or changed in RabbitMQ since the last start, but Quorate's copy has"

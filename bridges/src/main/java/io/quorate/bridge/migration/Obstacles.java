@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Names what cannot cross between a RabbitMQ and this cluster. A <i>harm</i> loses or reorders the
@@ -61,14 +62,18 @@ final class Obstacles {
                     && queue.arguments().containsKey("x-dead-letter-exchange")),
         "a delay of more than 25 s begins again at the finish. To avoid that, finish when RabbitMQ"
             + " has no message in such a queue");
-    boolean limitsBytes =
-        export.file().findValue("max-length-bytes") != null
-            || export.file().findValue("x-max-length-bytes") != null;
-    if (limitsBytes) {
-      warnings.add(
-          "max-length-bytes counts properties too in Quorate: queues get extra room for their"
-              + " backlogs, but check that your limits suffice afterwards");
-    }
+    List<String> limited =
+        new ArrayList<>(
+            queues(
+                queue -> !queue.isStream() && queue.arguments().containsKey("x-max-length-bytes")));
+    Stream.concat(
+            export.section("policies").stream(), export.parameters(Export.OPERATOR_POLICY).stream())
+        .filter(policy -> policy.findValue("max-length-bytes") != null)
+        .forEach(policy -> limited.add(name("policy", policy)));
+    announce(
+        limited,
+        "max-length-bytes counts properties too in Quorate. The backlog gets extra room, but"
+            + " afterwards the queue holds fewer messages: raise the limit if it is tight");
   }
 
   private void addBridges(Migration migration) {

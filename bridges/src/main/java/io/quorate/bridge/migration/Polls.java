@@ -7,7 +7,7 @@ package io.quorate.bridge.migration;
 final class Polls {
 
   /** RabbitMQ can show a get so much later. */
-  private static final long LAG_MS = 12_000;
+  static final long LAG_MS = 12_000;
 
   /** How long a get counts like a consumer. */
   private static final long ACTIVE_MS = 15_000;

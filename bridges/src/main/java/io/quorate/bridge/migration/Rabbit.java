@@ -29,6 +29,11 @@ record Rabbit(
         .toList();
   }
 
+  boolean sharesAddress(Rabbit other) {
+    List<String> known = other.apis.stream().map(BridgeUri::toString).toList();
+    return apis.stream().map(BridgeUri::toString).anyMatch(known::contains);
+  }
+
   /** Without the password. */
   @Override
   public String toString() {

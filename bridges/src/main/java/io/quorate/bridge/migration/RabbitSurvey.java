@@ -93,7 +93,7 @@ record RabbitSurvey(
       Export export = new Export(file, all);
       Migration migration = next(broker, rabbit, vhosts, export.adapt(), terms);
       Obstacles obstacles = new Obstacles(migration, export, side.clients("1-0"), overview);
-      Leftovers leftovers = Leftovers.find(new QuorateSide(broker), export, obstacles);
+      Leftovers leftovers = Leftovers.find(new QuorateSide(broker), rabbit, export, obstacles);
       return new RabbitSurvey(
           requests, migration, leftovers, file.toString(), obstacles.warnings(), obstacles.harms());
     }
@@ -269,8 +269,7 @@ record RabbitSurvey(
     long startedAtMs = System.currentTimeMillis();
     Set<List<String>> allHeld = new LinkedHashSet<>(held);
     if (stored != null && !stored.phase().isOver()) {
-      List<String> known = stored.rabbit().apis().stream().map(BridgeUri::toString).toList();
-      if (rabbit.apis().stream().noneMatch(api -> known.contains(api.toString()))) {
+      if (!rabbit.sharesAddress(stored.rabbit())) {
         throw refuse(
             "the migration from %s is %s: finish or abort it first"
                 .formatted(stored.rabbit(), stored.phase().label()));

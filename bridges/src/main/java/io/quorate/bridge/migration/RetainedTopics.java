@@ -106,8 +106,11 @@ record RetainedTopics(Context context, Migration migration) {
   /** Notes for each topic whether its message is a copy. Returns the position to go on from. */
   private long readStored(String vhost, long from, Map<String, Boolean> isCopy) throws IOException {
     QueueDefinition queue = context.broker().catalog().queue(vhost, RetainedExchange.NAME);
+    if (queue == null) {
+      return from;
+    }
     long position = from;
-    while (queue != null) {
+    while (true) {
       PeekResult page =
           Blocking.await(
               context.broker().peek(queue.ref(), new PeekOptions(position, false, PART, 0)),
@@ -119,11 +122,10 @@ record RetainedTopics(Context context, Migration migration) {
         position = one.getDelivery().getPosition() + 1;
       }
       if (page.next() == 0) {
-        break;
+        return position;
       }
       position = page.next();
     }
-    return position;
   }
 
   /** Only the queue of retained messages gets it: subscribers have had it from RabbitMQ. */

@@ -241,4 +241,12 @@ class LaneTest {
     run(5);
     assertThat(there.received).isZero();
   }
+
+  @Test
+  void aBacklogLeavesRabbitMqBeforeItsQueueExpiresThere() {
+    arguments = Map.of("x-expires", 10_000);
+    there.add(5);
+    run(10);
+    assertThat(here.ready).isEqualTo(5);
+  }
 }
