@@ -92,6 +92,11 @@ final class Landing implements Destination {
   }
 
   @Override
+  public boolean isFull() {
+    return usual.isOpen && usual.destination.isFull();
+  }
+
+  @Override
   public @Nullable String blockedReason() {
     return blockedReason == null && usual.isOpen
         ? usual.destination.blockedReason()

@@ -45,7 +45,8 @@ enum Protocol {
 
   /** RabbitMQ gives a message of AMQP 0-9-1 one data section. */
   private static boolean mayBeConverted(Message message) {
-    if (!message.getBody().startsWith(ByteString.fromHex("005375"))) {
+    if (message.getFormat() != Message.Format.AMQP_1_0
+        || !message.getBody().startsWith(ByteString.fromHex("005375"))) {
       return false;
     }
     Amqp10Message read = Amqp10Message.read(message.getProperties());
