@@ -311,6 +311,7 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
         ByteString.copyFromUtf8("\0" + name.substring(colon + 1) + "\0")
             .concat(password == null ? ByteString.EMPTY : password);
     ClientLogin login = endpoint.login();
+    login.setMqttClient(clientId, vhost);
     login.start(
         mechanism,
         response.toByteArray(),
@@ -345,6 +346,10 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     Publish message = connect.will();
     Will own = message == null ? null : new Will(this, message, expiry);
     will = own;
+    endpoint.runChecked(() -> openSession(connect, opened, own));
+  }
+
+  private void openSession(Connect connect, Session opened, @Nullable Will own) {
     if (own != null) {
       own.check(); // before an earlier connection ends
     }

@@ -6,6 +6,7 @@ import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.SignOn;
@@ -276,7 +277,9 @@ public final class HttpApi implements AutoCloseable {
     CompletableFuture<Reply> work =
         CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
             .thenCompose(Function.identity())
-            .thenComposeAsync(found -> endpoint.action().run(call), executor)
+            .thenComposeAsync(
+                found -> AnswerPendingException.repeat(() -> endpoint.action().run(call), executor),
+                executor)
             .orTimeout(endpoint.isFile() ? FILE_TIMEOUT_MS : timeoutMs(), TimeUnit.MILLISECONDS);
     context.put(WORK, work);
     work.whenComplete(

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -114,12 +115,12 @@ final class Router {
 
   /** A cancellation deletes messages, which may be those of other users. */
   void requireRightToCancel(Access access, List<QueueRef> queues) {
-    for (QueueRef queue : queues) {
-      QueueDefinition definition = broker.catalog().queue(queue.id());
-      if (definition != null) {
-        access.readQueue(definition.name());
-      }
-    }
+    access.readQueues(
+        queues.stream()
+            .map(queue -> broker.catalog().queue(queue.id()))
+            .filter(Objects::nonNull)
+            .map(QueueDefinition::name)
+            .toList());
   }
 
   /** Whether an exchange that a client wants to publish to exists. Refuses an internal one. */

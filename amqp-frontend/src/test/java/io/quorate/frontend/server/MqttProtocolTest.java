@@ -583,4 +583,22 @@ class MqttProtocolTest {
     }
     assertThat(broker.queues().stats(groupQueue().ref()).get().ready()).isEqualTo(1);
   }
+
+  @Test
+  void a_shared_subscription_is_not_resumed_without_its_right() throws Exception {
+    String user = "member" + System.nanoTime();
+    broker.putUser(user, Set.of(), Map.of("/", Permissions.ALL));
+    try (RawMqttClient client = client(true)) {
+      client.connect(name, false, 0, user);
+      client.subscribe("$share/group/" + name, 0);
+      assertThat(client.next()).isEqualTo("SUBACK 00010000");
+    }
+    broker.putUser(
+        user,
+        Set.of(),
+        Map.of("/", new Permissions(NamePattern.ALL, NamePattern.ALL, NamePattern.NONE, Map.of())));
+    try (RawMqttClient client = client(true)) {
+      assertThat(client.connect(name, false, 0, user)).startsWith("CONNACK 0087");
+    }
+  }
 }
