@@ -23,9 +23,9 @@ def square(number):
 
 
 @app.task(bind=True, max_retries=3)
-def succeeds_when_tried_again(self):
+def succeeds_when_tried_again(self, countdown=0):
     if self.request.retries == 0:
-        raise self.retry(countdown=0)
+        raise self.retry(countdown=countdown)
     return self.request.retries
 
 

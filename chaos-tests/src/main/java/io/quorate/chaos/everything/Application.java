@@ -5,7 +5,6 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.Daemons;
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Verb;
@@ -44,12 +43,11 @@ final class Application implements AutoCloseable {
   private static final ExecutorService CONSUMERS = Executors.newCachedThreadPool(Daemons::thread);
   private static final int CONNECT_MS = 3_000;
 
-  private final Cluster cluster;
   private final String vhost;
   private final Map<String, Connection> connections = new HashMap<>();
 
-  Application(Cluster cluster, String vhost) {
-    this.cluster = cluster;
+  Application(String vhost) {
+
     this.vhost = vhost;
   }
 
@@ -111,7 +109,7 @@ final class Application implements AutoCloseable {
     }
   }
 
-  private Channel open(int node, String user) throws ConnectException {
+  private Channel open(Endpoint node, String user) throws ConnectException {
     try {
       return connection(node, user).createChannel();
     } catch (IOException | TimeoutException | ShutdownSignalException e) {
@@ -119,13 +117,13 @@ final class Application implements AutoCloseable {
     }
   }
 
-  private synchronized Connection connection(int node, String user)
+  private synchronized Connection connection(Endpoint node, String user)
       throws IOException, TimeoutException {
-    Connection connection = connections.get(user + node);
+    Connection connection = connections.get(user + node.name());
     if (connection == null || !connection.isOpen()) {
       ConnectionFactory factory = new ConnectionFactory();
-      factory.setHost(cluster.host(node));
-      factory.setPort(cluster.amqpPort(node));
+      factory.setHost(node.host());
+      factory.setPort(node.amqpPort());
       factory.setVirtualHost(vhost);
       factory.setUsername(user);
       factory.setPassword(user);
@@ -135,7 +133,7 @@ final class Application implements AutoCloseable {
       factory.setChannelRpcTimeout((int) Performer.ANSWER_LIMIT.toMillis());
       factory.setThreadFactory(Daemons::thread);
       connection = factory.newConnection(CONSUMERS);
-      connections.put(user + node, connection);
+      connections.put(user + node.name(), connection);
     }
     return connection;
   }

@@ -8,12 +8,12 @@ import java.util.List;
 /** What a client learns while it performs one action. It becomes a step of the journal. */
 final class Attempt {
   final Action action;
-  final int node;
+  final Endpoint node;
   final List<Integer> messages = new ArrayList<>();
   final List<Integer> returned = new ArrayList<>();
   final List<Integer> nacked = new ArrayList<>();
 
-  Attempt(Action action, int node) {
+  Attempt(Action action, Endpoint node) {
     this.action = action;
     this.node = node;
   }

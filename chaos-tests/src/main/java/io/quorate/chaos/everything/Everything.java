@@ -59,7 +59,7 @@ public final class Everything implements AutoCloseable {
         "the publisher is a user",
         Performer.ANSWER_LIMIT,
         () -> {
-          new Operator(cluster, "").addPublisher(cluster.nodes().get(0));
+          new Operator("").addPublisher(Endpoint.of(cluster).get(0));
           return true;
         });
     AtomicLong next = new AtomicLong(seed * SEEDS_OF_A_RUN);

@@ -30,9 +30,14 @@ public final class Findings {
 
   /** Judges the journal of a run, and writes the stories beside it. */
   public static Findings judge(Path folder) throws IOException {
+    return judge(folder, true);
+  }
+
+  /** As {@link #judge(Path)}, for a run that need not have made a backup. */
+  public static Findings judge(Path folder, boolean needsBackup) throws IOException {
     Findings findings = new Findings();
     Journal.read(folder).forEach(findings::add);
-    if (findings.guarded == 0 || findings.restored == 0) {
+    if (findings.guarded == 0 || (needsBackup && findings.restored == 0)) {
       findings.doubts.add("no message had to arrive, or none was confirmed before a backup");
     }
     Files.write(folder.resolve(STORIES), findings.stories);

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -24,9 +25,9 @@ final class Generator {
   static final String DEAD_LETTER_EXCHANGE = Action.EXCHANGE + "-dead";
   private static final String ENTRY_EXCHANGE = Action.EXCHANGE + "-entry";
   private static final String SECOND_EXCHANGE = Action.EXCHANGE + "-second";
-  private static final String FIRST = "q0";
+  static final String FIRST = "q0";
   private static final String WAIT = "wait";
-  private static final String DELAY = "delay";
+  static final String DELAY = "delay";
   private static final String TEMPORARY = "temporary";
   private static final int NODES = 3;
   private static final int MAX_MESSAGES = 6_000;
@@ -50,9 +51,9 @@ final class Generator {
   /** The queue of the next actions. It changes seldom, so that actions meet each other. */
   private String focus = FIRST;
 
-  private Generator(long seed) {
+  private Generator(long seed, Function<Dice, Set<Feature>> choice) {
     dice = new Dice(seed);
-    features = Feature.draw(dice);
+    features = choice.apply(dice);
     batch = dice.isWithin(8) ? 1_500 : dice.number(6, 20, 60);
     bytes = batch < 100 && (has(Feature.QUOTA) || dice.isWithin(10)) ? 4_000 : 16;
     settings = new SettingsGenerator(dice, features, batch, bytes);
@@ -63,7 +64,11 @@ final class Generator {
   }
 
   static Scenario draw(long seed) {
-    Generator generator = new Generator(seed);
+    return draw(seed, Feature::draw);
+  }
+
+  static Scenario draw(long seed, Function<Dice, Set<Feature>> features) {
+    Generator generator = new Generator(seed, features);
     generator.drawTopology();
     generator.drawActions();
     return new Scenario(seed, generator.setup, List.copyOf(generator.actions));

@@ -4,8 +4,8 @@ import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import io.quorate.chaos.cluster.AdminApi;
-import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.everything.journal.Action;
 import java.io.IOException;
 import java.net.URI;
@@ -18,10 +18,11 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /** Performs the actions of one virtual host that use the HTTP API or the admin API. Thread-safe. */
-record Operator(Cluster cluster, String vhost) {
+record Operator(String vhost) {
   private static final HttpClient HTTP =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
@@ -33,7 +34,7 @@ record Operator(Cluster cluster, String vhost) {
       "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));
   private static final int PAGE = 500;
 
-  void addPublisher(int node) throws IOException, InterruptedException {
+  void addPublisher(Endpoint node) throws IOException, InterruptedException {
     call(
         node,
         "PUT users/" + Application.PUBLISHER,
@@ -42,7 +43,7 @@ record Operator(Cluster cluster, String vhost) {
 
   void perform(Attempt attempt) throws IOException, InterruptedException, AdminApi.AdminException {
     Action action = attempt.action;
-    int node = attempt.node;
+    Endpoint node = attempt.node;
     String name = vhost + "/" + action.target();
     String queue = "quorate/v1/queues/" + name;
     String policy =
@@ -101,12 +102,12 @@ record Operator(Cluster cluster, String vhost) {
                   "value",
                   Map.of(
                       "uri", "amqp:///" + vhost, "queue", action.target(), "reconnect-delay", 1)));
-      case TRIM -> cluster.admin(node).trimStream(vhost, action.target(), "last");
+      case TRIM -> Objects.requireNonNull(node.admin()).trimStream(vhost, action.target(), "last");
       default -> throw new IllegalArgumentException("no action of an operator: " + action);
     }
   }
 
-  private void permit(int node, String user, String write)
+  private void permit(Endpoint node, String user, String write)
       throws IOException, InterruptedException {
     call(
         node,
@@ -168,7 +169,7 @@ record Operator(Cluster cluster, String vhost) {
     }
   }
 
-  private JsonObject peek(int node, String queue, String query)
+  private JsonObject peek(Endpoint node, String queue, String query)
       throws IOException, InterruptedException {
     return call(
             node,
@@ -178,7 +179,7 @@ record Operator(Cluster cluster, String vhost) {
   }
 
   /** How many messages each queue says that it has; -1 if its leader does not answer. */
-  Map<String, Long> lengths(int node) throws IOException, InterruptedException {
+  Map<String, Long> lengths(Endpoint node) throws IOException, InterruptedException {
     Map<String, Long> lengths = new TreeMap<>();
     for (JsonElement queue :
         call(node, "GET queues/" + vhost + "?columns=name,messages,state", Map.of())
@@ -186,9 +187,34 @@ record Operator(Cluster cluster, String vhost) {
       JsonObject fields = queue.getAsJsonObject();
       lengths.put(
           fields.get("name").getAsString(),
-          fields.get("state").getAsString().equals("down") ? -1 : numberIn(fields, "messages"));
+          new JsonPrimitive("down").equals(fields.get("state"))
+              ? -1
+              : numberIn(fields, "messages"));
     }
     return lengths;
+  }
+
+  /** Whether a broker has the queue, the exchange or the binding that an action names. */
+  boolean has(Endpoint node, Action action) throws IOException, InterruptedException {
+    boolean isExchange = action.target().startsWith(Action.EXCHANGE);
+    try {
+      if (!action.has("source")) {
+        call(
+            node,
+            "GET %s/%s/%s?disable_stats=true"
+                .formatted(isExchange ? "exchanges" : "queues", vhost, action.target()),
+            Map.of());
+        return true;
+      }
+      String request =
+          "GET bindings/%s/e/%s/%s/%s"
+              .formatted(vhost, action.text("source"), isExchange ? "e" : "q", action.target());
+      return call(node, request, Map.of()).getAsJsonArray().asList().stream()
+          .map(binding -> binding.getAsJsonObject().get("routing_key").getAsString())
+          .anyMatch(action.text("key")::equals);
+    } catch (Attempt.RefusedException e) {
+      return false;
+    }
   }
 
   private static long numberIn(JsonObject object, String field) {
@@ -202,12 +228,12 @@ record Operator(Cluster cluster, String vhost) {
   }
 
   /** Sends a request, given as a method and a path below {@code /api/}. */
-  private JsonElement call(int node, String request, Map<String, Object> body)
+  private JsonElement call(Endpoint node, String request, Map<String, Object> body)
       throws IOException, InterruptedException {
     String[] parts = request.split(" ", 2);
     HttpResponse<String> response =
         HTTP.send(
-            HttpRequest.newBuilder(URI.create(cluster.apiUri(node) + "/api/" + parts[1]))
+            HttpRequest.newBuilder(URI.create(node.api() + "/api/" + parts[1]))
                 .header("Authorization", LOGIN)
                 .header("Content-Type", "application/json")
                 .timeout(Performer.ANSWER_LIMIT)

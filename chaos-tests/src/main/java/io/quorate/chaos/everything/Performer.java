@@ -24,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Performs the actions of one scenario in one cluster, and writes each into the journal. */
@@ -38,7 +40,8 @@ final class Performer implements AutoCloseable {
   private static final Set<Verb> REPEATED =
       EnumSet.of(Verb.ADD_VHOST, Verb.PERMIT, Verb.DECLARE, Verb.DECLARE_EXCHANGE);
 
-  private final Cluster cluster;
+  private final Supplier<List<Endpoint>> endpoints;
+  private final Consumer<Action> awaitEffect;
   private final Journal journal;
   private final Scenario scenario;
   private final String backup;
@@ -47,12 +50,23 @@ final class Performer implements AutoCloseable {
 
   /** The cluster was restored from this backup; the name is empty for the original cluster. */
   Performer(Cluster cluster, Journal journal, Scenario scenario, String backup) {
-    this.cluster = cluster;
+    this(() -> Endpoint.of(cluster), action -> {}, journal, scenario, backup);
+  }
+
+  /** A step that succeeds ends only when {@code awaitEffect} has returned. */
+  Performer(
+      Supplier<List<Endpoint>> endpoints,
+      Consumer<Action> awaitEffect,
+      Journal journal,
+      Scenario scenario,
+      String backup) {
+    this.endpoints = endpoints;
+    this.awaitEffect = awaitEffect;
     this.journal = journal;
     this.scenario = scenario;
     this.backup = backup;
-    application = new Application(cluster, scenario.vhost());
-    operator = new Operator(cluster, scenario.vhost());
+    application = new Application(scenario.vhost());
+    operator = new Operator(scenario.vhost());
   }
 
   /** Performs the scenario, or as much of it as there is time for. */
@@ -62,16 +76,23 @@ final class Performer implements AutoCloseable {
     for (Action action : scenario.actions()) {
       if (!hasTime.getAsBoolean()) {
         break;
-      } else if (action.verb() == Verb.WAIT) {
-        Await.pause(Duration.ofMillis(action.number("ms")));
-      } else if (action.has("background")) {
-        background.add(CompletableFuture.runAsync(() -> repeat(action, hasTime), threads));
-      } else {
-        perform(action);
       }
+      background.add(begin(action, threads, hasTime));
     }
     background.forEach(CompletableFuture::join);
     application.close();
+  }
+
+  /** Returns when the next action may begin. The result completes when this one has ended. */
+  CompletableFuture<?> begin(Action action, ExecutorService threads, BooleanSupplier hasTime) {
+    if (action.verb() == Verb.WAIT) {
+      Await.pause(Duration.ofMillis(action.number("ms")));
+    } else if (action.has("background")) {
+      return CompletableFuture.runAsync(() -> repeat(action, hasTime), threads);
+    } else {
+      perform(action);
+    }
+    return CompletableFuture.completedFuture(action);
   }
 
   private void repeat(Action action, BooleanSupplier hasTime) {
@@ -102,6 +123,7 @@ final class Performer implements AutoCloseable {
         } else {
           operator.perform(attempt);
         }
+        awaitEffect.accept(action);
         return record(attempt, start, Outcome.OK, "");
       } catch (ConnectException | HttpConnectTimeoutException e) {
         // The request was not sent, so another node can get it.
@@ -123,8 +145,8 @@ final class Performer implements AutoCloseable {
     }
   }
 
-  private int node(int index) {
-    List<Integer> nodes = cluster.nodes();
+  private Endpoint node(int index) {
+    List<Endpoint> nodes = endpoints.get();
     return nodes.get(index % nodes.size());
   }
 
@@ -135,7 +157,7 @@ final class Performer implements AutoCloseable {
   }
 
   private Step record(Attempt attempt, long start, Outcome outcome, String error) {
-    String note = "(node " + attempt.node + error + ")";
+    String note = "(" + attempt.node.name() + error + ")";
     Step step = record(attempt.action, start, outcome, attempt.messages, note);
     if (!attempt.returned.isEmpty()) {
       record(attempt.action.as(Verb.RETURNED), start, Outcome.OK, attempt.returned, note);

@@ -9,6 +9,9 @@ import java.util.regex.Pattern;
 
 /** Draws the arguments of queues and the keys of policies, for the features of one scenario. */
 final class SettingsGenerator {
+  /** What a limit of bytes allows for the properties of each message. */
+  static final int PROPERTY_BYTES = 100;
+
   private static final Pattern OF_OPERATORS =
       Pattern.compile(
           "message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-m..|max-delivery-rate|cache-.*");
@@ -59,7 +62,7 @@ final class SettingsGenerator {
       case TIME_TO_LIVE -> Map.of("message-ttl", timeToLive());
       case EXPIRY -> Map.of("expires", dice.number(1_500, 3_000, HOUR_MS));
       case LENGTH -> Map.of("max-length", length());
-      case BYTES -> Map.of("max-length-bytes", length() * (bytes + 100));
+      case BYTES -> Map.of("max-length-bytes", length() * (bytes + PROPERTY_BYTES));
       case REFUSAL ->
           Map.of(
               "overflow",
@@ -163,7 +166,7 @@ final class SettingsGenerator {
   Map<String, Object> retention() {
     return switch (dice.below(3)) {
       case 0 -> Action.tableOf("max-age", dice.text("1s", "1h"));
-      case 1 -> Action.tableOf("max-length-bytes", length() * (bytes + 100));
+      case 1 -> Action.tableOf("max-length-bytes", length() * (bytes + PROPERTY_BYTES));
       default ->
           Action.tableOf(
               "stream-max-segment-size-bytes",

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.chaos.cluster.Repository;
+import io.quorate.chaos.everything.Itinerary.Stage;
+import io.quorate.chaos.everything.Itinerary.Visit;
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Verb;
 import java.io.IOException;
@@ -102,6 +104,27 @@ class GeneratorIT {
   void aSeedGivesOneScenario() {
     assertThat(Generator.draw(7)).isEqualTo(SCENARIOS.get(7));
     assertThat(SCENARIOS).map(Scenario::actions).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void clientsOfAMigrationMoveInEveryOrderAndEndOnQuorate() {
+    Set<List<Boolean>> places = new HashSet<>();
+    for (long seed = 0; seed < 200; seed++) {
+      Itinerary itinerary = new Itinerary(seed);
+      List<Visit> moving = itinerary.visits(Stage.MOVING);
+      assertThat(moving).isEqualTo(new Itinerary(seed).visits(Stage.MOVING));
+      assertThat(itinerary.visits(Stage.BEFORE))
+          .noneMatch(Visit::hasMoved)
+          .anyMatch(visit -> visit.action().verb() == Verb.PUBLISH);
+      assertThat(itinerary.visits(Stage.FINISHING)).isNotEmpty().allMatch(Visit::hasMoved);
+      for (int i = 1; i < moving.size(); i++) {
+        if (moving.get(i - 1).action().verb() == Verb.PUBLISH
+            && moving.get(i).action().verb() == Verb.TAKE) {
+          places.add(List.of(moving.get(i - 1).hasMoved(), moving.get(i).hasMoved()));
+        }
+      }
+    }
+    assertThat(places).as("the brokers of a publisher and of the next consumer").hasSize(4);
   }
 
   @Test

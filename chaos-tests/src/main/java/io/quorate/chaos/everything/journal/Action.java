@@ -39,6 +39,13 @@ public record Action(Verb verb, int node, String target, Map<String, Object> det
     return new Action(other, node, target, details);
   }
 
+  /** With further or other details, which are names and values in turn. */
+  public Action with(Object... more) {
+    Map<String, Object> all = new TreeMap<>(details);
+    all.putAll(tableOf(more));
+    return new Action(verb, node, target, all);
+  }
+
   public boolean has(String name) {
     return details.containsKey(name);
   }

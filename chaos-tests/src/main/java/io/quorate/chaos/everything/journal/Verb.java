@@ -2,6 +2,7 @@ package io.quorate.chaos.everything.journal;
 
 /** What an {@link Action} does. Its target is a queue, unless the verb says otherwise. */
 public enum Verb {
+  /** With {@code rabbitmq}, the virtual host is judged by RabbitMQ's rules. */
   ADD_VHOST,
   DELETE_VHOST,
   /** Sets the pattern {@code write} of the user who publishes. */
@@ -63,6 +64,8 @@ public enum Verb {
   STRANDED,
   /** All queues were read to their end, or have only stranded messages. */
   DRAINED,
+  /** The target is the stage of a migration that begins. It excuses nothing. */
+  MIGRATION,
   /** The target is the name of a backup of the cluster. */
   BACKUP
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The settings that a queue can have had for some time, merged as docs/policies.md says. */
@@ -14,25 +15,33 @@ record Rules(
     Span span,
     Map<String, Object> arguments,
     Map<String, Object> policy,
-    Map<String, Object> operator) {
+    Map<String, Object> operator,
+    boolean isOfRabbitMq) {
   static final long UNLIMITED = Long.MAX_VALUE;
   private static final long QUORUM_DELIVERY_LIMIT = 20;
 
   /** All that a queue or an exchange can have had. Their times overlap while a policy changes. */
   static List<Rules> of(Steps steps, String name, Map<String, Object> arguments) {
     List<Rules> all = new ArrayList<>();
-    for (Steps.Version policy : winners(steps, name, false)) {
-      for (Steps.Version operator : winners(steps, name, true)) {
+    for (Steps.Version policy : winners(steps, name, arguments, false)) {
+      for (Steps.Version operator : winners(steps, name, arguments, true)) {
         Span span = policy.span().and(operator.span());
         if (!span.isEmpty()) {
-          all.add(new Rules(span, arguments, keys(policy.action()), keys(operator.action())));
+          all.add(
+              new Rules(
+                  span,
+                  arguments,
+                  keys(policy.action()),
+                  keys(operator.action()),
+                  steps.isOfRabbitMq()));
         }
       }
     }
     return all;
   }
 
-  private static List<Steps.Version> winners(Steps steps, String name, boolean ofOperator) {
+  private static List<Steps.Version> winners(
+      Steps steps, String name, Map<String, Object> arguments, boolean ofOperator) {
     List<String> policies =
         steps
             .of(Verb.SET_POLICY)
@@ -48,7 +57,9 @@ record Rules(
       for (Steps.Version rival : steps.versions(policy, Verb.SET_POLICY, Verb.DELETE_POLICY)) {
         for (Steps.Version best : winners) {
           if (best.span().overlaps(rival.span())) {
-            boolean isHigher = priority(rival.action(), name) > priority(best.action(), name);
+            boolean isHigher =
+                priority(rival.action(), name) > priority(best.action(), name)
+                    && !(steps.isOfRabbitMq() && isSkipped(rival.action(), arguments));
             next.add(
                 new Steps.Version(
                     best.span().and(rival.span()), (isHigher ? rival : best).action()));
@@ -58,6 +69,15 @@ record Rules(
       winners = next;
     }
     return winners;
+  }
+
+  /** RabbitMQ skips a policy for a queue whose type lacks one of its keys. */
+  private static boolean isSkipped(@Nullable Action policy, Map<String, Object> arguments) {
+    Stream<String> lacking =
+        "quorum".equals(arguments.get("x-queue-type"))
+            ? Stream.of("queue-mode")
+            : Stream.of("delivery-limit", "dead-letter-strategy");
+    return lacking.anyMatch(keys(policy)::containsKey);
   }
 
   /** Negative unless there is a policy and it matches. */
@@ -93,6 +113,8 @@ record Rules(
     Object own = arguments.getOrDefault("x-" + key, policy.getOrDefault(key, ""));
     if (key.equals("overflow") && isQuorum()) {
       own = policy.getOrDefault(key, own);
+    } else if (isOfRabbitMq && arguments.containsKey("x-" + key)) {
+      return own.toString();
     }
     return operator.getOrDefault(key, own).toString();
   }
@@ -114,7 +136,7 @@ record Rules(
   }
 
   boolean isAtLeastOnce() {
-    return text("dead-letter-strategy").equals("at-least-once");
+    return text("dead-letter-strategy").equals("at-least-once") && (!isOfRabbitMq || isRefusing());
   }
 
   boolean hasDeadLetters() {

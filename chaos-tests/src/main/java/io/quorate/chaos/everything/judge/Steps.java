@@ -76,6 +76,11 @@ final class Steps {
     return whole;
   }
 
+  /** Whether the clients rely on RabbitMQ's rules, wherever their messages are by now. */
+  boolean isOfRabbitMq() {
+    return of(Verb.ADD_VHOST).anyMatch(step -> step.action().has("rabbitmq"));
+  }
+
   Stream<Step> all() {
     return all.stream();
   }

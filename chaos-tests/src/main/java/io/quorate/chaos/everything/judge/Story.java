@@ -37,7 +37,7 @@ final class Story {
       case SET_POLICY, DELETE_POLICY ->
           action.target().startsWith(Action.EXCHANGE)
               || queues.stream().anyMatch(queue -> Rules.priority(action, queue) >= 0);
-      case BACKUP, DELETE_VHOST, PERMIT, QUOTA -> true;
+      case BACKUP, MIGRATION, DELETE_VHOST, PERMIT, QUOTA -> true;
       case RETURNED, NACKED -> false;
       default ->
           queues.contains(action.target())

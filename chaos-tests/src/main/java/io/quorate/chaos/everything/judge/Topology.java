@@ -71,7 +71,11 @@ final class Topology {
             .on(name, Verb.DECLARE_TEMPORARY)
             .flatMap(
                 step ->
-                    step.action().has("exclusive") ? Stream.of(step) : steps.on(name, Verb.TAKE));
+                    step.action().has("exclusive")
+                        ? Stream.of(step)
+                        : steps
+                            .on(name, Verb.TAKE)
+                            .filter(take -> !take.action().text("by").equals("get")));
     return Stream.concat(commands, users.map(step -> Span.since(step.start())));
   }
 

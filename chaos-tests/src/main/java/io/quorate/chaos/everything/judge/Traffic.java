@@ -194,14 +194,14 @@ final class Traffic {
         || length > rules.limit("max-length-bytes") / messageBytes(queue);
   }
 
-  /** Headers grow on the way through other queues. */
+  /** Headers grow on the way through other queues. RabbitMQ counts only bodies. */
   private long messageBytes(String queue) {
     return steps
             .of(Verb.PUBLISH)
             .mapToInt(publish -> publish.action().number("bytes"))
             .max()
             .orElse(0)
-        + PROPERTY_BYTES * (hasOnlyPublishers(queue) ? 1L : 10L);
+        + PROPERTY_BYTES * (steps.isOfRabbitMq() ? 0 : hasOnlyPublishers(queue) ? 1L : 10L);
   }
 
   boolean canRefuse(String queue, Span span) {

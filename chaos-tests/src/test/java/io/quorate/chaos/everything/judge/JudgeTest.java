@@ -46,6 +46,50 @@ class JudgeTest {
     queue().ack("q", 7).isForbidden();
   }
 
+  private static Planted inRabbitMq(Planted history) {
+    return history.then(Verb.ADD_VHOST, "", "rabbitmq", true);
+  }
+
+  @Test
+  void whatRabbitMqKeepsHasToSurviveAMigration() {
+    List<Supplier<Planted>> histories =
+        List.of(
+            () -> queue("x-max-length-bytes", 32),
+            () -> queue().policy("max-length", 1, "delivery-limit", 5),
+            () -> queue("x-queue-type", "quorum").policy("max-length", 1, "queue-mode", "lazy"),
+            () ->
+                queue("x-max-length", 1, "x-overflow", "reject-publish")
+                    .policyOf("operator-p", "q", 1, "overflow", "drop-head"));
+    for (Supplier<Planted> history : histories) {
+      history.get().publish("q", 2).ack("q", 1).isAllowed();
+      inRabbitMq(history.get()).publish("q", 2).ack("q", 1).isForbidden();
+    }
+    inRabbitMq(queue("x-max-length-bytes", 31)).publish("q", 2).ack("q", 1).isAllowed();
+    inRabbitMq(queue().policy("max-length", 1)).publish("q", 2).ack("q", 1).isAllowed();
+  }
+
+  @Test
+  void rabbitMqKeepsDeadLettersOnlyInAQueueThatRefuses() {
+    Object[] arguments =
+        lettersTo("none", "x-queue-type", "quorum", "x-dead-letter-strategy", "at-least-once");
+
+    inRabbitMq(queue(arguments)).publish("q", 1).take("q", "reject", 0).isAllowed();
+    inRabbitMq(queue(arguments))
+        .policy("overflow", "reject-publish")
+        .publish("q", 1)
+        .take("q", "reject", 0)
+        .isForbidden();
+  }
+
+  @Test
+  void aGetDoesNotEndAnAutoDeleteQueue() {
+    Supplier<Planted> history =
+        () -> queue().then(Verb.DECLARE_TEMPORARY, "t", "autoDelete", true).publish("t", 1);
+
+    history.get().then(Verb.TAKE, "t", "by", "consume").isAllowed();
+    history.get().then(Verb.TAKE, "t", "by", "get").isForbidden();
+  }
+
   @Test
   void nothingIsMissingBeforeTheQueuesAreDrained() {
     Judge judge = new Judge(queue().publish("q", 1).steps, "");
