@@ -148,7 +148,12 @@ final class Deliveries {
         (delivery, batch, position) -> {
           if (transaction == null) {
             acks.add(kind, batch, position);
-            of.unsettled--;
+            if (kind == Kind.REQUEUE) {
+              // With credit before it is back in its queue, the next message would overtake it.
+              whenReplicated().thenRun(() -> onSettled(of));
+            } else {
+              of.unsettled--;
+            }
           } else {
             transaction.hold(new HeldAck(delivery, batch, position, kind));
           }
@@ -201,8 +206,12 @@ final class Deliveries {
     } else {
       connection.context().metrics().acked(1);
     }
-    subscriberOf(ack).unsettled--;
-    requestCredit(subscriberOf(ack));
+    onSettled(subscriberOf(ack));
+  }
+
+  private void onSettled(Subscriber one) {
+    one.unsettled--;
+    requestCredit(one);
   }
 
   /** The acks of a transaction that was not committed: their messages are unacknowledged again. */

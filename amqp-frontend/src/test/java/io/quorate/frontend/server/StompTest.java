@@ -536,4 +536,17 @@ class StompTest {
       assertFails(page, "larger than configured max size");
     }
   }
+
+  @Test
+  void a_requeued_message_comes_again_before_the_next_one() throws Exception {
+    try (RawStompClient client = connect("")) {
+      client.send(send + "||first");
+      client.call(send);
+      client.call(subscribe + "|id:s|ack:client|prefetch-count:1");
+      for (int delivery = 1; delivery <= 5; delivery++) {
+        assertThat(client.receive()).endsWith("||first");
+        client.send("NACK|id:T_s@@SESSION@@" + delivery);
+      }
+    }
+  }
 }
