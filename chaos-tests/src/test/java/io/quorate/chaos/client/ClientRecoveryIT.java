@@ -18,6 +18,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
+import io.quorate.chaos.differential.BareStomp;
 import io.quorate.chaos.load.Amqp;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -163,8 +164,9 @@ class ClientRecoveryIT {
       Set<Integer> returned = ConcurrentHashMap.newKeySet();
       channel.addReturnListener(message -> returned.add(message.getReplyCode()));
       channel.confirmSelect();
+      channel.queueBind("recovery-lost", "amq.topic", "recovery-lost");
 
-      cluster.kill(3);
+      assertSendersToATopicOutliveTheKill(cluster, "recovery-lost");
 
       Await.until(
           "a confirm",
@@ -321,5 +323,21 @@ class ClientRecoveryIT {
             return false;
           }
         });
+  }
+
+  /** Their messages are on the way to node 3 until it is given up. */
+  private static void assertSendersToATopicOutliveTheKill(Cluster cluster, String topic)
+      throws Exception {
+    String address = "tcp://" + cluster.host(1) + ":" + cluster.amqpPort(1);
+    try (BareStomp stomp = new BareStomp(cluster.host(1), cluster.amqpPort(1), "/");
+        MqttClient mqtt = new MqttClient(address, topic, new MemoryPersistence())) {
+      mqtt.setTimeToWait(60_000);
+      mqtt.connect();
+      cluster.kill(3);
+      stomp.send("SEND|destination:/topic/" + topic, "1");
+      mqtt.publish(topic, new byte[1], 1, false); // fails if the node closes the connection
+      mqtt.disconnect();
+      assertThat(stomp.nextAnswer()).containsValue("RECEIPT");
+    }
   }
 }
