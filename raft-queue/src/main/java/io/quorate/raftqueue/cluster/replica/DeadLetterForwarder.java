@@ -25,10 +25,8 @@ import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -46,12 +44,7 @@ public final class DeadLetterForwarder {
   private static final Logger LOG = LoggerFactory.getLogger(DeadLetterForwarder.class);
   private static final long LOG_INTERVAL_MS = 60_000;
 
-  // After a letter with too much work, those of its queue get few steps for some time, because
-  // hundreds of them are tried again each second.
-  private static final long SLOWED_MS = 10_000;
-  private static final long SLOWED_STEPS = 100_000;
-
-  private final Map<Long, Long> slowedSinceMs = new ConcurrentHashMap<>();
+  private final CostlyLetters costly = new CostlyLetters();
   private final LongAdder lost = new LongAdder();
   private final AtomicLong lastLogged = new AtomicLong();
   private final LocalCatalog catalog;
@@ -141,7 +134,7 @@ public final class DeadLetterForwarder {
                 exchange,
                 route.hasRoutingKey() ? route.getRoutingKey() : null,
                 letter.number()));
-    List<QueueRef> queues = route(current, source, exchange, formatted);
+    List<QueueRef> queues = route(current, source, letter.number(), exchange, formatted);
     if (queues == null) {
       done.accept(Fate.UNWANTED);
       return;
@@ -213,12 +206,10 @@ public final class DeadLetterForwarder {
   private @Nullable List<QueueRef> route(
       CurrentCatalog current,
       QueueDefinition source,
+      long number,
       String exchange,
       DeadLetterFormat.Letter letter) {
-    long now = clock.millis();
-    slowedSinceMs.values().removeIf(since -> now - since > SLOWED_MS || now < since);
-    long maxSteps =
-        slowedSinceMs.containsKey(source.ref().id()) ? SLOWED_STEPS : BoundedRouting.MAX_STEPS;
+    long maxSteps = costly.stepsFor(source.ref().id(), number, clock.millis());
     try {
       List<QueueRef> bound =
           current.route(
@@ -228,7 +219,11 @@ public final class DeadLetterForwarder {
               new BoundedRouting(letter.properties(), steps -> {}, maxSteps));
       return bound == null ? List.of() : bound;
     } catch (RefusedException e) {
-      if (slowedSinceMs.putIfAbsent(source.ref().id(), clock.millis()) == null && isTimeToLog()) {
+      if (maxSteps < BoundedRouting.MAX_STEPS) {
+        return null;
+      }
+      costly.onTooCostly(source.ref().id(), number, clock.millis());
+      if (isTimeToLog()) {
         LOG.warn(
             "queue '{}': a dead letter for exchange '{}' stays in its queue: {}",
             source.declaredName(),
