@@ -336,7 +336,10 @@ public final class Amqp10Source implements Source {
   @Override
   public CompletableFuture<Void> close() {
     isClosed = true;
-    List.copyOf(unsettled.keySet()).forEach(parcel -> settle(parcel, Released.getInstance()));
+    // With credit left, a released message would come again at once, and be returned twice.
+    if (receiver != null && receiver.getCredit() == 0) {
+      List.copyOf(unsettled.keySet()).forEach(parcel -> settle(parcel, Released.getInstance()));
+    }
     return peer.close();
   }
 }
