@@ -22,13 +22,13 @@ RUN useradd --system --uid 10001 --home-dir /var/lib/quorate --create-home --she
   && /opt/quorate/bin/make-aot-cache
 
 # The user, the directories and the programs that a service written for RabbitMQ's image names. Any user can start a node.
-COPY deploy/docker/start-node deploy/docker/rabbitmqctl deploy/docker/probe deploy/docker/run-as /opt/quorate/bin/
+COPY deploy/docker/start-node deploy/docker/run-as /opt/quorate/bin/
 RUN groupadd --system --non-unique --gid 999 rabbitmq \
   && useradd --system --non-unique --uid 999 --gid rabbitmq --home-dir /var/lib/rabbitmq --shell /usr/sbin/nologin rabbitmq \
   && mkdir -p /etc/rabbitmq/conf.d /var/lib/rabbitmq/mnesia /opt/rabbitmq/sbin \
   && chmod 1777 /etc/rabbitmq /etc/rabbitmq/conf.d /var/lib/rabbitmq /var/lib/rabbitmq/mnesia /var/lib/quorate \
   && cd /opt/rabbitmq/sbin \
-  && for name in rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins; do ln -s /opt/quorate/bin/rabbitmqctl $name; done \
+  && for name in rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-upgrade; do ln -s /opt/quorate/bin/rabbitmqctl $name; done \
   && ln -s /opt/quorate/bin/start-node rabbitmq-server \
   && cd /usr/local/bin \
   && ln -s /opt/rabbitmq/sbin/* /opt/quorate/bin/quorate . \

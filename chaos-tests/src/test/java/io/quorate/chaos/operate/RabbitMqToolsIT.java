@@ -102,9 +102,50 @@ class RabbitMqToolsIT {
     }
   }
 
+  // ---- rabbitmqctl
+
+  /** RabbitMqCtlTest has the output of the other commands. */
+  @Test
+  void theScriptsOfTheArchiveFindTheirNode(Cluster cluster) {
+    String script =
+        """
+  rabbitmqctl -q -n rabbit status | grep 'RabbitMQ version: 4'
+  rabbitmq-upgrade drain -n rabbit@another-host || echo "refused with $?"
+  rabbitmq-diagnostics --formatter json status
+  rabbitmq-plugins enable rabbitmq_management
+  rabbitmq-plugins enable rabbitmq_mqtt || echo 'no list'
+  export QUORATE_RABBITMQ_DIR=$PWD
+  rabbitmq-plugins enable --online rabbitmq_mqtt rabbitmq_stomp
+  rabbitmq-plugins disable rabbitmq_mqtt
+  echo "plugins: $(rabbitmq-plugins -q list -E -m)."
+  QUORATE_DATA_DIR=$PWD rabbitmqctl ping || echo "no node: $?"
+  """;
+    String path = cluster.distribution().resolve("bin") + ":" + System.getenv("PATH");
+    Command.Result result =
+        Command.of(
+                "env",
+                "PATH=" + path,
+                "QUORATE_DATA_DIR=" + cluster.data(2).toAbsolutePath(),
+                "sh",
+                "-ec",
+                script)
+            .withDirectory(directory)
+            .runSuccessfully();
+    assertThat(result.out())
+        .contains(
+            "refused with 64",
+            "\"node\":\"quorate-2@",
+            "\"is_under_maintenance\":false",
+            "no list",
+            "plugins: rabbitmq_stomp.",
+            "no node: 69");
+  }
+
   // ---- Ansible
 
-  /** The other modules of the collection call {@code rabbitmqctl}. */
+  /**
+   * The other modules of the collection call {@code rabbitmqctl}: see {@code chaos-tests/ansible}.
+   */
   @Test
   void modulesOfAnsibleFindWhatTheyHaveMade(Cluster cluster) {
     boolean isInstalled =
