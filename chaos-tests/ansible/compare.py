@@ -90,9 +90,9 @@ def start_quorate(broker: Broker, distribution: Path) -> None:
 
 
 def check_commands(broker: Broker) -> Iterator[str]:
-    steps = TRANSCRIPT.read_text().split("\n$ ")[1:]
+    steps = TRANSCRIPT.read_text().strip().split("\n$ ")[1:]
     for step in steps:
-        command, *expected = step.splitlines()
+        command, *expected = step.split("\n")
         result = broker.run("rabbitmqctl", "-q", *shlex.split(command))
         got = [f"exit {result.returncode}"] if result.returncode else result.stdout.splitlines()
         if sorted(got) != sorted(expected):

@@ -38,6 +38,7 @@ final class DataContents {
           DataDirectory.LOCK_FILE,
           DataDirectory.IDENTITY_FILE,
           NodeAssembly.OPERATOR_KEY,
+          PortsFile.NAME,
           CLUSTER,
           "cluster/incarnation",
           "cluster/level",

@@ -58,10 +58,12 @@ class RabbitMqCtlTest {
   void commandsAnswerAsInRabbitMq() throws Exception {
     List<String> steps =
         List.of(
-            Files.readString(Path.of("src/test/resources/rabbitmqctl.txt")).split("\n\\$ ", -1));
+            Files.readString(Path.of("src/test/resources/rabbitmqctl.txt"))
+                .strip()
+                .split("\n\\$ ", -1));
     assertThat(steps).hasSizeGreaterThan(50);
     for (String step : steps.subList(1, steps.size())) {
-      List<String> lines = step.lines().toList();
+      List<String> lines = List.of(step.split("\n", -1));
       assertThat(run("-q " + lines.get(0)))
           .as("%s: %s", lines.get(0), errors)
           .isEqualTo(lines.subList(1, lines.size()));

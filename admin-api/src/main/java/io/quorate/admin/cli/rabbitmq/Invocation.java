@@ -41,7 +41,7 @@ record Invocation(
       // refused below, without the text, which may have a password
     }
     throw new CommandFailure(
-        CommandFailure.REFUSED, "argument " + number + " is invalid: expected JSON");
+        CommandFailure.UNAVAILABLE, "argument " + number + " is invalid: expected JSON");
   }
 
   /** The second argument, or else a line of the input. */
@@ -56,12 +56,21 @@ record Invocation(
 
   /** The virtual host of the option {@code -p}, which has to exist. */
   String vhost() {
-    return requireVhost(line.option("--vhost", "/"));
+    return vhost(CommandFailure.DATA);
+  }
+
+  /** RabbitMQ's exit code for a missing virtual host depends on the command. */
+  String vhost(int exitCode) {
+    return requireVhost(line.option("--vhost", "/"), exitCode);
   }
 
   String requireVhost(String name) {
+    return requireVhost(name, CommandFailure.DATA);
+  }
+
+  private String requireVhost(String name, int exitCode) {
     if (!hasVhost(name)) {
-      throw new CommandFailure(CommandFailure.DATA, "Virtual host '" + name + "' does not exist");
+      throw new CommandFailure(exitCode, "Virtual host '" + name + "' does not exist");
     }
     return name;
   }

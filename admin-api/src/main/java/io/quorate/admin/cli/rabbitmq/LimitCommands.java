@@ -113,10 +113,6 @@ final class LimitCommands {
       OF_VHOSTS.forEach(name -> shown.addProperty(name, -1));
     }
     shown.asMap().putAll(limits.asMap());
-    if (shown.isEmpty()) {
-      call.printer().table(List.of(), "");
-    } else {
-      call.printer().println(shown);
-    }
+    call.printer().println(shown.isEmpty() && !call.printer().isJson() ? "" : shown);
   }
 }

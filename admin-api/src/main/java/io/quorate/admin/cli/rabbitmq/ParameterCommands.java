@@ -71,7 +71,7 @@ final class ParameterCommands {
     call.announce("Clearing " + kind, name);
     if (!call.api().exists(path(parent, name))) {
       throw new CommandFailure(
-          CommandFailure.REFUSED, "%s \"%s\" does not exist".formatted(kind, name));
+          CommandFailure.UNAVAILABLE, "%s \"%s\" does not exist".formatted(kind, name));
     }
     call.api().delete(path(parent, name));
   }

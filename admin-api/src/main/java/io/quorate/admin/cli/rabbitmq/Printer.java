@@ -36,14 +36,18 @@ record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
     out.println(result);
   }
 
-  /** A table without rows has no header either. */
   void table(List<JsonObject> rows, String columnNames) {
+    table(rows, columnNames, true);
+  }
+
+  /** A table without rows has no header either. */
+  void table(List<JsonObject> rows, String columnNames, boolean hasHeader) {
     List<String> columns = List.of(columnNames.split(" ", -1));
     if (isJson()) {
       printJson(rows, columns);
       return;
     }
-    if (!rows.isEmpty() && !line.has("--silent") && !line.has("--no-table-headers")) {
+    if (hasHeader && !rows.isEmpty() && !line.has("--silent") && !line.has("--no-table-headers")) {
       printRow(columns.stream());
     }
     rows.forEach(row -> printRow(columns.stream().map(column -> cell(value(row, column)))));

@@ -52,7 +52,9 @@ final class UserCommands {
 
   private static void delete(Invocation call) {
     call.announce("Deleting user", call.argument(1));
-    call.api().delete(path("users", call.user()));
+    if (!call.api().delete(path("users", call.argument(1)))) {
+      call.printer().warn("the user does not exist");
+    }
   }
 
   private static void change(Invocation call, String verb, String field, Object value) {
@@ -98,7 +100,8 @@ final class UserCommands {
 
   private static void grant(Invocation call, String kind) {
     call.announce("Setting " + kind.replace('-', ' ') + " for user", call.argument(1));
-    call.api().put(path(kind, call.vhost(), call.user()), patterns(call, kind));
+    call.api()
+        .put(path(kind, call.vhost(CommandFailure.UNAVAILABLE), call.user()), patterns(call, kind));
   }
 
   private static void grantEverywhere(Invocation call) {
@@ -114,7 +117,7 @@ final class UserCommands {
 
   private static void revoke(Invocation call, String kind) {
     call.announce("Clearing " + kind.replace('-', ' ') + " for user", call.argument(1));
-    String all = path(kind, call.vhost(), call.user());
+    String all = path(kind, call.vhost(CommandFailure.UNAVAILABLE), call.user());
     call.api().delete(path(all, call.argumentsFrom(2).toArray(String[]::new)));
   }
 
@@ -133,6 +136,7 @@ final class UserCommands {
     call.printer()
         .table(
             call.api().list(path("users", user, kind)),
-            "vhost " + firstField(kind) + " write read");
+            "vhost " + firstField(kind) + " write read",
+            /* hasHeader= */ !kind.equals(TOPICS) || call.line().has("--table-headers"));
   }
 }
