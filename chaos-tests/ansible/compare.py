@@ -44,7 +44,7 @@ class Broker:
                                 ANSIBLE_REMOTE_TMP=str(self.home / "ansible"))
         (self.home / "enabled_plugins").write_text("[rabbitmq_management,rabbitmq_federation].\n")
         (self.home / "rabbitmq.conf").write_text(
-            f"listeners.tcp.default = 127.0.0.1:{self.amqp_port}\nmanagement.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {self.api_port}\n")
+            f"listeners.tcp.default = 127.0.0.1:{self.amqp_port}\nmanagement.tcp.port = {self.api_port}\n")
 
     def start(self, *command: str) -> None:
         with (self.home / "output").open("a") as log:
@@ -79,6 +79,8 @@ def start_rabbitmq(broker: Broker) -> None:
         RABBITMQ_CONF_ENV_FILE=f"{home}/none", RABBITMQ_CONFIG_FILE=f"{home}/rabbitmq.conf", RABBITMQ_ENABLED_PLUGINS_FILE=f"{home}/enabled_plugins",
         RABBITMQ_MNESIA_BASE=f"{home}/data", RABBITMQ_LOG_BASE=f"{home}/log",
         RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=NO_SPINNING, RABBITMQ_CTL_ERL_ARGS=NO_SPINNING)
+    with (home / "rabbitmq.conf").open("a") as configuration:
+        configuration.write("management.tcp.ip = 127.0.0.1\n")
     broker.start("epmd", "-address", "127.0.0.1", "-port", epmd)
     broker.start("rabbitmq-server")
 

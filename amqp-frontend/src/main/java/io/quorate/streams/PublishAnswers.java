@@ -65,6 +65,7 @@ final class PublishAnswers {
         out.int64(answer.ids().get());
         if (isError) {
           out.code(answer.code());
+          connection.context().metrics().streamCodeSent(answer.code().number());
         }
       }
       out.end();

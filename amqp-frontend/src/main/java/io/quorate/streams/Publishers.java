@@ -43,7 +43,7 @@ final class Publishers {
         connection.findStream(streamName),
         stream -> {
           byId.put(id, new Publisher(connection, id, stream, reference));
-          connection.context().metrics().publisherStarted();
+          connection.context().metrics().addStreamPublishers(1);
           connection.startTicking();
           request.answer(Code.OK);
           connection.onAccessChanged(); // it may have happened while the stream was looked for
@@ -138,6 +138,6 @@ final class Publishers {
   private void end(Publisher publisher) {
     flush();
     publisher.end();
-    connection.context().metrics().publisherEnded();
+    connection.context().metrics().addStreamPublishers(-1);
   }
 }

@@ -110,7 +110,8 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
 
   /** Begins a frame of version 1. */
   FrameWriter frame(int key) {
-    return new FrameWriter(socket.writer(FrameWriter.OVERHEAD), key, 1);
+    return new FrameWriter(socket.writer(FrameWriter.OVERHEAD), key, 1)
+        .onCode(context().metrics()::streamCodeSent);
   }
 
   void log(String what) {

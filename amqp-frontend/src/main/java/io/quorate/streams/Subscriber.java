@@ -140,7 +140,7 @@ final class Subscriber {
   private void accept() {
     List<Runnable> told = Objects.requireNonNull(early);
     early = null;
-    connection.context().metrics().consumerStarted();
+    connection.context().metrics().addStreamConsumers(1);
     String tag = "stream.subid-" + id; // as in RabbitMQ
     ClientConsumer asked =
         new ClientConsumer(0, tag, stream.name(), true, false, 0, 0, new HashMap<>(properties));
@@ -218,7 +218,7 @@ final class Subscriber {
 
   void end() {
     if (isAccepted()) {
-      connection.context().metrics().consumerEnded();
+      connection.context().metrics().addStreamConsumers(-1);
       reportEnd.run();
     }
     sender.stop();

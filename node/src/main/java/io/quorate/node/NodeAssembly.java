@@ -366,6 +366,7 @@ final class NodeAssembly implements AutoCloseable {
       throws IOException {
     RabbitMqMetrics rabbitMq = new RabbitMqMetrics(name(node), displayName());
     boolean hasFormerLabels = settings.get(NodeSettings.METRICS_FORMER_LABELS).equals("true");
+    boolean isPerObject = settings.get(NodeSettings.METRICS_PER_OBJECT).equals("true");
     PageWorker scrapes = new PageWorker(PAGE_PATIENCE, health::stalledPage);
     PageWorker checks = new PageWorker(PAGE_PATIENCE, health::stalledPage);
     HttpServer http =
@@ -380,7 +381,8 @@ final class NodeAssembly implements AutoCloseable {
                     .build(),
             () -> new BoundedServerChannel(settings.get(NodeSettings.HTTP_MAX_CONNECTIONS)),
             Map.of(
-                "/metrics", scrapes.guard(query -> metrics.page(rabbitMq, hasFormerLabels)),
+                "/metrics",
+                    scrapes.guard(query -> metrics.page(rabbitMq, hasFormerLabels, isPerObject)),
                 "/metrics/per-object", scrapes.guard(query -> metrics.perObjectPage(rabbitMq)),
                 "/metrics/detailed", scrapes.guard(query -> metrics.detailedPage(rabbitMq, query)),
                 "/health/cluster", checks.guard(query -> health.clusterPage()),
@@ -409,6 +411,7 @@ final class NodeAssembly implements AutoCloseable {
   }
 
   private QueueMetrics queueMetrics(ClusterMember member, NodeMetrics metrics) {
+    metrics.addQueues(member.broker(), member.status());
     return new QueueMetrics(
         member.broker(),
         member.status(),

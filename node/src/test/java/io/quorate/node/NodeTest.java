@@ -352,6 +352,7 @@ class NodeTest {
     String documented = Files.readString(DOCUMENTATION);
     String metric = "(?m)^(rabbitmq_\\w+?)(?:_bucket|_count|_sum)?[{ ]";
     Set<String> names = names(metric, metricsWith(total));
+    awaitAsserted(() -> assertThat(get("/metrics/per-object").body()).contains("depth"));
     names.addAll(names(metric, get("/metrics/per-object").body()));
     assertThat(names)
         .containsAll(names("(?m)^\\| `(rabbitmq_\\w+)`", documented))
@@ -600,13 +601,14 @@ class NodeTest {
     fill("long", 3, 1);
     fill("medium", 2, 1);
     metricsWith("rabbitmq_queue_messages_ready 6.0");
-    for (String path : List.of("/metrics", "/metrics/per-object")) {
-      awaitAsserted(
-          () ->
-              assertThat(names("queue=\"(\\w+)\"", get(path).body()))
-                  .as(path)
-                  .containsExactly("long", "medium"));
-    }
+    awaitAsserted(
+        () ->
+            assertThat(names("queue=\"(\\w+)\"", get("/metrics").body()))
+                .containsExactly("long", "medium"));
+    awaitAsserted(
+        () ->
+            assertThat(names("queue=\"(\\w+)\"", get("/metrics/per-object").body()))
+                .containsExactly("long", "medium", "short"));
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.Timer;
 import io.quorate.raftqueue.api.Outcome;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,32 @@ public final class FrontendMetrics {
   /** Limits of the classes of sizes, which are RabbitMQ's. */
   private static final double[] BODY_BYTES = {1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 5e7, 1e8};
 
+  /** RabbitMQ's names for the response codes of the stream protocol, in their order. */
+  private static final List<String> STREAM_ERRORS =
+      List.of(
+          "stream_does_not_exist",
+          "subscription_id_already_exists",
+          "subscription_id_does_not_exist",
+          "stream_already_exists",
+          "stream_not_available",
+          "sasl_mechanism_not_supported",
+          "authentication_failure",
+          "sasl_error",
+          "sasl_challenge",
+          "sasl_authentication_failure_loopback",
+          "vhost_access_failure",
+          "unknown_frame",
+          "frame_too_large",
+          "internal_error",
+          "access_refused",
+          "precondition_failed",
+          "publisher_does_not_exist");
+
+  private static final int FIRST_STREAM_ERROR = 2;
+
+  private final List<Counter> streamErrors;
+  private final ProtocolMetrics ofStreams;
+  private final ProtocolMetrics ofOthers;
   private final AtomicInteger connections = new AtomicInteger();
   private final AtomicInteger channels = new AtomicInteger();
   private final AtomicInteger consumers = new AtomicInteger();
@@ -54,6 +81,9 @@ public final class FrontendMetrics {
   private final Map<DropReason, Counter> drops = new EnumMap<>(DropReason.class);
 
   public FrontendMetrics(MeterRegistry registry) {
+    ofStreams = new ProtocolMetrics(registry, "stream");
+    ofOthers = new ProtocolMetrics(registry, "other");
+    streamErrors = STREAM_ERRORS.stream().map(error -> streamError(registry, error)).toList();
     gauge(registry, "connections", "open sockets of clients", connections);
     gauge(registry, "channels", "open channels", channels);
     gauge(registry, "consumers", "consumers of clients of this node", consumers);
@@ -137,6 +167,13 @@ public final class FrontendMetrics {
         .register(registry);
   }
 
+  private static Counter streamError(MeterRegistry registry, String error) {
+    return Counter.builder("quorate.stream.errors")
+        .description("error codes sent to clients of the stream protocol")
+        .tag("error", error)
+        .register(registry);
+  }
+
   private static Counter churn(MeterRegistry registry, String name, String description) {
     return Counter.builder("quorate.amqp." + name).description(description).register(registry);
   }
@@ -185,6 +222,7 @@ public final class FrontendMetrics {
 
   public void consumerStarted() {
     consumers.incrementAndGet();
+    ofOthers.consumers.incrementAndGet();
   }
 
   int consumerCount() {
@@ -193,14 +231,17 @@ public final class FrontendMetrics {
 
   public void consumerEnded() {
     consumers.decrementAndGet();
+    ofOthers.consumers.decrementAndGet();
   }
 
   public void publisherStarted() {
     publishers.incrementAndGet();
+    ofOthers.publishers.incrementAndGet();
   }
 
   public void publisherEnded() {
     publishers.decrementAndGet();
+    ofOthers.publishers.decrementAndGet();
   }
 
   public void queueDeclared(boolean isCreated) {
@@ -216,28 +257,57 @@ public final class FrontendMetrics {
    */
   public void published(int bytes, int queues, boolean isConfirmable) {
     published.increment();
+    ofOthers.published.increment();
     bodyBytes.record(bytes);
     if (queues > 0) {
       routed.increment(queues);
     }
     if (isConfirmable) {
       confirmable.increment();
+      ofOthers.confirmable.increment();
     }
   }
 
   /** A batch of the stream protocol. The sizes of its messages are unknown. */
   public void appended(int records) {
     published.increment(records);
+    ofStreams.published.increment(records);
     routed.increment(records);
     confirmable.increment(records);
+    ofStreams.confirmable.increment(records);
   }
 
   public void deliveredInChunk(int records) {
     deliveredAutoAck.increment(records);
+    ofStreams.delivered.increment(records);
+  }
+
+  public void appendConfirmed(int records) {
+    confirmed.increment(records);
+    ofStreams.confirmed.increment(records);
+  }
+
+  public void addStreamPublishers(int change) {
+    publishers.addAndGet(change);
+    ofStreams.publishers.addAndGet(change);
+  }
+
+  public void addStreamConsumers(int change) {
+    consumers.addAndGet(change);
+    ofStreams.consumers.addAndGet(change);
+  }
+
+  /** Counts a response code of the stream protocol, if it is an error. */
+  public void streamCodeSent(int code) {
+    int index = code - FIRST_STREAM_ERROR;
+    if (index >= 0 && index < streamErrors.size()) {
+      streamErrors.get(index).increment();
+    }
   }
 
   public void confirmed(long count) {
     confirmed.increment(count);
+    ofOthers.confirmed.increment(count);
   }
 
   public void refused(long count) {
@@ -270,6 +340,7 @@ public final class FrontendMetrics {
 
   public void delivered(boolean isAutoAck, boolean isRedelivered) {
     (isAutoAck ? deliveredAutoAck : deliveredManualAck).increment();
+    ofOthers.delivered.increment();
     if (isRedelivered) {
       redelivered.increment();
     }
@@ -285,6 +356,7 @@ public final class FrontendMetrics {
 
   public void got(boolean isAutoAck, boolean isRedelivered) {
     (isAutoAck ? gotAutoAck : gotManualAck).increment();
+    ofOthers.delivered.increment();
     if (isRedelivered) {
       redelivered.increment();
     }

@@ -48,7 +48,7 @@ public final class StreamTraffic {
             outcome -> {
               context.metrics().publishAnswered(context.nanoClock().getAsLong() - startNanos);
               if (outcome == Outcome.ACCEPTED) {
-                context.metrics().confirmed(records);
+                context.metrics().appendConfirmed(records);
                 counts.add(MessageEvent.CONFIRM, records);
               } else {
                 context.metrics().refused(records);

@@ -4,6 +4,7 @@ import io.quorate.frontend.wire.OctetText;
 import io.quorate.frontend.wire.WireWriter;
 import java.util.Collection;
 import java.util.Map;
+import java.util.function.IntConsumer;
 
 /** Writes one frame, field by field. Nothing else may be written before {@link #end}. */
 public final class FrameWriter {
@@ -16,6 +17,7 @@ public final class FrameWriter {
 
   private final WireWriter out;
   private final int start;
+  private IntConsumer codeListener = code -> {};
 
   /**
    * @param key of a {@link Command}, with {@link Command#RESPONSE} in a response
@@ -48,7 +50,14 @@ public final class FrameWriter {
     return this;
   }
 
+  /** Tells a listener the number of each code that is written. */
+  public FrameWriter onCode(IntConsumer listener) {
+    codeListener = listener;
+    return this;
+  }
+
   public FrameWriter code(Code code) {
+    codeListener.accept(code.number());
     return uint16(code.number());
   }
 

@@ -9,6 +9,9 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultConsumer;
+import com.rabbitmq.stream.Address;
+import com.rabbitmq.stream.Environment;
+import com.rabbitmq.stream.Producer;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
 import io.quorate.chaos.cluster.Command;
@@ -20,6 +23,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +87,13 @@ class MonitoringIT {
     ConnectionFactory clients = new ConnectionFactory();
     clients.setUri(cluster.amqpUri(1));
     try (Prometheus prometheus = Prometheus.start(directory, targets);
+        Environment streams =
+            Environment.builder()
+                .host(cluster.host(1))
+                .port(cluster.amqpPort(1))
+                .addressResolver(any -> new Address(cluster.host(1), cluster.amqpPort(1)))
+                .rpcTimeout(Duration.ofMinutes(1))
+                .build();
         Connection connection = clients.newConnection();
         Channel channel = connection.createChannel()) {
       String queue = channel.queueDeclare().getQueue();
@@ -91,12 +102,23 @@ class MonitoringIT {
       while (channel.basicGet(queue, false) == null) {} // one stays ready
       channel.basicConsume(channel.queueDeclare().getQueue(), new DefaultConsumer(channel));
 
+      assertThat(streams.streamExists("monitored")).isFalse();
+      streams.streamCreator().stream("monitored").create();
+      var reader =
+          streams.consumerBuilder().stream("monitored")
+              .messageHandler((context, message) -> {})
+              .build();
+      Producer writer = streams.producerBuilder().stream("monitored").build();
       List<String> missing = new ArrayList<>(panels());
       long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
       while (!missing.isEmpty() && System.nanoTime() < deadline) {
         useInAllWays(clients);
+        writer.send(writer.messageBuilder().addData(new byte[1]).build(), status -> {});
         missing.removeIf(prometheus::hasData);
       }
+      writer.close();
+      reader.close();
+      streams.deleteStream("monitored");
       assertThat(missing).as("queries without data").isEmpty();
     }
   }

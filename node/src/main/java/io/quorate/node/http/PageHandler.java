@@ -11,6 +11,9 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpMethod;
@@ -21,8 +24,10 @@ import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.timeout.ReadTimeoutException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +37,7 @@ final class PageHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
   private static final Logger LOG = LoggerFactory.getLogger(PageHandler.class);
 
   private final Map<String, PageSource> pages;
+  private boolean isSendingParts;
 
   PageHandler(Map<String, PageSource> pages) {
     this.pages = pages;
@@ -39,7 +45,7 @@ final class PageHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
 
   @Override
   protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request) {
-    if (!context.channel().isWritable()) {
+    if (!context.channel().isWritable() || isSendingParts) {
       context.close(); // it asks for pages and does not read them
       return;
     }
@@ -53,6 +59,10 @@ final class PageHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
     } else {
       page = pageAt(request.uri());
     }
+    if (!head && page.rest().hasNext()) {
+      sendInParts(context, request, page);
+      return;
+    }
     boolean keepAlive = !bad && HttpUtil.isKeepAlive(request);
     FullHttpResponse response = response(page, head);
     HttpUtil.setKeepAlive(response.headers(), HttpVersion.HTTP_1_1, keepAlive);
@@ -60,6 +70,47 @@ final class PageHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
     if (!keepAlive) {
       written.addListener(ChannelFutureListener.CLOSE);
     }
+  }
+
+  /** HTTP/1.0 has no chunks, so there the end of the connection is the end of the page. */
+  private void sendInParts(ChannelHandlerContext context, FullHttpRequest request, Page page) {
+    boolean hasChunks = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
+    boolean keepAlive = hasChunks && HttpUtil.isKeepAlive(request);
+    var response =
+        new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(page.status()));
+    response.headers().set(CONTENT_TYPE, page.contentType());
+    HttpUtil.setTransferEncodingChunked(response, hasChunks);
+    HttpUtil.setKeepAlive(response, keepAlive);
+    isSendingParts = true;
+    context.write(response);
+    sendPart(context, page.body(), page.rest(), keepAlive);
+  }
+
+  /**
+   * The next part is made when the socket has taken this one, and other connections had their turn.
+   */
+  private void sendPart(
+      ChannelHandlerContext context, String part, Iterator<String> rest, boolean keepAlive) {
+    ByteBuf bytes = Unpooled.wrappedBuffer(part.getBytes(StandardCharsets.UTF_8));
+    if (!rest.hasNext()) {
+      isSendingParts = false;
+      context
+          .writeAndFlush(new DefaultLastHttpContent(bytes))
+          .addListener(
+              keepAlive ? ChannelFutureListener.CLOSE_ON_FAILURE : ChannelFutureListener.CLOSE);
+      return;
+    }
+    Runnable next = () -> sendPart(context, rest.next(), rest, keepAlive);
+    context
+        .writeAndFlush(new DefaultHttpContent(bytes))
+        .addListener(
+            written -> {
+              if (written.isSuccess()) {
+                context.executor().schedule(next, 1, TimeUnit.MICROSECONDS);
+              } else {
+                context.close();
+              }
+            });
   }
 
   private Page pageAt(String uri) {

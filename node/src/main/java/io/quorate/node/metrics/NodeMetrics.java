@@ -14,17 +14,20 @@ import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.quorate.node.http.Page;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The meter registry of a node, and the pages below /metrics. Thread-safe. */
 public final class NodeMetrics implements AutoCloseable {
@@ -36,6 +39,9 @@ public final class NodeMetrics implements AutoCloseable {
   private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
   private final JvmGcMetrics gc = new JvmGcMetrics();
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
+
+  /** Null while the node starts. */
+  private volatile @Nullable EachQueueMetrics queues;
 
   /**
    * A registry with the metrics of the JVM and the process.
@@ -66,6 +72,11 @@ public final class NodeMetrics implements AutoCloseable {
     return registry;
   }
 
+  /** From now on RabbitMQ's pages have the queues. */
+  public void addQueues(Broker broker, ClusterStatus status) {
+    queues = new EachQueueMetrics(broker, status);
+  }
+
   /** Runs {@code task} before each scrape; it must not block. */
   public void beforeScrape(Runnable task) {
     beforeScrape.add(task);
@@ -75,31 +86,36 @@ public final class NodeMetrics implements AutoCloseable {
    * All metrics, with their former names and RabbitMQ's names too.
    *
    * @param hasFormerLabels the setting {@code metrics.former-labels}
+   * @param isPerObject the setting {@code metrics.per-object}
    */
-  public Page page(RabbitMqMetrics rabbitMq, boolean hasFormerLabels) {
-    return page(
-        own ->
-            Stream.concat(
-                    FormerMetrics.addTo(own, hasFormerLabels).stream(),
-                    rabbitMq.aggregated(own).stream())
-                .toList());
+  public Page page(RabbitMqMetrics rabbitMq, boolean hasFormerLabels, boolean isPerObject) {
+    Page page =
+        page(
+            own ->
+                Stream.concat(
+                        FormerMetrics.addTo(own, hasFormerLabels).stream(),
+                        (isPerObject ? rabbitMq.perObject(own) : rabbitMq.aggregated(own)).stream())
+                    .toList());
+    return isPerObject ? withQueues(page, EachQueueMetrics::perObject) : page;
   }
 
   /** {@code /metrics/per-object}: RabbitMQ's names only. */
   public Page perObjectPage(RabbitMqMetrics rabbitMq) {
-    return page(rabbitMq::perObject);
+    return withQueues(page(rabbitMq::perObject), EachQueueMetrics::perObject);
   }
 
   /** {@code /metrics/detailed}: RabbitMQ's names only. */
   public Page detailedPage(RabbitMqMetrics rabbitMq, Map<String, List<String>> parameters) {
-    return page(
-        own ->
-            rabbitMq.detailed(
-                own,
-                parameters.getOrDefault("family", List.of()),
-                parameters.getOrDefault("vhost", List.of()).stream()
-                    .map(PlainText::label)
-                    .toList()));
+    List<String> families = parameters.getOrDefault("family", List.of());
+    List<String> vhosts = parameters.getOrDefault("vhost", List.of());
+    return withQueues(page(rabbitMq::detailed), all -> all.detailed(families, vhosts));
+  }
+
+  private Page withQueues(Page page, Function<EachQueueMetrics, Iterator<String>> series) {
+    EachQueueMetrics all = queues;
+    return all == null
+        ? page
+        : new Page(page.status(), page.contentType(), page.body(), series.apply(all));
   }
 
   /**

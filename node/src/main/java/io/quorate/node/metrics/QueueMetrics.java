@@ -164,7 +164,7 @@ public final class QueueMetrics implements AutoCloseable {
 
   /** Reports the results of the last round and starts the next queries. */
   private void round() {
-    Set<Integer> led = ledShards();
+    Set<Integer> led = ledShards(broker, status);
     readTotals(led);
     queues = broker.catalog().countQueues(led::contains);
     List<Map.Entry<QueueDefinition, QueueStats>> longest = new ArrayList<>(longest(true));
@@ -204,7 +204,7 @@ public final class QueueMetrics implements AutoCloseable {
   }
 
   /** With the shard of this node's unreplicated queues. */
-  private Set<Integer> ledShards() {
+  static Set<Integer> ledShards(Broker broker, ClusterStatus status) {
     Set<Integer> led =
         status.groups().stream()
             .filter(group -> group.id() >= 0 && group.role().equals("LEADER"))

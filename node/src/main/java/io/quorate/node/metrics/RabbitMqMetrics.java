@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -61,20 +60,19 @@ public final class RabbitMqMetrics {
           new Row("queues_declared_total", "quorate_amqp_queues_declared_total"),
           new Row("queues_created_total", "quorate_amqp_new_queues_total"),
           new Row("queues_deleted_total", "quorate_queues_deleted_total"),
-          new Row("global_publishers", "quorate_amqp_publishers"),
-          new Row("global_consumers", "quorate_amqp_consumers"),
-          new Row("global_messages_received_total", "quorate_amqp_messages_published_total"),
+          new Row("global_publishers", "quorate_protocol_publishers"),
+          new Row("global_consumers", "quorate_protocol_consumers"),
+          new Row("global_messages_received_total", "quorate_protocol_messages_published_total"),
           new Row(
-              "global_messages_received_confirm_total", "quorate_amqp_messages_confirmable_total"),
-          new Row("global_messages_confirmed_total", "quorate_amqp_messages_confirmed_total"),
+              "global_messages_received_confirm_total",
+              "quorate_protocol_messages_confirmable_total"),
+          new Row("global_messages_confirmed_total", "quorate_protocol_messages_confirmed_total"),
           new Row("global_messages_routed_total", "quorate_amqp_messages_routed_total"),
           new Row(
               "global_messages_unroutable_returned_total", "quorate_amqp_messages_returned_total"),
           new Row(
               "global_messages_unroutable_dropped_total", "quorate_amqp_messages_dropped_total"),
-          new Row(
-              "global_messages_delivered_total",
-              "quorate_amqp_messages_delivered_total + quorate_amqp_messages_got_total"),
+          new Row("global_messages_delivered_total", "quorate_protocol_messages_delivered_total"),
           new Row(
               "global_messages_delivered_consume_auto_ack_total",
               "quorate_amqp_messages_delivered_auto_ack_total"),
@@ -90,6 +88,10 @@ public final class RabbitMqMetrics {
           new Row("global_messages_get_empty_total", "quorate_amqp_gets_empty_total"),
           new Row("global_messages_redelivered_total", "quorate_amqp_messages_redelivered_total"),
           new Row("global_messages_acknowledged_total", "quorate_amqp_messages_acked_total"),
+          new Row(
+              "channel_messages_unroutable_returned_total", "quorate_amqp_messages_returned_total"),
+          new Row(
+              "channel_messages_unroutable_dropped_total", "quorate_amqp_messages_dropped_total"),
           new Row("message_size_bytes", "quorate_amqp_body_bytes"),
           new Row("process_resident_memory_bytes", "quorate_memory_process_bytes"),
           new Row("resident_memory_limit_bytes", "quorate_memory_process_limit_bytes"),
@@ -111,31 +113,18 @@ public final class RabbitMqMetrics {
           new Row("queue_messages", "quorate_messages_ready + quorate_messages_unacked"),
           new Row("queue_consumers", "quorate_queues_consumers"));
 
-  /** Of each queue that Quorate reports, by the families of {@code /metrics/detailed}. */
-  static final Map<String, List<Row>> QUEUES =
-      new TreeMap<>(
-          Map.of(
-              "queue_coarse_metrics",
-              List.of(
-                  new Row("queue_messages_ready", "quorate_queue_ready"),
-                  new Row("queue_messages_unacked", "quorate_queue_unacked"),
-                  new Row("queue_messages", "quorate_queue_ready + quorate_queue_unacked")),
-              "queue_consumer_count",
-              List.of(new Row("queue_consumers", "quorate_queue_consumers")),
-              "queue_metrics",
-              List.of(
-                  new Row("queue_consumers", "quorate_queue_consumers"),
-                  new Row("queue_messages_bytes", "quorate_queue_bytes"))));
+  private static final String STREAM_ERRORS = "quorate_stream_errors_total";
 
   static final String PREFIX = "rabbitmq_";
-  private static final String DETAILED = PREFIX + "detailed_";
+  static final String DETAILED = PREFIX + "detailed_";
   private static final String TOTAL = "_total";
   private static final Pattern SOURCE = Pattern.compile("(\\w+)(?:\\{(\\w+)=\"(\\w+)\"})?");
   private static final Labels PROTOCOL = Labels.of("protocol", "amqp091");
+  private static final Labels STREAM = Labels.of("protocol", "stream");
 
   /** The table of docs/metrics.md. */
   static String markdown() {
-    return Stream.of(NODE.stream(), TOTALS.stream(), QUEUES.values().stream().flatMap(List::stream))
+    return Stream.of(NODE.stream(), TOTALS.stream(), EachQueueMetrics.rows())
         .flatMap(rows -> rows)
         .distinct()
         .map(row -> "| `%s%s` | `%s` |\n".formatted(PREFIX, row.name, row.source))
@@ -153,47 +142,30 @@ public final class RabbitMqMetrics {
 
   /** {@code /metrics}: sums over all queues. */
   List<MetricSnapshot> aggregated(MetricSnapshots own) {
-    return new Conversion(own, PREFIX)
+    return new Conversion(own)
         .addAll(NODE.stream())
+        .addStreamErrors()
         .addAll(TOTALS.stream())
         .addIdentity("aggregated");
   }
 
-  /** {@code /metrics/per-object}: queues one by one. */
+  /** {@code /metrics/per-object}, up to the series of {@link EachQueueMetrics}. */
   List<MetricSnapshot> perObject(MetricSnapshots own) {
-    return new Conversion(own, PREFIX)
-        .addAll(NODE.stream())
-        .addAll(QUEUES.values().stream().flatMap(List::stream).distinct())
-        .addIdentity("per-object");
+    return new Conversion(own).addAll(NODE.stream()).addStreamErrors().addIdentity("per-object");
   }
 
-  /**
-   * {@code /metrics/detailed}: queues one by one, if they are asked for.
-   *
-   * @param families names of {@link #QUEUES}; others are ignored, as in RabbitMQ
-   * @param vhosts of the queues; empty for all
-   */
-  List<MetricSnapshot> detailed(MetricSnapshots own, List<String> families, List<String> vhosts) {
-    return new Conversion(own, DETAILED)
-        .select(labels -> vhosts.isEmpty() || vhosts.contains(labels.get("vhost")))
-        .addAll(
-            QUEUES.entrySet().stream()
-                .filter(family -> families.contains(family.getKey()))
-                .flatMap(family -> family.getValue().stream())
-                .distinct())
-        .addIdentity("detailed");
+  /** {@code /metrics/detailed}, up to the series of {@link EachQueueMetrics}. */
+  List<MetricSnapshot> detailed(MetricSnapshots own) {
+    return new Conversion(own).addIdentity("detailed");
   }
 
   /** Makes the metrics of one reply. */
   private final class Conversion {
 
     private final Map<String, MetricSnapshot> sources = new HashMap<>();
-    private final String prefix;
     private final List<MetricSnapshot> made = new ArrayList<>();
-    private Predicate<Labels> selected = labels -> true;
 
-    Conversion(MetricSnapshots own, String prefix) {
-      this.prefix = prefix;
+    Conversion(MetricSnapshots own) {
       own.forEach(
           one ->
               sources.put(
@@ -202,8 +174,17 @@ public final class RabbitMqMetrics {
                   one));
     }
 
-    Conversion select(Predicate<Labels> wanted) {
-      selected = wanted;
+    /** RabbitMQ has a metric for each value of our label. */
+    Conversion addStreamErrors() {
+      if (sources.get(STREAM_ERRORS) instanceof CounterSnapshot errors) {
+        for (CounterDataPointSnapshot point : errors.getDataPoints()) {
+          String name = PREFIX + "global_stream_error_" + point.getLabels().get("error");
+          made.add(
+              new CounterSnapshot(
+                  new MetricMetadata(name, STREAM_ERRORS),
+                  List.of(new CounterDataPointSnapshot(point.getValue(), STREAM, null, 0))));
+        }
+      }
       return this;
     }
 
@@ -237,7 +218,6 @@ public final class RabbitMqMetrics {
     }
 
     private void add(Row row) {
-      Labels fixed = row.name.startsWith("global_") ? PROTOCOL : Labels.EMPTY;
       if (sources.get(row.source) instanceof HistogramSnapshot histogram) {
         histogram.getDataPoints().forEach(sizes -> addHistogram(row, sizes));
         return;
@@ -248,7 +228,7 @@ public final class RabbitMqMetrics {
           return; // the node is starting
         }
       }
-      String name = prefix + row.name;
+      String name = PREFIX + row.name;
       MetricMetadata metadata =
           new MetricMetadata(
               row.isCounter() ? name.substring(0, name.length() - TOTAL.length()) : name,
@@ -257,14 +237,21 @@ public final class RabbitMqMetrics {
         List<CounterDataPointSnapshot> points = new ArrayList<>();
         values.forEach(
             (of, value) ->
-                points.add(new CounterDataPointSnapshot(value, of.merge(fixed), null, 0)));
+                points.add(new CounterDataPointSnapshot(value, labels(row, of), null, 0)));
         made.add(new CounterSnapshot(metadata, points));
       } else {
         List<GaugeDataPointSnapshot> points = new ArrayList<>();
         values.forEach(
-            (of, value) -> points.add(new GaugeDataPointSnapshot(value, of.merge(fixed), null)));
+            (of, value) -> points.add(new GaugeDataPointSnapshot(value, labels(row, of), null)));
         made.add(new GaugeSnapshot(metadata, points));
       }
+    }
+
+    /**
+     * RabbitMQ's global metrics name a protocol. All but the stream protocol count as AMQP 0-9-1.
+     */
+    private static Labels labels(Row row, Labels own) {
+      return row.name.startsWith("global_") && !own.equals(STREAM) ? PROTOCOL : own;
     }
 
     /** Adds the values of a source. Returns false if there is none. */
@@ -276,7 +263,6 @@ public final class RabbitMqMetrics {
       }
       String label = parts.group(2);
       found.getDataPoints().stream()
-          .filter(point -> selected.test(point.getLabels()))
           .filter(
               point ->
                   label == null || Objects.equals(parts.group(3), point.getLabels().get(label)))
@@ -298,7 +284,7 @@ public final class RabbitMqMetrics {
      * the library would write.
      */
     private void addHistogram(Row row, HistogramDataPointSnapshot sizes) {
-      String name = prefix + row.name;
+      String name = PREFIX + row.name;
       ClassicHistogramBuckets buckets = sizes.getClassicBuckets();
       List<UnknownDataPointSnapshot> counts = new ArrayList<>();
       long count = 0;
