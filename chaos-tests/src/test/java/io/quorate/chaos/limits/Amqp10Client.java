@@ -127,7 +127,19 @@ final class Amqp10Client extends ChannelClient {
 
   /** Of the messages that it publishes from now on. */
   void useAnnotation(Object value) {
-    annotations = encode(described(ANNOTATIONS, Map.of(Symbol.valueOf("x-opt-note"), value)));
+    useEncodedAnnotation(encode(value));
+  }
+
+  void useEncodedAnnotation(Bytes value) {
+    Bytes entry = encode(Symbol.valueOf("x-opt-note")).add(value);
+    annotations =
+        new Bytes()
+            .int16(0x53)
+            .int8(ANNOTATIONS)
+            .int8(0xd1)
+            .int32(4 + entry.size())
+            .int32(2)
+            .add(entry);
   }
 
   private Bytes sections(Ledger.Message message) {

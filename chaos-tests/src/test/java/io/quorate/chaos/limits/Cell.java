@@ -123,6 +123,7 @@ final class Cell<C extends Client> {
               } catch (IOException | RuntimeException | AssertionError | OutOfMemoryError e) {
                 if (!hasEnded) {
                   if (e instanceof Refusal) {
+                    site.ledger().onAnswer();
                     refused.add(e.getMessage());
                   } else {
                     failures.add(e.toString());

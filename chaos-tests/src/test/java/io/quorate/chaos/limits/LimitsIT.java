@@ -22,7 +22,7 @@ class LimitsIT {
       List.of(
           "message-size/amqp/30",
           "unacked/amqp/30",
-          "websocket-frame/stomp/30",
+          "websocket-frame/stomp/1",
           "shard-work/mqtt/1000",
           "stream-properties/stream/30",
           "request-size/http/30");

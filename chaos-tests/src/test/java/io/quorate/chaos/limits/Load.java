@@ -26,7 +26,8 @@ record Load<C extends Client>(
   }
 
   static List<Load<?>> all() {
-    return Stream.of(MessageLoads.ALL, ConnectionLoads.ALL, StorageLoads.ALL, AdminLoads.ALL)
+    return Stream.of(
+            MessageLoads.ALL, ConnectionLoads.ALL, WorkLoads.ALL, StorageLoads.ALL, AdminLoads.ALL)
         .flatMap(List::stream)
         .toList();
   }

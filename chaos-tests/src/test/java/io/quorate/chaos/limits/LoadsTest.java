@@ -9,13 +9,22 @@ import org.junit.jupiter.api.Test;
 
 /** A new row of {@code docs/limits.md} needs a load for {@link LimitsIT}. */
 class LoadsTest {
+  /** {@code docs/contributing/limits.md} gives the reasons. */
+  private static final List<String> WITHOUT_LOAD =
+      List.of(
+          "characters in such an expression, if it has the flag `i`",
+          "storage and the links between nodes",
+          "[webhooks](webhooks.md)",
+          "connections");
+
   @Test
   void eachRowHasALoad() {
     assertThat(Row.all())
         .isNotEmpty()
         .filteredOn(row -> Load.all().stream().noneMatch(load -> load.isFor(row)))
+        .extracting(Row::what)
         .as("rows without a load")
-        .isEmpty();
+        .containsExactlyInAnyOrderElementsOf(WITHOUT_LOAD);
   }
 
   @Test

@@ -142,9 +142,11 @@ final class MessageLoads {
           client.awaitAnswers();
         });
     cell.inBackground(client -> client.receive(Long.MAX_VALUE));
-    for (int round = 0; round < 40; round++) {
+    // Once the shard delivers no more, each further purge is the same.
+    for (int fullPurges = 0; fullPurges < 2; ) {
       feeder.publish("purged", messages / 40, Ledger.MIN_BODY);
       feeder.publish(1, 100);
+      fullPurges += cell.site().ledger().deliveries.get() >= mostUnacked() ? 1 : 0;
       feeder.call(1, new AMQP.Queue.Purge.Builder().queue("q0").build());
     }
   }
@@ -210,7 +212,12 @@ final class MessageLoads {
               unlessDropped(() -> client.receive(messages));
             });
     feeder.publish(cell.protocol.equals(STREAMS) ? Site.STREAM : Site.QUEUE, messages, size);
-    cell.join(readers);
+    // They ack nothing, so together they can come to the limit of the shard.
+    long most = cell.protocol.equals(STREAMS) ? Long.MAX_VALUE : mostUnacked();
+    cell.await(
+        () ->
+            readers.stream().noneMatch(Thread::isAlive)
+                || cell.site().ledger().deliveries.get() >= most);
   }
 
   /** A node that is short of memory closes a client that does not read, and cannot tell it why. */
@@ -242,7 +249,8 @@ final class MessageLoads {
       throws IOException {
     Amqp091Client feeder = subscribeAll(cell);
     cell.inBackground(client -> client.receive(messagesOfEach));
-    feeder.publish(messagesOfEach, Ledger.MIN_BODY);
+    // What the shard cannot deliver any more only takes time.
+    feeder.publish(Math.min(messagesOfEach, cell.share(4 * mostUnacked())), Ledger.MIN_BODY);
     long due = Math.min(mostUnacked(), (long) messagesOfEach * cell.count);
     cell.await(() -> cell.site().ledger().deliveries.get() >= due);
   }
@@ -267,8 +275,7 @@ final class MessageLoads {
   }
 
   /** Gives each client a copy of all messages. Returns a client to publish them. */
-  private static Amqp091Client subscribeAll(Cell<? extends MessagingClient> cell)
-      throws IOException {
+  static Amqp091Client subscribeAll(Cell<? extends MessagingClient> cell) throws IOException {
     Amqp091Client feeder = cell.assistant();
     boolean needsQueues = TRANSACTED.contains(cell.protocol);
     bindQueues(feeder, needsQueues ? cell.count : 0, Site.QUEUE, Map.of());
@@ -284,7 +291,11 @@ final class MessageLoads {
   /** Deliveries pause early, so only returned messages fill the output of a connection. */
   private static void unreadReturns(Cell<Amqp091Client> cell) {
     int size = Cell.below(cell.row.setting("amqp.unsent-bytes") / 128);
-    cell.atOnce(client -> unlessDropped(() -> client.publish("nowhere", 127, size)));
+    cell.atOnce(
+        client -> {
+          client.readsEarly = false;
+          unlessDropped(() -> client.publish("nowhere", 127, size));
+        });
     cell.publishOneEach();
   }
 

@@ -16,6 +16,9 @@ abstract class MessagingClient implements Client {
   /** By the number of the publish, from 1 on. */
   final TreeMap<Long, Ledger.Message> unconfirmed = new TreeMap<>();
 
+  /** Whether it reads confirms between its messages, or only after the last one. */
+  boolean readsEarly = true;
+
   private long publishes;
   private int unanswered;
   private long received;
@@ -54,6 +57,12 @@ abstract class MessagingClient implements Client {
       }
       Ledger.Message message = site.ledger().newMessage(size, target);
       send(register(message), message);
+      // Of a thousand clients, none may come to its last message before the cell is cut.
+      if (readsEarly && wire.hasMuchUnsent() && wire.flush()) {
+        while (wire.hasInput()) {
+          readFrame();
+        }
+      }
     }
     await(unconfirmed::isEmpty);
   }

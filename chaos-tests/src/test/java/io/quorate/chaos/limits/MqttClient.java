@@ -79,9 +79,18 @@ final class MqttClient extends MessagingClient {
   }
 
   void subscribe(List<String> filters) {
-    Bytes subscribe = new Bytes().int16(IDS + 1 + subscribes++ % IDS).int8(0);
-    filters.forEach(filter -> subscribe.string(filter).int8(1));
-    request(packet(SUBSCRIBE, subscribe));
+    subscribe(encode(filters));
+  }
+
+  void subscribe(Bytes filters) {
+    request(
+        packet(SUBSCRIBE, new Bytes().int16(IDS + 1 + subscribes++ % IDS).int8(0).add(filters)));
+  }
+
+  static Bytes encode(List<String> filters) {
+    Bytes all = new Bytes();
+    filters.forEach(filter -> all.string(filter).int8(1));
+    return new Bytes().add(all.toArray());
   }
 
   private static Bytes packet(int type, Bytes rest) {
@@ -113,7 +122,7 @@ final class MqttClient extends MessagingClient {
       long number = numbers.remove((int) rest.getShort());
       onConfirmed(number, number);
     } else if ((type == CONNACK && rest.get(1) == 0)
-        || (type == SUBACK && rest.get(size - 1) == 1)) {
+        || (type == SUBACK && rest.get(rest.limit() - 1) == 1)) {
       onAnswer();
     } else {
       throw new Refusal(

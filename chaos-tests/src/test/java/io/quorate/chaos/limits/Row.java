@@ -7,8 +7,12 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** A row of a table in {@code docs/limits.md}. Loads take their figures from it. */
+/**
+ * A row of a table in {@code docs/limits.md} or {@code docs/work-limits.md}. Loads take their
+ * figures from it.
+ */
 record Row(String what, String limit) {
   private static final Pattern FIGURE =
       Pattern.compile("(\\d+(?:,\\d{3})*) ?(KiB|MiB|GiB|million|)");
@@ -16,7 +20,7 @@ record Row(String what, String limit) {
       Map.of("", 1, "KiB", 1 << 10, "MiB", 1 << 20, "GiB", 1 << 30, "million", 1_000_000);
 
   static List<Row> all() {
-    return rowsOf("limits.md");
+    return Stream.of("limits.md", "work-limits.md").flatMap(page -> rowsOf(page).stream()).toList();
   }
 
   static Row beginning(String what) {
@@ -56,7 +60,7 @@ record Row(String what, String limit) {
   private static List<Row> rowsOf(String page) {
     try {
       return Files.readAllLines(Repository.root().resolve("docs").resolve(page)).stream()
-          .filter(line -> line.startsWith("| ") && !line.startsWith("| What |"))
+          .filter(line -> line.startsWith("| ") && !line.matches("\\| (What|For) \\|.*"))
           .map(line -> line.split("\\|"))
           .map(cells -> new Row(cells[1].strip(), cells[2].strip()))
           .toList();

@@ -86,6 +86,14 @@ final class Wire implements Closeable {
     return frames;
   }
 
+  boolean hasMuchUnsent() {
+    return unsent.size() >= SOCKET_BUFFER / 4;
+  }
+
+  boolean hasInput() throws IOException {
+    return in.available() > 0;
+  }
+
   DataInputStream in() throws IOException {
     flush();
     return in;
