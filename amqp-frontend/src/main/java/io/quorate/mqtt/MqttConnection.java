@@ -483,6 +483,9 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     if (publishing != null) {
       publishing.close();
     }
+    if (subscribePackets != null) {
+      subscribePackets.endTurn();
+    }
     Session open = session;
     if (open != null) {
       open.close(isSentAway);

@@ -19,6 +19,7 @@ public final class MqttNode {
 
   private final FrontendContext context;
   private final RetainedMessages retained;
+  private final FilterTurns filterTurns = new FilterTurns();
 
   public MqttNode(FrontendContext context) {
     this.context = context;
@@ -27,6 +28,10 @@ public final class MqttNode {
 
   FrontendContext context() {
     return context;
+  }
+
+  FilterTurns filterTurns() {
+    return filterTurns;
   }
 
   RetainedMessages retained() {

@@ -3,7 +3,7 @@ package io.quorate.mqtt.protocol;
 import com.google.protobuf.ByteString;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.frontend.wire.WireWriter;
-import java.util.List;
+import java.nio.ByteBuffer;
 
 /** Writes the packets that this node sends, and their fields. */
 public final class PacketWriter {
@@ -106,14 +106,15 @@ public final class PacketWriter {
    * @param results a granted QoS, or the code of a reason, for each filter
    */
   public static void results(
-      WireWriter out, boolean isVersion5, PacketType type, int packetId, List<Integer> results) {
-    ByteArrayWriter body = new ByteArrayWriter(results.size() + OVERHEAD);
+      WireWriter out, boolean isVersion5, PacketType type, int packetId, ByteBuffer results) {
+    ByteArrayWriter body = new ByteArrayWriter(results.remaining() + OVERHEAD);
     body.putShort(packetId);
     if (isVersion5) {
       Properties.NONE.write(body);
     }
     if (isVersion5 || type == PacketType.SUBACK) {
-      for (int result : results) {
+      while (results.hasRemaining()) {
+        int result = Byte.toUnsignedInt(results.get());
         // specification of MQTT 3.1.1, 3.9.3: there is one code for all failures
         body.putByte(isVersion5 ? result : Math.min(result, ReasonCode.UNSPECIFIED_ERROR.code()));
       }

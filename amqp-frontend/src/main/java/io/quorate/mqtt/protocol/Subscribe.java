@@ -1,9 +1,13 @@
 package io.quorate.mqtt.protocol;
 
-import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+import java.util.AbstractList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * A client subscribes (specification 3.8).
@@ -25,19 +29,19 @@ public record Subscribe(int packetId, int identifier, List<Request> requests) {
   public static Subscribe read(FieldReader in, boolean isVersion5) {
     int packetId = Publish.packetId(in);
     Properties properties = isVersion5 ? Properties.read(in, PROPERTIES) : Properties.NONE;
-    List<Request> requests = new ArrayList<>(1);
-    while (in.hasRemaining()) {
-      String filter = in.text();
-      int options = in.octet();
-      boolean isValid = isVersion5 ? options >> 4 < 3 : options <= MAX_QOS;
-      if (!isValid || (options & 3) > MAX_QOS) {
-        throw MqttException.malformed("options of a subscription: 0x%02x", options);
-      }
-      requests.add(new Request(filter, options));
-    }
-    requireAny(requests);
+    List<Request> requests = new Requests(in.rest(), one -> readRequest(one, isVersion5));
     return new Subscribe(
         packetId, (int) properties.number(Property.SUBSCRIPTION_IDENTIFIER, 0), requests);
+  }
+
+  private static Request readRequest(FieldReader in, boolean isVersion5) {
+    String filter = in.text();
+    int options = in.octet();
+    boolean isValid = isVersion5 ? options >> 4 < 3 : options <= MAX_QOS;
+    if (!isValid || (options & 3) > MAX_QOS) {
+      throw MqttException.malformed("options of a subscription: 0x%02x", options);
+    }
+    return new Request(filter, options);
   }
 
   /** A client unsubscribes (specification 3.10). The requests have no options. */
@@ -46,17 +50,41 @@ public record Subscribe(int packetId, int identifier, List<Request> requests) {
     if (isVersion5) {
       Properties.read(in, EnumSet.of(Property.USER_PROPERTY));
     }
-    List<Request> requests = new ArrayList<>(1);
-    while (in.hasRemaining()) {
-      requests.add(new Request(in.text(), 0));
-    }
-    requireAny(requests);
-    return new Subscribe(packetId, 0, requests);
+    return new Subscribe(packetId, 0, new Requests(in.rest(), one -> new Request(one.text(), 0)));
   }
 
-  private static void requireAny(List<Request> requests) {
-    if (requests.isEmpty()) {
-      throw new MqttException(ReasonCode.PROTOCOL_ERROR, "no topic filter: expected at least one");
+  /**
+   * Decodes a request when it is asked for: objects would take up to 18 times the packet's size.
+   */
+  private static final class Requests extends AbstractList<Request> {
+    private final ByteString octets;
+    private final Function<FieldReader, Request> decoder;
+    private final int[] starts;
+
+    Requests(ByteString octets, Function<FieldReader, Request> decoder) {
+      if (octets.isEmpty()) {
+        throw new MqttException(
+            ReasonCode.PROTOCOL_ERROR, "no topic filter: expected at least one");
+      }
+      this.octets = octets;
+      this.decoder = decoder;
+      ByteBuffer all = octets.asReadOnlyByteBuffer();
+      IntStream.Builder found = IntStream.builder();
+      while (all.hasRemaining()) {
+        found.add(all.position());
+        var unused = decoder.apply(new FieldReader(all)); // a malformed packet has no effect at all
+      }
+      this.starts = found.build().toArray();
+    }
+
+    @Override
+    public Request get(int index) {
+      return decoder.apply(new FieldReader(octets.asReadOnlyByteBuffer().position(starts[index])));
+    }
+
+    @Override
+    public int size() {
+      return starts.length;
     }
   }
 }

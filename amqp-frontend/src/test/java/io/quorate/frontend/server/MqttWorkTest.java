@@ -19,11 +19,13 @@ import io.quorate.raftqueue.api.RetainedExchange;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -309,6 +311,44 @@ class MqttWorkTest {
       assertThat(broker.queues().catalog().queues())
           .as("nothing is left to be published again")
           .noneMatch(queue -> queue.name().startsWith("mqtt-will-"));
+    }
+  }
+
+  @Test
+  void the_filters_of_a_large_packet_reach_the_catalog_in_parts() throws Exception {
+    int count = 2_500;
+    AtomicInteger changing = new AtomicInteger();
+    AtomicInteger most = new AtomicInteger();
+    InvocationHandler counting =
+        (proxy, method, arguments) -> {
+          Object result = method.invoke(broker.queues(), arguments);
+          if (!method.getName().equals("changeCatalog")) {
+            return result;
+          }
+          most.accumulateAndGet(changing.incrementAndGet(), Math::max);
+          return ((CompletableFuture<?>) result)
+              .whenCompleteAsync(
+                  (done, error) -> changing.decrementAndGet(),
+                  CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS));
+        };
+    StringBuilder filters = new StringBuilder();
+    StringBuilder granted = new StringBuilder();
+    for (int i = 0; i < count; i++) {
+      filters.append(
+          "0005%s0%d"
+              .formatted(HexFormat.of().formatHex(RawMqttClient.octets("f" + (1_000 + i))), i % 3));
+      granted.append('0').append(i % 3);
+    }
+    try (FrontendServer server = server(counting);
+        RawMqttClient client = new RawMqttClient(server.port(), false)) {
+      client.connect("many-filters", true, 0);
+
+      client.send("82 a29c01 0007" + filters); // 20,002 octets
+
+      assertThat(client.next()).isEqualTo("SUBACK 0007" + granted);
+      assertThat(most.get()).isLessThanOrEqualTo(2_000);
+      client.publish(0, "f3499", 0, "last");
+      assertThat(client.next()).isEqualTo("PUBLISH 0 f3499 0 last");
     }
   }
 }

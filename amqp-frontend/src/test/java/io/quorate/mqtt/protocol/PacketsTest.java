@@ -174,12 +174,25 @@ class PacketsTest {
         .isEmpty();
     assertThat(
             written(
-                out -> PacketWriter.results(out, false, PacketType.SUBACK, 1, List.of(1, 0x97))))
+                out ->
+                    PacketWriter.results(
+                        out,
+                        false,
+                        PacketType.SUBACK,
+                        1,
+                        ByteBuffer.wrap(new byte[] {1, (byte) 0x97}))))
         .isEqualTo("900400010180");
     assertThat(
-            written(out -> PacketWriter.results(out, true, PacketType.UNSUBACK, 1, List.of(0x11))))
+            written(
+                out ->
+                    PacketWriter.results(
+                        out, true, PacketType.UNSUBACK, 1, ByteBuffer.wrap(new byte[] {0x11}))))
         .isEqualTo("b00400010011");
-    assertThat(written(out -> PacketWriter.results(out, false, PacketType.UNSUBACK, 1, List.of(0))))
+    assertThat(
+            written(
+                out ->
+                    PacketWriter.results(
+                        out, false, PacketType.UNSUBACK, 1, ByteBuffer.wrap(new byte[] {0}))))
         .isEqualTo("b0020001");
     assertThat(
             written(
