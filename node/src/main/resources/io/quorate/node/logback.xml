@@ -15,6 +15,8 @@
   <!-- Vert.x ends its threads before it closes its port. A client that connects just then is closed, with a stack trace. -->
   <logger name="io.netty.bootstrap.ServerBootstrap" level="ERROR"/>
   <logger name="io.grpc" level="WARN"/>
+  <!-- A client that leaves before its reply is written would cost a stack trace. -->
+  <logger name="io.grpc.netty.NettyServerHandler" level="ERROR"/>
   <!-- A collector that is down, with stack traces: SpanExport says so. -->
   <logger name="io.opentelemetry" level="OFF"/>
   <logger name="org.apache.ratis" level="WARN"/>
