@@ -69,13 +69,13 @@ groups:
             "quorate cluster status" names the node, the shard and the queue. See docs/troubleshooting.md, and report the error with the log of that node.
 
       - alert: QuorateClientsNotServed
-        expr: max by (job, kind) (quorate_problems{kind=~"thread_stuck|operations_unanswered"}) > 0
+        expr: max by (job, kind) (quorate_problems{kind=~"thread_stuck|queue_stuck|operations_unanswered"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: a thread is stuck, or operations get no answer ({{ $labels.kind }})."
+          summary: "{{ $labels.job }}: a thread or a queue is stuck, or operations get no answer ({{ $labels.kind }})."
           description: >-
-            "quorate cluster status" names the node, and the thread or the shard. See docs/troubleshooting.md.
+            "quorate cluster status" names the node, and the thread, the queue or the shard. See docs/troubleshooting.md.
 
       - alert: QuorateBridgeFailed
         expr: max by (job) (quorate_problems{kind="bridge_failed"}) > 0

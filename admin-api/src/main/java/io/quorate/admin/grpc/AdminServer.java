@@ -20,6 +20,7 @@ import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -123,6 +124,11 @@ public final class AdminServer implements AutoCloseable {
               + cause.getMessage(),
           e);
     }
+  }
+
+  /** The thread that serves the connections. */
+  public Executor loop() {
+    return eventLoop;
   }
 
   /** The TCP port, also after the server was closed. */

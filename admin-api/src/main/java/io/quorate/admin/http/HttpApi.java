@@ -366,6 +366,12 @@ public final class HttpApi implements AutoCloseable {
     }
   }
 
+  /** The thread that serves the connections. */
+  public Executor loop() {
+    Context context = server.vertx().getOrCreateContext();
+    return task -> context.runOnContext(none -> task.run());
+  }
+
   /** The TCP port. */
   public int port() {
     return port;

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.EventLoopThread;
+import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.LoopProgress;
 import io.quorate.raftqueue.thread.PeriodicTask;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -44,6 +46,7 @@ final class WatchedParts {
 
   // Of the periodic task.
   private final Map<Integer, Silence> silences = new HashMap<>();
+  private Map<ShardReplica, CompletableFuture<Map<Long, Integer>>> queueLooks = Map.of();
   private final AtomicLong ticks = new AtomicLong();
 
   /** The task takes the locks of all clients of shards, and shares its threads with the catalog. */
@@ -91,6 +94,23 @@ final class WatchedParts {
         });
     member.watchdog.setSilences(silentMs);
     member.haltedReaders.tick();
+    lookForStuckQueues();
+  }
+
+  /** A shard gets one look at a time, or those behind a slow task would count as seconds. */
+  private void lookForStuckQueues() {
+    Map<Long, Long> waitsMs = new HashMap<>();
+    Map<ShardReplica, CompletableFuture<Map<Long, Integer>>> next = new HashMap<>();
+    member.replicas.forEach(
+        replica -> {
+          CompletableFuture<Map<Long, Integer>> last = queueLooks.get(replica);
+          if (last != null && !last.isCompletedExceptionally()) {
+            last.getNow(Map.of()).forEach((id, looks) -> waitsMs.put(id, TICK_MS * looks));
+          }
+          next.put(replica, last == null || last.isDone() ? replica.lookForStuckQueues() : last);
+        });
+    queueLooks = next;
+    member.watchdog.setQueueWaits(waitsMs, member.catalog::queue);
   }
 
   private List<Part> loops() {

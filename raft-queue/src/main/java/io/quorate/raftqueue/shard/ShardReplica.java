@@ -74,6 +74,7 @@ public final class ShardReplica implements ReplicatedState {
   private final AtomicLong damagedPages = new AtomicLong();
   private final AtomicLong scrubbedBytes = new AtomicLong();
   private volatile ReplicaStats stats = ReplicaStats.EMPTY;
+  private volatile boolean mayHaveStuckQueues;
   private volatile List<Quarantine> quarantines = List.of();
 
   /** Set if it has {@link #failed} in a way that its node survives. */
@@ -169,6 +170,7 @@ public final class ShardReplica implements ReplicatedState {
       wake();
     }
     catalog.endBurst(leader != null && leader.leader().awaitsCatalog());
+    mayHaveStuckQueues = leader != null && leader.leader().mayHaveStuckQueues();
     streams.endBurst();
     paging.endBurst(state.store());
     stats =
@@ -286,6 +288,19 @@ public final class ShardReplica implements ReplicatedState {
         () -> {
           LeadingReplica leader = leadership.leader();
           return leader == null ? null : leader.leader().reportCost();
+        },
+        loop::execute);
+  }
+
+  /** See {@link ShardLeader#lookForStuckQueues}. An idle shard is not woken. */
+  public CompletableFuture<Map<Long, Integer>> lookForStuckQueues() {
+    if (!mayHaveStuckQueues) {
+      return CompletableFuture.completedFuture(Map.of());
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          LeadingReplica leader = leadership.leader();
+          return leader == null ? Map.of() : leader.leader().lookForStuckQueues();
         },
         loop::execute);
   }

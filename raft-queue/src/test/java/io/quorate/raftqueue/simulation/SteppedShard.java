@@ -236,6 +236,12 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     return replica.stats().outboxMessages();
   }
 
+  Map<Long, Integer> lookForStuckQueues() {
+    CompletableFuture<Map<Long, Integer>> found = replica.lookForStuckQueues();
+    run();
+    return found.join();
+  }
+
   /** All committed operations, oldest first. */
   List<Operation> committed() {
     return committed;

@@ -1,7 +1,9 @@
 package io.quorate.raftqueue.cluster.health;
 
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.system.PlainText;
 import io.quorate.raftqueue.fitness.Fitness;
 import io.quorate.raftqueue.thread.Progress;
 import java.util.ArrayList;
@@ -10,15 +12,17 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the <em>stalls</em> of this node: threads that are stuck, and operations that a leader does
- * not answer. Decides which health checks they fail. One thread calls {@link #tick}; all else is
- * thread-safe and takes no lock.
+ * Finds the <em>stalls</em> of this node: threads and queues that are stuck, and operations that a
+ * leader does not answer. Decides which health checks they fail. One thread calls {@link #tick};
+ * all else is thread-safe and takes no lock.
  */
 public final class Watchdog implements Problem.Source {
   /** With the time until a probe and until the next ping, every node names a stall within 10 s. */
@@ -27,12 +31,20 @@ public final class Watchdog implements Problem.Source {
   /** A longer time between two ticks is a pause of the process, in which nothing could progress. */
   private static final long MAX_TICK_MS = 2 * Fitness.IDLE_TICK_MS;
 
+  private static final int MAX_NAMED_QUEUES = 3;
+
   /** What a watched part is for. */
   public enum Role {
     /** A thread that serves connections of clients or of other nodes. */
     NETWORK,
     /** A thread for replicas or their files. What stops it may stop the other nodes too. */
     STORAGE,
+    /** A thread that checks passwords or tokens. */
+    LOGINS,
+    /** A thread of the HTTP API or of the admin API. */
+    ADMINISTRATION,
+    /** A queue that this node leads. It serves the clients of other nodes no better. */
+    QUEUE,
     /** A thread for which no client of this node waits. */
     BRIDGES,
     /** Operations that wait for a leader. */
@@ -62,6 +74,7 @@ public final class Watchdog implements Problem.Source {
   private final List<Supplier<List<Part>>> sources = new CopyOnWriteArrayList<>();
   private volatile List<Stall> stalledParts = List.of();
   private volatile List<Stall> silentShards = List.of();
+  private volatile List<Stall> stuckQueues = List.of();
 
   // Of the thread that ticks.
   private Map<Progress, Wait> waits = Map.of();
@@ -140,6 +153,38 @@ public final class Watchdog implements Problem.Source {
     silentShards = found;
   }
 
+  /**
+   * Takes for how long queues that this node leads have served nobody. For one thread at a time.
+   *
+   * @param definitions finds a queue by its id; null if it is deleted
+   */
+  public void setQueueWaits(
+      Map<Long, Long> msByQueue, LongFunction<@Nullable QueueDefinition> definitions) {
+    List<Stall> found = new ArrayList<>();
+    for (Map.Entry<Long, Long> wait : new TreeMap<>(msByQueue).entrySet()) {
+      QueueDefinition queue =
+          wait.getValue() >= limitMs && found.size() < MAX_NAMED_QUEUES
+              ? definitions.apply(wait.getKey())
+              : null;
+      if (queue != null) {
+        found.add(stuckQueue(queue));
+      }
+    }
+    logNew(stuckQueues, found);
+    stuckQueues = found;
+  }
+
+  private Stall stuckQueue(QueueDefinition queue) {
+    int shard = queue.ref().shard();
+    String text =
+        "queue '%s' in vhost '%s' is stuck: node %d leads it, but it serves no client"
+            .formatted(queue.name(), queue.vhost(), node);
+    return new Stall(
+        Role.QUEUE,
+        Problem.failure(
+            Problem.Kind.QUEUE_STUCK, node, shard < 0 ? null : shard, PlainText.printable(text)));
+  }
+
   /** The name of a replicated or a local shard in a problem. */
   public static String shardName(int shard) {
     return shard < 0 ? "the unreplicated queues of node " + (-shard - 1) : "shard " + shard;
@@ -189,6 +234,7 @@ public final class Watchdog implements Problem.Source {
   private List<Stall> stalls() {
     List<Stall> all = new ArrayList<>(stalledParts);
     all.addAll(silentShards);
+    all.addAll(stuckQueues);
     return all;
   }
 
@@ -216,7 +262,11 @@ public final class Watchdog implements Problem.Source {
             one ->
                 switch (check) {
                   case SERVICE -> true;
-                  case ROUTING -> doOthersServe || (one.role() == Role.NETWORK && isCurable);
+                  case ROUTING ->
+                      (doOthersServe
+                              && one.role() != Role.QUEUE
+                              && one.role() != Role.ADMINISTRATION)
+                          || (one.role() == Role.NETWORK && isCurable);
                   case LIVENESS -> one.role() == Role.NETWORK && isCurable;
                 })
         .map(Stall::problem)

@@ -27,6 +27,9 @@ final class Consumer {
 
   boolean cancelled;
 
+  /** Orders the {@link QueueConsumers} of one priority. */
+  long rank;
+
   /** Until when its drain waits for memory; null if none does. */
   @Nullable Long drainUntilNanos;
 

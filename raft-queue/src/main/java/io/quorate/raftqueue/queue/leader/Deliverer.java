@@ -112,6 +112,22 @@ final class Deliverer {
     return queue.dispatch().anyCanReceive(queue) || firstGet() != null;
   }
 
+  boolean hasClients() {
+    return !gets.isEmpty() || !queue.consumers().isEmpty();
+  }
+
+  /**
+   * Whether a ready message should leave now. It need not while its group, the rate of the queue, a
+   * pause or a shortage of memory may hold it back.
+   */
+  boolean owesDelivery() {
+    return !queue.isSetAside()
+        && claims.stream().allMatch(DeliveryRoom.Claim::isPaid)
+        && (loading
+            || firstGet() != null
+            || (anyCanReceive() && queue.dispatch().credit(queue) > 0));
+  }
+
   /** Whether a consumer waits for a message that the watermark holds back. */
   boolean waitsForWatermark() {
     QueueState state = queue.state();
@@ -132,8 +148,7 @@ final class Deliverer {
     }
     if (!isAwaited) {
       // An unpaid claim may be the only reason why no client can receive.
-      boolean hasClients = !gets.isEmpty() || !queue.consumers().isEmpty();
-      endClaims(claim -> claim.isPaid() || !hasClients);
+      endClaims(claim -> claim.isPaid() || !hasClients());
     }
     watchGets();
     return (isAwaited && !metShortage) || awaitsGrant();
@@ -169,6 +184,7 @@ final class Deliverer {
           return true;
         }
         if (queue.rules.dropIfUnfit(messages, position, current)) {
+          queue.progress++;
           continue;
         }
       }
@@ -241,6 +257,7 @@ final class Deliverer {
         dispatch.isByGroup());
     queue.rules.length.onTaken(size);
     dispatch.onDelivered(queue);
+    queue.progress++;
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more
       queue.releases().autoAck(position, Objects.requireNonNull(ackFate));
     } else {

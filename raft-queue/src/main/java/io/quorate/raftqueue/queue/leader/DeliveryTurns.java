@@ -46,6 +46,9 @@ final class DeliveryTurns {
       queue.touched = true;
       touched.add(queue);
     }
+    if (queue instanceof FifoLeader fifo) {
+      queues.stuck.watch(fifo);
+    }
   }
 
   /**

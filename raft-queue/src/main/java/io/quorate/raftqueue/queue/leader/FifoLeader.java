@@ -54,6 +54,12 @@ final class FifoLeader extends ScheduledQueue
    */
   boolean purging;
 
+  /** Whether {@link StuckQueues} knows it. */
+  boolean isWatched;
+
+  /** Rises with each message that it delivers, drops instead, or releases after a delay. */
+  long progress;
+
   /** As in the state, which each delivery would have to look up. */
   private boolean isPaused;
 
@@ -350,6 +356,7 @@ final class FifoLeader extends ScheduledQueue
       return 0; // the operation in the log names the ready messages
     }
     int released = rules.releaseDelayed(state, maxSteps);
+    progress += released;
     if (states.isReleasing()) { // messages that are due together are delivered in their order
       touch();
       return released;

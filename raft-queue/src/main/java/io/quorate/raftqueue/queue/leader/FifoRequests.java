@@ -106,7 +106,7 @@ final class FifoRequests {
       FifoLeader queue, FrontendSession frontend, long requestId, ConsumerState state) {
     if (queue.consumers().anyExclusive()
         || (state.getExclusive()
-            && (queue.consumers().count() > 0 || !queue.dispatch().allowsExclusive()))) {
+            && (queue.consumers().anyActive() || !queue.dispatch().allowsExclusive()))) {
       frontend.refuse(requestId, Reason.ACCESS_REFUSED, "queue in exclusive use");
       return;
     }

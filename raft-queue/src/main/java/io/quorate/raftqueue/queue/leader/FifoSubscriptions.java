@@ -150,7 +150,7 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
     if (!queue.dispatch().allowsExclusive()) {
       return true; // such a queue refuses the one that takes over
     }
-    if (queue.consumers().count() > 0 || !queue.states.unacked().anyRequeuing()) {
+    if (queue.consumers().anyActive() || !queue.states.unacked().anyRequeuing()) {
       Set<Consumer> ended = queue.consumers().allActive();
       queue
           .states

@@ -177,6 +177,6 @@ final class LengthLimit {
       bytes = count <= held ? 0 : bytes / count * (count - held);
     }
     return settings.dropsAt(count - held, bytes)
-        && (catchUps == 0 || queue.consumers().count() == 0);
+        && (catchUps == 0 || !queue.consumers().anyActive());
   }
 }

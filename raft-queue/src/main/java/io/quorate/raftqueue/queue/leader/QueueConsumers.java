@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** The consumers of one queue, and which of them receives the next message. */
 final class QueueConsumers {
 
-  /** By priority, the highest first. */
+  private static final Comparator<Consumer> ORDER =
+      Comparator.comparingLong(Consumer::priority).reversed().thenComparingLong(one -> one.rank);
+
+  /** In their {@link #ORDER}. */
   private final List<Consumer> consumers = new ArrayList<>();
 
   /** Where the search for the next consumer begins. */
@@ -20,25 +24,50 @@ final class QueueConsumers {
   /** Without it, each new consumer would cost a search through all others. */
   private boolean hadExclusive;
 
+  /** False if a search has found no credit, and none was granted since. */
+  private boolean mayHaveCredit;
+
+  /** Where the last search has found a consumer that can receive. */
+  private int lastFound;
+
+  private long ranks;
+
   void add(Consumer consumer) {
-    int index = consumers.size();
-    while (index > 0 && consumers.get(index - 1).priority() < consumer.priority()) {
-      index--;
-    }
-    consumers.add(index, consumer);
+    insert(consumer, ++ranks);
     hadExclusive |= consumer.isExclusive();
+    mayHaveCredit |= consumer.credit > 0;
+  }
+
+  private void insert(Consumer consumer, long rank) {
+    consumer.rank = rank;
+    consumers.add(-Collections.binarySearch(consumers, consumer, ORDER) - 1, consumer);
+  }
+
+  /** Negative if it is not among them. */
+  private int indexOf(Consumer consumer) {
+    int index = Collections.binarySearch(consumers, consumer, ORDER);
+    return index >= 0 && consumers.get(index) == consumer ? index : -1;
   }
 
   /** Before the others of its priority. */
   void putFirst(Consumer consumer) {
-    if (consumers.remove(consumer)) {
-      consumers.add(0, consumer);
-      consumers.sort(Comparator.comparingLong(Consumer::priority).reversed());
+    if (indexOf(consumer) >= 0) {
+      remove(consumer);
+      ranks++;
+      insert(consumer, -ranks);
     }
   }
 
   void remove(Consumer consumer) {
-    consumers.remove(consumer);
+    int index = indexOf(consumer);
+    if (index >= 0) {
+      consumers.remove(index);
+    }
+  }
+
+  void addCredit(Consumer consumer, long credit) {
+    consumer.credit += credit;
+    mayHaveCredit = true;
   }
 
   /** A new set, which the caller may change. */
@@ -54,6 +83,10 @@ final class QueueConsumers {
 
   int count() {
     return (int) consumers.stream().filter(Consumer::isActive).count();
+  }
+
+  boolean anyActive() {
+    return consumers.stream().anyMatch(Consumer::isActive);
   }
 
   boolean anyConnected() {
@@ -105,6 +138,9 @@ final class QueueConsumers {
   }
 
   long heldCredit() {
+    if (!mayHaveCredit) {
+      return 0;
+    }
     long credit = 0;
     for (Consumer consumer : consumers) {
       credit += consumer.heldCredit();
@@ -113,11 +149,21 @@ final class QueueConsumers {
   }
 
   boolean anyCanReceive() {
-    for (Consumer consumer : consumers) {
+    if (!mayHaveCredit) {
+      return false;
+    }
+    boolean hasCredit = false;
+    int count = consumers.size();
+    for (int i = 0; i < count; i++) {
+      int index = (lastFound + i) % count;
+      Consumer consumer = consumers.get(index);
       if (consumer.canReceive()) {
+        lastFound = index;
         return true;
       }
+      hasCredit |= consumer.credit > 0;
     }
+    mayHaveCredit = hasCredit;
     return false;
   }
 
@@ -163,6 +209,9 @@ final class QueueConsumers {
       if (candidate.canReceive() && (next == null || candidate.priority() > next.priority())) {
         next = candidate;
         nextIndex = index;
+        if (candidate.priority() == consumers.get(0).priority()) {
+          break;
+        }
       }
     }
     if (next != null) {
@@ -173,6 +222,6 @@ final class QueueConsumers {
 
   /** The message for the result of {@link #next} has to wait, which must not cost it its turn. */
   void keepTurn(Consumer consumer) {
-    turn = Math.max(0, consumers.indexOf(consumer));
+    turn = Math.max(0, indexOf(consumer));
   }
 }

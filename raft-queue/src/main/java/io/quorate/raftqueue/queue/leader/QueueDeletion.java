@@ -131,7 +131,7 @@ final class QueueDeletion {
     if (delete.getIfHadConsumer() && proposed == Proposed.HAD_NONE) {
       return false;
     }
-    if (delete.getIfUnused() && queue.consumers().count() > 0) {
+    if (delete.getIfUnused() && queue.consumers().anyActive()) {
       return refuse(frontend, request, "in use");
     }
     if (delete.getIfUnused() && !leaders.consumersKnown(queue.id())) {
@@ -259,7 +259,7 @@ final class QueueDeletion {
     if (hadConsumer() || proposed != Proposed.NONE) {
       leaders.mayBeAbandoned(queue);
     }
-    if (definitions.isAutoDelete(queue.id()) && queue.consumers().count() == 0) {
+    if (definitions.isAutoDelete(queue.id()) && !queue.consumers().anyActive()) {
       long removal = ++removals;
       context.schedule(
           () -> {
@@ -279,7 +279,7 @@ final class QueueDeletion {
         Occasion.ABANDONED,
         hadConsumer()
             && definitions.isAutoDelete(queue.id())
-            && queue.consumers().count() == 0
+            && !queue.consumers().anyActive()
             && proposed != Proposed.HAD_NONE);
   }
 

@@ -39,6 +39,7 @@ final class QueueLeaders {
   final CatalogProof.Gate catalog;
   final Peeks peeks;
   final MovingQueues moving = new MovingQueues();
+  final StuckQueues stuck = new StuckQueues(moving);
   final CostMeter costs;
   final DeliveryTurns turns;
   final UnackedLimit unackedLimit;
@@ -266,6 +267,9 @@ final class QueueLeaders {
     if (queue != null) {
       queue.cancelTimers();
     }
+    if (queue instanceof FifoLeader fifo) {
+      stuck.forget(fifo);
+    }
     memos.remove(id);
     unackedLimit.forget(id);
     unrecorded.remove(queue);
@@ -345,7 +349,7 @@ final class QueueLeaders {
   /** Closes the auto-delete queues that lost their last consumer with its node. */
   void closeAbandoned() {
     if (consumersKnown && delivering) {
-      abandoned.removeIf(queue -> queue.consumers().count() > 0);
+      abandoned.removeIf(queue -> queue.consumers().anyActive());
       List.copyOf(abandoned).forEach(this::closeIfAbandoned);
     }
   }

@@ -73,7 +73,7 @@ final class QueueLease {
     if (settings.expires() == QueueSettings.UNLIMITED) {
       return false;
     }
-    if (queue.consumers().count() > 0 || !areConsumersKnown.getAsBoolean()) {
+    if (queue.consumers().anyActive() || !areConsumersKnown.getAsBoolean()) {
       lastUsedNanos = queue.nanoTime();
     }
     boolean hasEnded =

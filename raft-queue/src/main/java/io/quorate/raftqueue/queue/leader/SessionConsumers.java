@@ -1,10 +1,9 @@
 package io.quorate.raftqueue.queue.leader;
 
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -17,7 +16,7 @@ final class SessionConsumers {
   private final Map<Long, Consumer> byId = new HashMap<>();
 
   /** A queue stays until it rests or is deleted: a cancelled consumer may still have messages. */
-  private final Map<Long, List<Consumer>> byQueue = new HashMap<>();
+  private final Map<Long, Set<Consumer>> byQueue = new HashMap<>();
 
   private LongConsumer onNewQueue = queueId -> {};
 
@@ -34,7 +33,7 @@ final class SessionConsumers {
   /** The frontend uses a queue, perhaps without a consumer so far. */
   void use(long queueId) {
     if (!byQueue.containsKey(queueId)) {
-      byQueue.put(queueId, new ArrayList<>(1));
+      byQueue.put(queueId, new LinkedHashSet<>(2));
       onNewQueue.accept(queueId);
     }
   }
@@ -63,8 +62,8 @@ final class SessionConsumers {
     return consumer;
   }
 
-  List<Consumer> removeAllOf(long queueId) {
-    List<Consumer> removed = Objects.requireNonNullElse(byQueue.remove(queueId), List.of());
+  Set<Consumer> removeAllOf(long queueId) {
+    Set<Consumer> removed = Objects.requireNonNullElse(byQueue.remove(queueId), Set.of());
     removed.forEach(consumer -> byId.remove(consumer.id()));
     return removed;
   }

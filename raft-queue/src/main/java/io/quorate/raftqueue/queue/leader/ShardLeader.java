@@ -14,6 +14,7 @@ import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.ShardState;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -101,9 +102,10 @@ public final class ShardLeader implements ApplyListener {
     for (Credit credit : work.getCreditsList()) {
       Consumer consumer = frontend.consumers().get(credit.getConsumer());
       if (consumer != null) {
-        consumer.credit += credit.getCredits();
+        QueueLeader queue = queues.get(consumer.queueId());
+        queue.consumers().addCredit(consumer, credit.getCredits());
         consumer.inFlightBytes -= credit.getBytes();
-        queues.get(consumer.queueId()).touch();
+        queue.touch();
       }
     }
     // They run at the end of the burst. A delivery that one of them causes has to be sent before
@@ -262,6 +264,16 @@ public final class ShardLeader implements ApplyListener {
   /** What the queues have cost since the last call; null at the first. */
   public @Nullable ShardCost reportCost() {
     return queues.costs.report();
+  }
+
+  /** Whether {@link #lookForStuckQueues} has anything to look at. */
+  public boolean mayHaveStuckQueues() {
+    return queues.stuck.needsLook();
+  }
+
+  /** See {@link StuckQueues#look}. */
+  public Map<Long, Integer> lookForStuckQueues() {
+    return queues.stuck.look();
   }
 
   // ---- bursts of the event loop

@@ -2,6 +2,8 @@ package io.quorate.raftqueue.cluster.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.health.Watchdog.Role;
@@ -129,5 +131,23 @@ class WatchdogTest {
     pass(7_000, () -> {});
     assertThat(watchdog.problems()).hasSize(1);
     assertThat(failed(false, true)).isEmpty();
+  }
+
+  @Test
+  void stuckAdministrationAndAStuckQueueSendNoClientToAnotherNodeButStuckLoginsDo() {
+    QueueDefinition queue =
+        new QueueDefinition(new QueueRef(7, 0), "/", "orders", true, false, false, null, Map.of());
+    watchdog.setQueueWaits(Map.of(7L, Watchdog.MIN_LIMIT_MS - 1), id -> queue);
+    assertThat(log).isEmpty();
+
+    watchdog.setQueueWaits(Map.of(7L, Watchdog.MIN_LIMIT_MS), id -> queue);
+    watch(Role.ADMINISTRATION, null, loop);
+    pass(7_000, () -> {});
+    assertThat(log).hasSize(2).first().asString().contains("queue 'orders' in vhost '/' is stuck");
+    assertThat(failed(false, true)).containsExactly(HealthCheck.SERVICE);
+
+    watch(Role.LOGINS, null, now -> 0);
+    pass(7_000, () -> {});
+    assertThat(failed(false, true)).containsExactly(HealthCheck.SERVICE, HealthCheck.ROUTING);
   }
 }
