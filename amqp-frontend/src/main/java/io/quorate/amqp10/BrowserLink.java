@@ -3,6 +3,7 @@ package io.quorate.amqp10;
 import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Terminus;
+import io.quorate.frontend.core.CostlyWork;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Addresses.Destination;
@@ -12,6 +13,7 @@ import io.quorate.message.v1.PeekedMessage.State;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
 import io.quorate.raftqueue.api.QueueDefinition;
+import java.util.Iterator;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,7 @@ final class BrowserLink extends Link {
   /** The broker's own limits on a page are lower. */
   private static final int MAX_PAGE = 1 << 20;
 
+  private final CostlyWork work;
   private @Nullable QueueDefinition queue;
   private @Nullable QueueTransformation transformation;
   private @Nullable Selector selector;
@@ -40,6 +43,7 @@ final class BrowserLink extends Link {
 
   BrowserLink(Session session, Attach attach) {
     super(session, attach);
+    this.work = CostlyWork.of(session.connection(), CostlyWork.Kind.DELIVERY);
   }
 
   /** Whether a client wants to read a queue without taking messages. A stream needs no browser. */
@@ -120,28 +124,44 @@ final class BrowserLink extends Link {
   }
 
   private void onPage(PeekResult page) {
-    isReading = false;
-    boolean isEnd = page.next() == 0;
-    for (PeekedMessage message : page.messages()) {
-      if (credit == 0) {
-        isEnd = false; // the page was larger since few may be selected
-        break;
-      }
-      position = message.getDelivery().getPosition() + 1;
-      if (isShown(message)) {
-        credit--;
-        deliveryCount++;
-        Message shown =
-            Objects.requireNonNull(transformation).apply(message.getDelivery().getMessage());
-        OutgoingMessages.Encoded encoded =
-            new OutgoingMessages.Encoded(message.getDelivery(), shown);
-        session.outgoing().send(this, encoded.head, encoded.body, null, 0);
+    session.connection().outputMemory().hold(page.payload());
+    showInTurns(page, page.messages().iterator());
+  }
+
+  private void showInTurns(PeekResult page, Iterator<PeekedMessage> rest) {
+    boolean isCostly = selector != null || Objects.requireNonNull(transformation).isActive();
+    while (isAttached() && credit > 0 && rest.hasNext()) {
+      Runnable next = () -> run(() -> show(rest.next()));
+      if (!isCostly) {
+        next.run();
+      } else if (work.admits(() -> run(() -> showInTurns(page, rest)))) {
+        work.run(next);
+      } else {
+        return;
       }
     }
-    if (isEnd) {
+    session.connection().outputMemory().hold(-page.payload());
+    isReading = false;
+    if (!isAttached()) {
+      return;
+    }
+    // The page can be larger than the credit, since few may be selected.
+    if (page.next() == 0 && !rest.hasNext()) {
       answerFlow();
     } else {
       read();
+    }
+  }
+
+  private void show(PeekedMessage message) {
+    position = message.getDelivery().getPosition() + 1;
+    if (isShown(message)) {
+      credit--;
+      deliveryCount++;
+      Message shown =
+          Objects.requireNonNull(transformation).apply(message.getDelivery().getMessage());
+      OutgoingMessages.Encoded encoded = new OutgoingMessages.Encoded(message.getDelivery(), shown);
+      session.outgoing().send(this, encoded.head, encoded.body, null, 0);
     }
   }
 

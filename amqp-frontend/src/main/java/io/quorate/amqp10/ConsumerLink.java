@@ -124,6 +124,9 @@ final class ConsumerLink extends Link {
         new ClientConsumer(0, name(), found.name(), isSettled, false, 0, 0, Map.of());
     Subscription started = new Subscription(session.connection(), found, session.channel(), asked);
     subscription = started;
+    if (origin.hasSelector()) {
+      started.expectSelector();
+    }
     Terminus filtered =
         found.isStream() ? StreamFilters.apply(attach, source, started) : Selector.inEffect(source);
     Object priority = attach.properties().get(new Symbol(PRIORITY));

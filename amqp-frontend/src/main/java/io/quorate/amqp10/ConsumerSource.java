@@ -123,6 +123,10 @@ final class ConsumerSource {
     return selector == null || selector.selects(delivery);
   }
 
+  boolean hasSelector() {
+    return selector != null;
+  }
+
   /** The link ends before it had a consumer. */
   CompletableFuture<Long> release() {
     return dynamicQueue == null ? CompletableFuture.completedFuture(0L) : dynamicQueue.delete();

@@ -94,6 +94,9 @@ final class StreamFilters {
     StreamFilters filters = new StreamFilters(attach, source);
     subscription.readStream(
         StreamOptions.of(filters.arguments, subscription.queue()).selecting(filters::selects));
+    if (filters.selector != null || !filters.conditions.isEmpty()) {
+      subscription.expectSelector();
+    }
     return source.withFilter(filters.inEffect);
   }
 

@@ -2,6 +2,7 @@ package io.quorate.streams;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.frontend.core.CostlyWork;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.message.StreamEntries;
 import io.quorate.frontend.message.StreamRecords;
@@ -22,6 +23,7 @@ final class BlockChunks {
 
   private final StreamBlock block;
   private final QueueTransformation transformation;
+  private final CostlyWork work;
 
   /** Null if the entries are sent as they are. */
   private final @Nullable StreamRecords converted;
@@ -35,11 +37,17 @@ final class BlockChunks {
   /** Where its entries begin in the data of the block. */
   private int position;
 
-  BlockChunks(StreamBlock block, long from, String stream, QueueTransformation transformation) {
+  BlockChunks(
+      StreamBlock block,
+      long from,
+      String stream,
+      QueueTransformation transformation,
+      CostlyWork work) {
+    this.work = work;
     this.block = block;
     this.transformation = transformation;
     this.offset = block.firstOffset();
-    if (block.hasMessages() || transformation.isActive()) {
+    if (needsConversion(block, transformation)) {
       converted = new StreamRecords(block, stream);
       offset = Math.max(offset, from);
       converted.skipTo(offset);
@@ -59,6 +67,14 @@ final class BlockChunks {
       position += in.entrySize();
       in.skip(in.entrySize());
     }
+  }
+
+  static boolean needsConversion(StreamBlock block, QueueTransformation transformation) {
+    return block.hasMessages() || transformation.isActive();
+  }
+
+  boolean isConverted() {
+    return converted != null;
   }
 
   boolean hasNext() {
@@ -107,10 +123,10 @@ final class BlockChunks {
     ByteArrayWriter out = new ByteArrayWriter();
     int bytes = 0;
     int entries = 0;
-    while (entries < Chunk.MAX_ENTRIES && (carried != null || records.next())) {
-      Message message =
-          Objects.requireNonNullElseGet(carried, () -> transformation.apply(records.message()));
-      StreamEntries.write(out, message);
+    while (entries < Chunk.MAX_ENTRIES
+        && (entries == 0 || !transformation.isActive() || work.hasTime())
+        && (carried != null || records.next())) {
+      Message message = work.call(() -> writeEntry(out, records));
       if (entries == 0) {
         offset = records.offset();
       } else if (out.position() > maxBytes || records.offset() != offset + entries) {
@@ -124,5 +140,12 @@ final class BlockChunks {
     }
     ByteString data = UnsafeByteOperations.unsafeWrap(out.toByteBuffer()).substring(0, bytes);
     return entries == 0 ? null : Chunk.of(offset, block.timeMs(), entries, entries, data);
+  }
+
+  private Message writeEntry(ByteArrayWriter out, StreamRecords records) {
+    Message message =
+        Objects.requireNonNullElseGet(carried, () -> transformation.apply(records.message()));
+    StreamEntries.write(out, message);
+    return message;
   }
 }

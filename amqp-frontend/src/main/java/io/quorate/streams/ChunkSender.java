@@ -1,5 +1,6 @@
 package io.quorate.streams;
 
+import io.quorate.frontend.core.CostlyWork;
 import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -43,6 +44,7 @@ final class ChunkSender {
   private final StreamFilter filter;
   private final ReaderHalt halt;
   private final QueueTransformation transformation;
+  private final CostlyWork work;
   private final Deque<StreamBlock> blocks = new ArrayDeque<>();
 
   /** Of the block that is being sent. */
@@ -86,6 +88,7 @@ final class ChunkSender {
     this.stream = stream;
     this.filter = filter;
     this.transformation = new QueueTransformation(connection.context(), stream);
+    this.work = CostlyWork.of(connection, CostlyWork.Kind.DELIVERY);
   }
 
   StreamSubscription describe(boolean isActive, String activity, Map<String, String> properties) {
@@ -176,6 +179,9 @@ final class ChunkSender {
       return;
     }
     while (credit > 0 && connection.socket().isWritable()) {
+      if (isNextConverted() && !work.admits(this::send)) {
+        return;
+      }
       Chunk chunk = nextChunk();
       if (chunk == null) {
         break;
@@ -194,11 +200,17 @@ final class ChunkSender {
     }
   }
 
+  private boolean isNextConverted() {
+    return chunks != null
+        ? chunks.isConverted()
+        : !blocks.isEmpty() && BlockChunks.needsConversion(blocks.element(), transformation);
+  }
+
   private @Nullable Chunk nextChunk() {
     while (hasBlocks()) {
       BlockChunks current = chunks;
       if (current == null) {
-        current = new BlockChunks(blocks.remove(), offset, stream.name(), transformation);
+        current = new BlockChunks(blocks.remove(), offset, stream.name(), transformation, work);
       }
       Chunk chunk = current.next(connection.terms().frameMax() - FrameWriter.OVERHEAD);
       chunks = current.hasNext() ? current : null;

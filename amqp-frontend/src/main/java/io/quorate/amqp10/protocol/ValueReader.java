@@ -39,7 +39,7 @@ public final class ValueReader {
   private static final int MAX_KEY_DEPTH = 4;
 
   /** A hash table searches keys of one hash one by one, unless they have an order as texts do. */
-  private static final int MAX_KEYS_OF_A_HASH = 64;
+  private static final int MAX_KEYS_OF_A_HASH = 16;
 
   private static final int MAX_SHARED_DESCRIPTOR_OCTETS = 260;
 

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.DeliveryListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -74,6 +75,23 @@ public final class EventQueue {
   /** Continues long work. A thread reads no socket while its tasks keep posting further tasks. */
   public void postAfterInput(Runnable task) {
     afterInput.execute(() -> post(task));
+  }
+
+  /** Runs a task outside of any burst, after a delay and a look at the sockets. */
+  void schedule(Runnable task, long delayMs) {
+    (delayMs == 0
+            ? afterInput
+            : CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, connectionThread))
+        .execute(task);
+  }
+
+  /**
+   * Handles a task now, and then the events that it has posted. Not to be called within a burst.
+   */
+  void handleNow(Runnable task) {
+    post(task);
+    drain.run();
+    drain.run();
   }
 
   /** Passes the result of a future to {@code then} on the connection's thread. */

@@ -22,9 +22,31 @@ public record FrontendContext(
     NameGenerator names,
     UsageCounts usage,
     Transformations transformations,
-    Monitoring monitoring) {
+    Monitoring monitoring,
+    ThreadLocal<CostlyWork.Lines> workLines) {
 
   private static final long MAX_CONSUMERS = Runtime.getRuntime().maxMemory() / (8 << 10);
+
+  public FrontendContext(
+      SettingValues settings,
+      Broker broker,
+      FrontendMetrics metrics,
+      LongSupplier nanoClock,
+      NameGenerator names,
+      UsageCounts usage,
+      Transformations transformations,
+      Monitoring monitoring) {
+    this(
+        settings,
+        broker,
+        metrics,
+        nanoClock,
+        names,
+        usage,
+        transformations,
+        monitoring,
+        ThreadLocal.withInitial(CostlyWork.Lines::new));
+  }
 
   public ProtocolQueues protocolQueues() {
     return new ProtocolQueues(broker);

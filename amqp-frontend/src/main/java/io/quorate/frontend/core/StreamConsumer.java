@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,14 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamConsumer implements ConsumerHandle {
 
-  /** A selector may pass over many records: then the thread's other connections have their turn. */
+  /** After so many records, the thread's other connections have their turn. */
   private static final int RECORDS_IN_A_TURN = 1_024;
 
   /** What counts as one more of them. */
   private static final int UNPACKED_BYTES_OF_A_RECORD = 1 << 10;
-
-  /** So do these, since a selector may search the properties many times. */
-  private static final int PROPERTY_BYTES_OF_A_RECORD = 128;
 
   // A slow consumer holds what it has read, so the size of a read follows its credit.
   private static final int MIN_READ_BYTES = 64 << 10;
@@ -61,11 +59,14 @@ final class StreamConsumer implements ConsumerHandle {
   private @Nullable StreamCursor start;
   private @Nullable CompletableFuture<Void> drained;
   private @Nullable OutputMemory memory;
+  private @Nullable CostlyWork work;
+  private BooleanSupplier isCostly = () -> false;
   private boolean awaitsMemory;
   private boolean isDrainWatched;
   private boolean isDrainOverdue;
   private long id;
   private long credit;
+  private long delivered;
   private long unwrittenBytes;
   private long clientRoom;
   private int readBytes = MIN_READ_BYTES;
@@ -98,6 +99,15 @@ final class StreamConsumer implements ConsumerHandle {
   /** Makes it wait for the memory of a connection. */
   StreamConsumer within(OutputMemory ofConnection) {
     memory = ofConnection;
+    return this;
+  }
+
+  /**
+   * Makes it ask for a turn before each record, whenever a condition says that these are costly.
+   */
+  StreamConsumer inTurns(CostlyWork ofConnection, BooleanSupplier condition) {
+    work = ofConnection;
+    isCostly = condition;
     return this;
   }
 
@@ -262,15 +272,17 @@ final class StreamConsumer implements ConsumerHandle {
     return !isDrainOverdue;
   }
 
+  private boolean mayRead() {
+    return isAccepted && !isEnded && (named == null || named.mayRead());
+  }
+
   private void deliver() {
-    boolean mayRead = isAccepted && !isEnded && (named == null || named.mayRead());
+    boolean mayRead = mayRead();
     if (mayRead) {
-      List<Delivery> deliveries = take();
-      if (!deliveries.isEmpty()) {
-        onDeliveries.accept(deliveries);
-        if (named != null && options.autoAck()) {
-          named.store(false, outcome -> {});
-        }
+      long before = delivered;
+      passRecords();
+      if (delivered > before && named != null && options.autoAck()) {
+        named.store(false, outcome -> {});
       }
     }
     CompletableFuture<Void> draining = drained;
@@ -296,18 +308,30 @@ final class StreamConsumer implements ConsumerHandle {
   }
 
   void reportHalt() {
-    boolean isActive = isAccepted && !isEnded && (named == null || named.mayRead());
     halt.set(
-        isActive
+        mayRead()
             ? progress.firstUnackedOr(hasRoom() ? ReaderHalt.NONE : position())
             : ReaderHalt.NONE);
   }
 
-  private List<Delivery> take() {
+  private void passRecords() {
+    CostlyWork turns = work;
+    if (turns != null && isCostly.getAsBoolean()) {
+      boolean mayHaveMore = true;
+      while (mayHaveMore && mayRead() && turns.admits(this::deliver)) {
+        mayHaveMore = turns.call(() -> pass(1));
+      }
+    } else if (pass(RECORDS_IN_A_TURN)) {
+      yieldTurn();
+    }
+  }
+
+  /** Returns whether it has stopped because it has passed so many records. */
+  private boolean pass(long records) {
     List<Delivery> deliveries = new ArrayList<>();
     StreamRecords record;
-    long left = RECORDS_IN_A_TURN;
-    while (hasRoom() && (record = reader.next(progress.wanted())) != null) {
+    long left = records;
+    while (left > 0 && hasRoom() && (record = reader.next(progress.wanted())) != null) {
       Message message = record.message();
       if (!hasMemoryFor(record.offset(), message)) {
         break;
@@ -315,15 +339,14 @@ final class StreamConsumer implements ConsumerHandle {
       boolean isRedelivered = record.offset() < progress.next();
       if (progress.reach(record.offset())) {
         offer(record.offset(), message, isRedelivered, deliveries);
-        left -= message.getProperties().size() / PROPERTY_BYTES_OF_A_RECORD;
       }
       left -= 1 + record.unpackedBytes() / UNPACKED_BYTES_OF_A_RECORD;
-      if (left <= 0) {
-        yieldTurn();
-        break;
-      }
     }
-    return deliveries;
+    if (!deliveries.isEmpty()) {
+      delivered += deliveries.size();
+      onDeliveries.accept(deliveries);
+    }
+    return left <= 0;
   }
 
   private void offer(

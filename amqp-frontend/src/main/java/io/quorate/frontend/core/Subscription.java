@@ -11,9 +11,11 @@ import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +42,12 @@ public class Subscription {
   private final CreditWindow window;
   private final MessageCounts.OfVhost counts;
   private final QueueTransformation transformation;
+  private final CostlyWork work;
+
+  /** Deliveries that wait for their turn, and what must not overtake them. */
+  private final ArrayDeque<Runnable> backlog = new ArrayDeque<>(0);
+
+  private boolean hasSelector;
   private @Nullable ConsumerHandle handle;
   private @Nullable AckBatch acks;
   private StreamOptions streamOptions = StreamOptions.DEFAULT;
@@ -69,6 +77,7 @@ public class Subscription {
     this.counts = context.broker().messageCounts().of(queue.vhost());
     this.window = CreditWindow.of(context.settings());
     this.transformation = new QueueTransformation(context, queue);
+    this.work = CostlyWork.of(connection, CostlyWork.Kind.DELIVERY);
   }
 
   /** Takes one message without a subscription. */
@@ -116,24 +125,28 @@ public class Subscription {
     streamOptions = options;
   }
 
+  /** Before {@link #start}, if a selector or a filter looks at each message. */
+  public final void expectSelector() {
+    hasSelector = true;
+  }
+
   /** Asks the queue. The caller passes the answer to {@link #onAccepted}, even if it is late. */
   public final CompletableFuture<ConsumerHandle> start(
       ConsumerOptions options, Consumer<List<Delivery>> onDeliveries, Runnable onQueueDeleted) {
     isAutoAck = options.autoAck();
-    Consumer<List<Delivery>> counted =
+    Consumer<List<Delivery>> pass =
         deliveries -> {
           window.delivered(deliveries.size());
-          hold(MessageSize.payload(deliveries));
-          if (isAutoAck) {
-            memory.onAutoAcked();
-          }
           onDeliveries.accept(deliveries);
         };
+    Consumer<List<Delivery>> counted = deliveries -> onArrived(deliveries, pass);
     Runnable onDeleted =
-        () -> {
-          isQueueDeleted = true;
-          onQueueDeleted.run();
-        };
+        () ->
+            afterBacklog(
+                () -> {
+                  isQueueDeleted = true;
+                  onQueueDeleted.run();
+                });
     Broker broker = context.broker();
     return context.startConsumer(
         () ->
@@ -141,8 +154,48 @@ public class Subscription {
                 ? new StreamConsumer(
                         broker, events, queue, options, streamOptions, counted, onDeleted)
                     .within(memory)
+                    .inTurns(work, this::isCostly)
                     .start()
-                : broker.consume(queue.ref(), options, memory.listener(counted, onDeleted)));
+                : broker
+                    .consume(queue.ref(), options, memory.listener(counted, onDeleted))
+                    .<ConsumerHandle>thenApply(QueueHandle::new));
+  }
+
+  private boolean isCostly() {
+    return hasSelector || transformation.isActive();
+  }
+
+  /** A consumer of a stream has waited for its turn before it took the records. */
+  private void onArrived(List<Delivery> deliveries, Consumer<List<Delivery>> pass) {
+    hold(MessageSize.payload(deliveries));
+    if (isAutoAck) {
+      memory.onAutoAcked();
+    }
+    if (backlog.isEmpty() && (!isCostly() || queue.isStream())) {
+      pass.accept(deliveries);
+    } else {
+      deliveries.forEach(one -> backlog.add(() -> pass.accept(List.of(one))));
+      passBacklog();
+    }
+  }
+
+  private void passBacklog() {
+    try {
+      while (!backlog.isEmpty() && work.admits(this::passBacklog)) {
+        work.run(backlog.remove());
+      }
+    } catch (RuntimeException e) {
+      events.post(this::passBacklog); // the rest has to be requeued
+      throw e;
+    }
+  }
+
+  private void afterBacklog(Runnable task) {
+    if (backlog.isEmpty()) {
+      task.run();
+    } else {
+      backlog.add(task);
+    }
   }
 
   private void hold(long bytes) {
@@ -300,19 +353,19 @@ public class Subscription {
    */
   public final void cancel(Runnable requeue, Runnable then) {
     reportEnd(); // before the end of its channel, which does not wait for the queue
-    events.post(
-        handle().cancel(),
-        (done, error) -> {
-          onEnded();
-          requeue.run();
-          if (!queue.autoDelete() || isQueueDeleted) {
-            then.run();
-          } else { // refused while the queue has another consumer, on any node
-            events.post(
-                context.broker().delete(queue.ref(), DeleteCondition.LAST_CONSUMER_GONE),
-                (deleted, refused) -> then.run());
-          }
-        });
+    events.post(handle().cancel(), (done, error) -> afterBacklog(() -> onCancelled(requeue, then)));
+  }
+
+  private void onCancelled(Runnable requeue, Runnable then) {
+    onEnded();
+    requeue.run();
+    if (!queue.autoDelete() || isQueueDeleted) {
+      then.run();
+    } else { // refused while the queue has another consumer, on any node
+      events.post(
+          context.broker().delete(queue.ref(), DeleteCondition.LAST_CONSUMER_GONE),
+          (deleted, refused) -> then.run());
+    }
   }
 
   /** Instead of {@link #cancel}, for a consumer that has ended with its queue. */
@@ -327,6 +380,43 @@ public class Subscription {
     if (reportEnd != null) {
       reportEnd.run();
       reportEnd = null;
+    }
+  }
+
+  /** The handle at a queue, whose drain ends only when the backlog has passed. */
+  private final class QueueHandle implements ConsumerHandle {
+    private final ConsumerHandle atQueue;
+
+    QueueHandle(ConsumerHandle atQueue) {
+      this.atQueue = atQueue;
+    }
+
+    @Override
+    public long id() {
+      return atQueue.id();
+    }
+
+    @Override
+    public QueueRef queue() {
+      return atQueue.queue();
+    }
+
+    @Override
+    public void grant(int credits, long bytes) {
+      atQueue.grant(credits, bytes);
+    }
+
+    @Override
+    public CompletableFuture<Void> drain() {
+      CompletableFuture<Void> drained = atQueue.drain();
+      CompletableFuture<Void> passed = new CompletableFuture<>();
+      events.post(drained, (done, error) -> afterBacklog(() -> passed.complete(null)));
+      return passed.thenCompose(done -> drained);
+    }
+
+    @Override
+    public CompletableFuture<Void> cancel() {
+      return atQueue.cancel();
     }
   }
 }

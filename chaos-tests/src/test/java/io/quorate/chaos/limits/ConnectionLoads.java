@@ -103,7 +103,12 @@ final class ConnectionLoads {
               "mqtt-subscriptions",
               "subscriptions of an MQTT session",
               List.of(MQTT_5),
-              ConnectionLoads::mqttSubscriptions));
+              cell -> mqttSubscriptions(cell, 500)),
+          Load.of(
+              "mqtt-subscribe-all",
+              "subscriptions of an MQTT session",
+              List.of(MQTT_5),
+              cell -> mqttSubscriptions(cell, cell.row.setting("mqtt.max-subscriptions"))));
 
   /** Connections and channels that the bystander and the test itself need. */
   private static final int SPARE = 10;
@@ -229,7 +234,7 @@ final class ConnectionLoads {
   private static void filter(Cell<Amqp10Client> cell, String type, String condition)
       throws IOException {
     Symbol name = Symbol.valueOf(type);
-    feedStream(cell, Map.of("a", 1, "b", "b".repeat(100)));
+    feedStream(cell, Map.of("a", 1, "b", "b".repeat(1_000)));
     cell.atOnce(
         client -> {
           client.subscribe(
@@ -289,17 +294,19 @@ final class ConnectionLoads {
         });
   }
 
-  private static void mqttSubscriptions(Cell<MqttClient> cell) {
+  private static void mqttSubscriptions(Cell<MqttClient> cell, int inAPacket) {
     int limit = cell.row.setting("mqtt.max-subscriptions");
+    List<Bytes> packets =
+        IntStream.iterate(1, first -> first < limit, first -> first + inAPacket)
+            .mapToObj(first -> IntStream.range(first, Math.min(limit, first + inAPacket)))
+            .map(numbers -> MqttClient.encode(numbers.mapToObj(i -> "t/" + i).toList()))
+            .toList();
     cell.expectRefusals(); // each is a binding, which counts towards catalog.max-bytes
     cell.publishOneEach();
     cell.atOnce(
         client -> {
-          for (int first = 1; first < limit; first += 500) {
-            client.subscribe(
-                IntStream.range(first, Math.min(limit, first + 500))
-                    .mapToObj(i -> "t/" + i)
-                    .toList());
+          for (Bytes filters : packets) {
+            client.subscribe(filters);
             client.awaitAnswers();
           }
         });

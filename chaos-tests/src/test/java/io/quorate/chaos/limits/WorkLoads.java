@@ -1,5 +1,7 @@
 package io.quorate.chaos.limits;
 
+import java.nio.file.Files;
+import static org.assertj.core.api.Assertions.assertThat;
 import static io.quorate.chaos.limits.Protocol.AMQP_091;
 import static io.quorate.chaos.limits.Protocol.AMQP_10;
 import static io.quorate.chaos.limits.Protocol.HTTP_API;
@@ -113,21 +115,21 @@ final class WorkLoads {
     return "policies/" + cell.site().vhost() + "/work";
   }
 
-  /** Each character of the text keeps one more instruction of the expression in use. */
+  /** All instructions of the expression are in use at each character, which is the worst case. */
   private static void transformation(Cell<MessagingClient> cell) throws IOException {
-    int instructions = 10_000;
+    int instructions = 1_000;
     int messages = 3;
     String text = "a".repeat(cell.row.figure(0) / instructions * 4);
     putPolicy(cell, ".", "'transform':'set headers.text = headers.text.matches(headers.regex)'");
     Amqp091Client feeder = MessageLoads.subscribeAll(cell);
     feeder.useProperties(
         new AMQP.BasicProperties.Builder()
-            .headers(Map.of("text", text, "regex", ".{995}".repeat(instructions / 1_000))));
+            .headers(Map.of("text", text, "regex", ".{" + (instructions - 10) + "}b")));
     cell.inBackground(client -> client.receive(messages));
     feeder.publish(cell.protocol.equals(STREAMS) ? Site.STREAM : Site.QUEUE, messages, 100);
     cell.await(
         () -> cell.site().ledger().deliveries.get() >= (cell.count == 1 ? messages : 2 * messages));
-    cell.site().call("DELETE", policyPath(cell), ""); // the messages are read back unchanged
+    assertThat(Files.readAllLines(cell.site().cluster().log(1))).filteredOn(line -> line.contains("without its transformation")).isEmpty(); cell.site().call("DELETE", policyPath(cell), ""); // the messages are read back unchanged
   }
 
   private static List<String> longNames() {
@@ -171,7 +173,7 @@ final class WorkLoads {
 
   /** An array of octets, whose descriptor is a symbol behind a code and a length. */
   private static void arrayDescriptor(Cell<Amqp10Client> cell) {
-    int elements = 10_000;
+    int elements = 1_000;
     int length = cell.row.figure(0) - 5;
     Bytes array =
         new Bytes().int32(elements).int8(0).int8(0xb3).int32(length).add(Bytes.letters(length));
