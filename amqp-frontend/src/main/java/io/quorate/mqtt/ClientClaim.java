@@ -78,8 +78,9 @@ final class ClientClaim {
     }
   }
 
-  private static MqttException takenOver() {
-    return new MqttException(ReasonCode.SESSION_TAKEN_OVER, "the client has another connection");
+  /** A refusal, because any other failure of a future counts as a defect. */
+  private static RefusedException takenOver() {
+    return new RefusedException(Reason.RESOURCE_LOCKED, "the client has another connection");
   }
 
   private void take(int attempts, Runnable then) {

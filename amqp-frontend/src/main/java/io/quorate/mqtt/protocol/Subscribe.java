@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.AbstractList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -72,7 +73,8 @@ public record Subscribe(int packetId, int identifier, List<Request> requests) {
       IntStream.Builder found = IntStream.builder();
       while (all.hasRemaining()) {
         found.add(all.position());
-        var unused = decoder.apply(new FieldReader(all)); // a malformed packet has no effect at all
+        Objects.requireNonNull(
+            decoder.apply(new FieldReader(all))); // a malformed packet has no effect at all
       }
       this.starts = found.build().toArray();
     }
