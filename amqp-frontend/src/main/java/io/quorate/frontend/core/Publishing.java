@@ -28,7 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Publishing {
 
+  /** Routing with fewer steps is ordinary work, for which no other publisher has to wait. */
+  private static final long COSTLY_STEPS = 2_000;
+
   private final ClientEndpoint endpoint;
+  private final CostlyWork routing;
   private final EventQueue events;
   private final ConnectionUser user;
   private final FrontendContext context;
@@ -54,6 +58,7 @@ public final class Publishing {
    */
   public Publishing(ClientEndpoint.Protocol connection, boolean hasCredit) {
     this.endpoint = connection.endpoint();
+    this.routing = CostlyWork.of(connection, CostlyWork.Kind.ROUTING);
     this.events = connection.events();
     this.user = endpoint.owner();
     this.context = endpoint.context();
@@ -92,9 +97,16 @@ public final class Publishing {
         () -> RefusedException.noExchange(name, user.vhost()));
   }
 
-  /** See {@link Router#route}. Also returns null while a backend is asked for a right. */
+  /**
+   * See {@link Router#route}. Also returns null while a backend is asked for a right, and while
+   * publishers take turns at costly routing.
+   */
   public @Nullable List<QueueRef> route(Publication message, boolean isRefreshed) {
     pending = null;
+    if (!isRefreshed && !routing.hasTime()) {
+      return null;
+    }
+    long beganNanos = context.nanoClock().getAsLong();
     try {
       return router.route(
           endpoint.gate().catalog(),
@@ -106,16 +118,36 @@ public final class Publishing {
       pending = e;
       return null;
     } finally {
-      flowControl.chargeRouting(router.takeSteps());
+      long steps = router.takeSteps();
+      flowControl.chargeRouting(steps);
+      if (steps >= COSTLY_STEPS) {
+        routing.charge(context.nanoClock().getAsLong() - beganNanos);
+      }
     }
   }
 
-  /** Completes when {@link #route} can be certain. */
+  /** Completes when {@link #route} can be certain, and has its turn. */
   public CompletableFuture<Boolean> refresh() {
     hasAskedBackend = pending != null;
     return pending != null
         ? endpoint.awaitArrival(pending)
-        : broker.refreshCatalog().thenApply(refreshed -> true);
+        : withTurn(broker.refreshCatalog().thenApply(refreshed -> true));
+  }
+
+  private CompletableFuture<Boolean> withTurn(CompletableFuture<Boolean> refreshed) {
+    if (routing.hasTime()) {
+      return refreshed;
+    }
+    CompletableFuture<Boolean> turn = new CompletableFuture<>();
+    CompletableFuture<Boolean> used = new CompletableFuture<>();
+    endpoint.await(used, done -> {}); // or the close of the connection would overtake the message
+    Runnable begin =
+        () -> {
+          turn.complete(true);
+          used.complete(true);
+        };
+    events.post(refreshed, (done, error) -> routing.awaitTurn(begin));
+    return turn.thenCompose(begun -> refreshed);
   }
 
   /** What a routed message demands of its queues. Throws if a header is invalid. */

@@ -1,17 +1,17 @@
 package io.quorate.chaos.limits;
 
-import java.nio.file.Files;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.quorate.chaos.limits.Protocol.AMQP_091;
 import static io.quorate.chaos.limits.Protocol.AMQP_10;
 import static io.quorate.chaos.limits.Protocol.HTTP_API;
 import static io.quorate.chaos.limits.Protocol.MESSAGING;
 import static io.quorate.chaos.limits.Protocol.STREAMS;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
 import java.io.IOException;
 import java.net.URLEncoder;
+import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -129,7 +129,10 @@ final class WorkLoads {
     feeder.publish(cell.protocol.equals(STREAMS) ? Site.STREAM : Site.QUEUE, messages, 100);
     cell.await(
         () -> cell.site().ledger().deliveries.get() >= (cell.count == 1 ? messages : 2 * messages));
-    assertThat(Files.readAllLines(cell.site().cluster().log(1))).filteredOn(line -> line.contains("without its transformation")).isEmpty(); cell.site().call("DELETE", policyPath(cell), ""); // the messages are read back unchanged
+    assertThat(Files.readAllLines(cell.site().cluster().log(1)))
+        .filteredOn(line -> line.contains("without its transformation"))
+        .isEmpty();
+    cell.site().call("DELETE", policyPath(cell), ""); // the messages are read back unchanged
   }
 
   private static List<String> longNames() {
