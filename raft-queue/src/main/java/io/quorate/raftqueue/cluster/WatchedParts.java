@@ -40,6 +40,9 @@ final class WatchedParts {
   /** The limit of the watchdog has room for the default of {@code catalog.propagation-timeout}. */
   private static final long USUAL_PROPAGATION_MS = 1_000;
 
+  /** A login can wait for several backends, each for up to a minute. */
+  private static final long BACKENDS_GRACE_MS = 300_000;
+
   private final ClusterMember member;
   private final ClusterBroker broker;
   private final long catalogGraceMs;
@@ -77,7 +80,9 @@ final class WatchedParts {
                 Role.STORAGE, RaftGroup.CATALOG, "the catalog", member.catalogReplica.progress()),
             new Part(Role.STORAGE, null, "page files", member.replicas.pageProgress()),
             new Part(Role.STORAGE, null, "reads of streams", member.streams.readProgress()),
-            new Part(Role.STORAGE, null, "periodic tasks", periodicTask));
+            new Part(Role.STORAGE, null, "periodic tasks", periodicTask),
+            new Part(Role.LOGINS, null, "checks of passwords", broker.passwordChecks()),
+            new Part(Role.LOGINS, null, "logins", broker.logins(), BACKENDS_GRACE_MS));
     member.watchdog.watch(() -> threads);
     member.watchdog.watch(this::loops);
     member.watchdog.watch(this::catalogRequests);

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -24,8 +25,12 @@ public final class CheckCache<T> {
   /** The least recently used result is forgotten first. */
   private static final int MAX_RESULTS = 10_000;
 
-  private record Check<T>(CompletableFuture<T> result, long startNs) {}
+  /** On average, each new result costs a look at so many others. */
+  private static final int SWEPT_FOR_A_RESULT = 100;
 
+  private record Check<T>(CompletableFuture<T> result, long startNs, BooleanSupplier isNeeded) {}
+
+  private int sinceSweep;
   private final long keptNs;
   private final Predicate<T> isKept;
   private final byte[] salt = new byte[16];
@@ -50,8 +55,18 @@ public final class CheckCache<T> {
    * @param subject all that the result depends on
    */
   public CompletableFuture<T> find(List<String> subject, Supplier<CompletableFuture<T>> start) {
+    return find(subject, start, () -> true);
+  }
+
+  /**
+   * As {@link #find(List, Supplier)}, for a subject that can cease to exist.
+   *
+   * @param isNeeded is kept with the result, so it must not reference a password
+   */
+  public CompletableFuture<T> find(
+      List<String> subject, Supplier<CompletableFuture<T>> start, BooleanSupplier isNeeded) {
     String key = digest(subject);
-    Check<T> check = new Check<>(new CompletableFuture<>(), System.nanoTime());
+    Check<T> check = new Check<>(new CompletableFuture<>(), System.nanoTime(), isNeeded);
     synchronized (this) {
       Check<T> known = finished.get(key);
       if (known == null || check.startNs() - known.startNs() >= keptNs) {
@@ -79,6 +94,10 @@ public final class CheckCache<T> {
   private synchronized void finish(String key, Check<T> check, boolean isRemembered) {
     running.remove(key);
     if (isRemembered) {
+      if (++sinceSweep > finished.size() / SWEPT_FOR_A_RESULT) {
+        sinceSweep = 0;
+        finished.values().removeIf(one -> !one.isNeeded().getAsBoolean());
+      }
       finished.put(key, check);
       if (finished.size() > MAX_RESULTS) {
         finished.remove(finished.keySet().iterator().next());

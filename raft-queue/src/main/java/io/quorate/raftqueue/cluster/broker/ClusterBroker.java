@@ -92,6 +92,8 @@ public final class ClusterBroker implements Broker {
   private final MessageCounts messageCounts;
   private final CountedProgress catalogChanges = new CountedProgress();
   private final CountedProgress catalogReads = new CountedProgress();
+  private final CountedProgress passwordChecks = new CountedProgress();
+  private final CountedProgress logins = new CountedProgress();
 
   /**
    * @param session of this run of the node
@@ -113,6 +115,7 @@ public final class ClusterBroker implements Broker {
       Streams streams) {
     this.streams = streams;
     this.authenticator = authenticator;
+    authenticator.onSlowCheck(passwordChecks::count);
     this.usage = usage;
     this.clusterName = ClusterSettings.displayName(config.settings(), config.cluster());
     this.defaultQueueType = ClusterSettings.defaultQueueType(config.settings());
@@ -209,6 +212,14 @@ public final class ClusterBroker implements Broker {
 
   public Progress catalogReads() {
     return catalogReads;
+  }
+
+  public Progress passwordChecks() {
+    return passwordChecks;
+  }
+
+  public Progress logins() {
+    return logins;
   }
 
   @Override
@@ -542,7 +553,7 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Login> authenticate(LoginRequest request) {
-    return authenticator.login(request, catalog());
+    return logins.count(authenticator.login(request, catalog()));
   }
 
   @Override

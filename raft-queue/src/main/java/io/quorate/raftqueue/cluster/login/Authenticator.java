@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,7 @@ public final class Authenticator {
   private static final PasswordHash NO_USER = PasswordHash.ofNoPassword();
 
   private final LoginBackends backends;
+  private volatile Consumer<CompletableFuture<?>> onSlowCheck = check -> {};
   private final Turns turns = new Turns("password-check", Turns.PROCESSORS);
   private final CheckCache<Boolean> checks = new CheckCache<>(Long.MAX_VALUE, isRight -> isRight);
 
@@ -37,11 +39,16 @@ public final class Authenticator {
     this.backends = backends;
   }
 
+  /** Tells of each slow check of a password. Unlike a whole login, it waits for no other server. */
+  public void onSlowCheck(Consumer<CompletableFuture<?>> listener) {
+    onSlowCheck = listener;
+  }
+
   /** See {@link io.quorate.raftqueue.api.Broker#authenticate}. */
   public CompletableFuture<Login> login(LoginRequest request, Catalog catalog) {
     long earliestRefusalNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REFUSAL_MS);
     return backends
-        .login(request, catalog, () -> check(catalog.user(request.user()), request))
+        .login(request, catalog, () -> check(catalog, request))
         .thenCompose(
             login ->
                 login.user() != null
@@ -51,7 +58,9 @@ public final class Authenticator {
                             login, earliestRefusalNs - System.nanoTime(), TimeUnit.NANOSECONDS));
   }
 
-  private CompletableFuture<Login> check(@Nullable UserDefinition user, LoginRequest request) {
+  private CompletableFuture<Login> check(Catalog catalog, LoginRequest request) {
+    String name = request.user();
+    UserDefinition user = catalog.user(name);
     PasswordHash own = user == null ? null : user.password();
     PasswordHash hash = own == null ? NO_USER : own;
     List<String> subject =
@@ -64,9 +73,14 @@ public final class Authenticator {
     return checks
         .find(
             subject,
-            () ->
-                turns.submit(
-                    request.network(), () -> matches(hash, request.password()) && own != null))
+            () -> {
+              CompletableFuture<Boolean> slow =
+                  turns.submit(
+                      request.network(), () -> matches(hash, request.password()) && own != null);
+              onSlowCheck.accept(slow);
+              return slow;
+            },
+            () -> hasPassword(catalog.user(name), hash))
         .thenApply(isRight -> isRight ? new Login(user, Login.NEVER) : Login.REFUSED);
   }
 
@@ -76,5 +90,9 @@ public final class Authenticator {
       NO_USER.matches(password); // the time must not tell the algorithm
     }
     return isRight;
+  }
+
+  private static boolean hasPassword(@Nullable UserDefinition user, PasswordHash hash) {
+    return user != null && hash.equals(user.password());
   }
 }

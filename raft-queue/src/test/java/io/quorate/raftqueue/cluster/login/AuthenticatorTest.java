@@ -97,4 +97,18 @@ class AuthenticatorTest {
       assertThat(password.matches("Guest")).isFalse();
     }
   }
+
+  @Test
+  void thePasswordOfADeletedUserIsForgotten() {
+    PasswordHash hash = PasswordHash.ofRandom("right");
+    AtomicInteger slowChecks = new AtomicInteger();
+    authenticator.onSlowCheck(check -> slowChecks.incrementAndGet());
+    check(hash, "right", "a").join();
+    catalogs.remove(hash).restore(null);
+    check(PasswordHash.ofRandom("next"), "next", "a").join();
+
+    assertThat(check(hash, "right", "a").join()).isTrue();
+
+    assertThat(slowChecks).hasValue(3);
+  }
 }
