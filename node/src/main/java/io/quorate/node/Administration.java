@@ -13,9 +13,13 @@ import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.cluster.ClusterMember;
+import io.quorate.raftqueue.cluster.health.Watchdog;
+import io.quorate.raftqueue.thread.LoopProgress;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +38,7 @@ final class Administration implements AutoCloseable {
   private @Nullable Services services;
   private @Nullable AdminServer admin;
   private @Nullable HttpApi api;
-  private boolean isClosed;
+  private volatile boolean isClosed;
   private volatile boolean hasUsers;
 
   /**
@@ -85,6 +89,16 @@ final class Administration implements AutoCloseable {
     HttpApi started = HttpApi.start(host, tls, maxConnections, shared, node, signOn);
     node.addListener(tls == null ? "http" : "https", host, started.port());
     api = started;
+    watch("connections to the HTTP API", new LoopProgress(started.loop()));
+    watch("connections to the admin API", new LoopProgress(admin.loop()));
+    watch("administration", Progress.ofPool(shared.executor()));
+  }
+
+  private void watch(String name, Progress thread) {
+    member
+        .watchdog()
+        .watchThreads(
+            Watchdog.Role.ADMINISTRATION, name, () -> isClosed ? List.of() : List.of(thread));
   }
 
   /** The node has the users of its cluster, so it can tell that a login is wrong. */

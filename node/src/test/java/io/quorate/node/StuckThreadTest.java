@@ -15,6 +15,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.Provider;
+import java.security.Security;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -84,6 +87,7 @@ class StuckThreadTest {
           assertThat(reply.body()).contains(STUCK);
         }
         assertThat(api.send("GET", "quorate/v1/cluster", "").body()).contains("degraded", STUCK);
+        assertStuckLoginsAndApiAreNamed(node, nodes.api(1));
       } finally {
         logs.getTurboFilterList().remove(trap);
         released.complete(null);
@@ -92,6 +96,44 @@ class StuckThreadTest {
       await(node, "/health/cluster", 200, "bridge_failed: shovel 'out'");
       api.succeed("DELETE", "parameters/shovel/%2F/out", "");
       await(node, "/metrics", 200, "quorate_problems{kind=\"bridge_failed\"} 0.0");
+    }
+  }
+
+  /** Each of these threads asks for a hash function when it checks a password. */
+  private void assertStuckLoginsAndApiAreNamed(NodeAssembly node, String api) throws Exception {
+    CompletableFuture<Void> checkIsStuck = new CompletableFuture<>();
+    Provider hashTrap =
+        new Provider("trap", "1", "") {
+          private static final long serialVersionUID = 1L;
+
+          @Override
+          public Service getService(String type, String algorithm) {
+            String thread = Thread.currentThread().getName();
+            if (thread.equals("password-check")
+                || (checkIsStuck.isDone() && thread.startsWith("vert.x-eventloop"))) {
+              checkIsStuck.complete(null);
+              released.join();
+            }
+            return null;
+          }
+        };
+    HttpRequest login =
+        HttpRequest.newBuilder(URI.create(api + "whoami"))
+            .header(
+                "Authorization",
+                "Basic "
+                    + Base64.getEncoder()
+                        .encodeToString("guest:wrong".getBytes(StandardCharsets.UTF_8)))
+            .build();
+    Security.insertProviderAt(hashTrap, 1);
+    try {
+      http.sendAsync(login, HttpResponse.BodyHandlers.discarding());
+      checkIsStuck.get();
+      http.sendAsync(login, HttpResponse.BodyHandlers.discarding());
+      await(node, "/health/ready", 503, "for checks of passwords is stuck");
+      await(node, "/health/ready", 503, "for connections to the HTTP API is stuck");
+    } finally {
+      Security.removeProvider(hashTrap.getName());
     }
   }
 
