@@ -8,6 +8,7 @@ import io.quorate.chaos.cluster.ClusterOptions;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.cluster.Requirements;
 import io.quorate.chaos.operate.RabbitMq;
+import io.quorate.chaos.operate.ReservedPort;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>System properties that begin with {@code differential.} change the run: {@code seed}; {@code
  * percent} of the cases; {@code cases}, a regular expression for names such as {@code queues 17};
- * and {@code rabbitmq} with {@code quorate}, the AMQP and HTTP ports of running brokers, such as
- * {@code 5672,15672}.
+ * and {@code rabbitmq} with {@code quorate}, the ports of running brokers as for {@link
+ * Broker#local}.
  */
 @Tag("tools")
 class DifferentialIT {
@@ -40,6 +41,10 @@ class DifferentialIT {
   private static final int PERCENT = Integer.getInteger("differential.percent", USUAL_PERCENT);
   private static final String CASES = System.getProperty("differential.cases", ".*");
 
+  private static final String PLUGINS =
+      "rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_shovel_management,"
+          + "rabbitmq_federation,rabbitmq_federation_management,rabbitmq_stream,rabbitmq_stomp";
+
   @TempDir Path directory;
 
   @Test
@@ -51,10 +56,15 @@ class DifferentialIT {
       return;
     }
     Requirements.check(RabbitMq.obstacle());
+    int streamPort = ReservedPort.next();
+    int stompPort = ReservedPort.next();
+    String listeners =
+        "stream.listeners.tcp.1 = 127.0.0.1:%d\nstomp.listeners.tcp.1 = 127.0.0.1:%d\n"
+            .formatted(streamPort, stompPort);
     try (Cluster cluster = Cluster.start(ClusterOptions.named("differential").withNodes(1));
-        RabbitMq rabbitMq = RabbitMq.start(directory)) {
+        RabbitMq rabbitMq = RabbitMq.start(directory, PLUGINS, listeners)) {
       compare(
-          new Broker("127.0.0.1", rabbitMq.amqpPort, rabbitMq.api()),
+          new Broker("127.0.0.1", rabbitMq.amqpPort, rabbitMq.api(), streamPort, stompPort),
           new Broker(cluster.host(1), cluster.amqpPort(1), URI.create(cluster.apiUri(1))));
       ClusterExtension.assertClean(cluster, "DifferentialIT");
     }

@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A virtual host of one broker, in which one case runs at a time. */
 final class Session implements AutoCloseable {
@@ -29,6 +31,9 @@ final class Session implements AutoCloseable {
   /** A second connection, for what belongs to the first one. */
   final BareChannel otherAmqp;
 
+  private @Nullable BareStream stream;
+  private @Nullable BareStomp stomp;
+
   Session(Broker broker, String vhost) throws IOException, InterruptedException {
     this.broker = broker;
     this.vhost = vhost;
@@ -43,6 +48,39 @@ final class Session implements AutoCloseable {
         throw new IOException(reply + ": " + reply.body());
       }
     }
+  }
+
+  /** Stays open until {@link #disconnect}. */
+  BareStream stream() throws IOException {
+    if (stream == null) {
+      stream = new BareStream(broker, vhost);
+    }
+    return stream;
+  }
+
+  /** Stays open until {@link #disconnect}. */
+  BareStomp stomp() throws IOException {
+    if (stomp == null) {
+      stomp = newStomp();
+    }
+    return stomp;
+  }
+
+  BareStomp newStomp() throws IOException {
+    return new BareStomp(broker.host(), broker.stompPort(), vhost);
+  }
+
+  /** The clean-up of a case with the stream protocol or STOMP. */
+  Map<String, String> disconnect() throws IOException {
+    if (stream != null) {
+      stream.close();
+      stream = null;
+    }
+    if (stomp != null) {
+      stomp.close();
+      stomp = null;
+    }
+    return Map.of();
   }
 
   /** A request with the login of {@code guest}. */

@@ -10,7 +10,8 @@ import java.util.List;
 record Subject(String page, List<Kind> kinds, List<Difference> differences) {
 
   static List<Subject> all() {
-    return List.of(AmqpCases.SUBJECT, HttpCases.SUBJECT);
+    return List.of(
+        AmqpCases.SUBJECT, HttpCases.SUBJECT, StreamProtocolCases.SUBJECT, StompCases.SUBJECT);
   }
 
   /** The table that the page must have. */
