@@ -1,4 +1,4 @@
-// Applications that reconnect: node applications.js DIRECTORY HOST PORT LIBRARIES. See RollingRestartIT for the files in DIRECTORY.
+// Applications that reconnect: node applications.js DIRECTORY HOST PORT LIBRARIES. See RollingRestartProof for the files in DIRECTORY.
 // Each function subscribes, and returns a function that sends a word to that subscription.
 'use strict';
 

@@ -1,4 +1,4 @@
-"""Applications that reconnect: applications.py DIRECTORY HOST PORT. See RollingRestartIT for the files in DIRECTORY.
+"""Applications that reconnect: applications.py DIRECTORY HOST PORT. See RollingRestartProof for the files in DIRECTORY.
 
 Each function subscribes, and returns a function that sends a word to that subscription.
 """

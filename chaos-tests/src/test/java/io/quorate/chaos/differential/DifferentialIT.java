@@ -41,9 +41,13 @@ class DifferentialIT {
   private static final int PERCENT = Integer.getInteger("differential.percent", USUAL_PERCENT);
   private static final String CASES = System.getProperty("differential.cases", ".*");
 
+  /** Only the whole run compares the stream protocol and STOMP. */
+  private static final boolean HAS_ALL_PROTOCOLS = PERCENT >= 100;
+
   private static final String PLUGINS =
       "rabbitmq_consistent_hash_exchange,rabbitmq_shovel,rabbitmq_shovel_management,"
-          + "rabbitmq_federation,rabbitmq_federation_management,rabbitmq_stream,rabbitmq_stomp";
+          + "rabbitmq_federation,rabbitmq_federation_management"
+          + (HAS_ALL_PROTOCOLS ? ",rabbitmq_stream,rabbitmq_stomp" : "");
 
   @TempDir Path directory;
 
@@ -62,7 +66,8 @@ class DifferentialIT {
         "stream.listeners.tcp.1 = 127.0.0.1:%d\nstomp.listeners.tcp.1 = 127.0.0.1:%d\n"
             .formatted(streamPort, stompPort);
     try (Cluster cluster = Cluster.start(ClusterOptions.named("differential").withNodes(1));
-        RabbitMq rabbitMq = RabbitMq.start(directory, PLUGINS, listeners)) {
+        RabbitMq rabbitMq =
+            RabbitMq.start(directory, PLUGINS, HAS_ALL_PROTOCOLS ? listeners : "")) {
       compare(
           new Broker("127.0.0.1", rabbitMq.amqpPort, rabbitMq.api(), streamPort, stompPort),
           new Broker(cluster.host(1), cluster.amqpPort(1), URI.create(cluster.apiUri(1))));
@@ -74,7 +79,8 @@ class DifferentialIT {
     List<Mismatch> unlisted = new ArrayList<>();
     List<String> unseen = new ArrayList<>();
     Path report = Repository.module().resolve("target/differences.txt");
-    for (Subject subject : Subject.all()) {
+    for (Subject subject :
+        HAS_ALL_PROTOCOLS ? Subject.all() : List.of(AmqpCases.SUBJECT, HttpCases.SUBJECT)) {
       List<Case> cases = cases(subject);
       Comparison comparison = new Comparison(rabbitMq, quorate, subject.differences());
       try {

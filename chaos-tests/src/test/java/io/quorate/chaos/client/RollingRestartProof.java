@@ -34,7 +34,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,9 +44,8 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Each application keeps sending the content of the file {@code word} to itself, and creates the
  * file {@code NAME.WORD} when it arrives. The scripts are in {@code src/test/resources/restart}.
  */
-@Tag("clients")
 @OnSharedCluster
-class RollingRestartIT {
+class RollingRestartProof {
 
   private static final int NODE = 3;
   private static final Duration LIMIT =
