@@ -97,20 +97,35 @@ final class Amqp10Client extends ChannelClient {
   }
 
   private int attachSender(Object target) {
+    return attach("link" + links, false, null, composite(SOURCE), target, null);
+  }
+
+  /** Returns the handle of the new link. */
+  private int attach(
+      String name,
+      boolean isReceiver,
+      @Nullable UnsignedByte settleMode,
+      Object source,
+      Object target,
+      @Nullable Map<Symbol, Object> properties) {
     request(
         frame(
             composite(
                 ATTACH,
-                "link" + links,
+                name,
                 links,
-                false,
+                isReceiver,
+                settleMode,
                 null,
-                null,
-                composite(SOURCE),
+                source,
                 target,
                 null,
                 null,
-                0)));
+                0,
+                null,
+                null,
+                null,
+                properties)));
     return links++;
   }
 
@@ -217,18 +232,10 @@ final class Amqp10Client extends ChannelClient {
   void subscribe(String queue, int prefetch, Map<Symbol, Object> filters) {
     Object source =
         composite(SOURCE, "/queues/" + queue, null, null, null, null, null, null, filters);
-    request(
-        frame(
-            composite(
-                ATTACH,
-                "link" + links,
-                links,
-                true,
-                UnsignedByte.valueOf((byte) 0),
-                null,
-                source,
-                composite(TARGET))));
-    grant(links++, prefetch == 0 ? WINDOW : prefetch);
+    int link =
+        attach(
+            "link" + links, true, UnsignedByte.valueOf((byte) 0), source, composite(TARGET), null);
+    grant(link, prefetch == 0 ? WINDOW : prefetch);
   }
 
   private void grant(int link, int credit) {
@@ -244,24 +251,13 @@ final class Amqp10Client extends ChannelClient {
   /** Sends management requests at once, and waits for their responses. */
   void manage(int count, String verb, String path, Bytes body) throws IOException {
     for (boolean isReceiver : List.of(false, true)) {
-      request(
-          frame(
-              composite(
-                  ATTACH,
-                  "management",
-                  links++,
-                  isReceiver,
-                  UnsignedByte.valueOf((byte) 1),
-                  null,
-                  composite(SOURCE, "/management"),
-                  composite(TARGET, "/management"),
-                  null,
-                  null,
-                  0,
-                  null,
-                  null,
-                  null,
-                  Map.of(Symbol.valueOf("paired"), true))));
+      attach(
+          "management",
+          isReceiver,
+          UnsignedByte.valueOf((byte) 1),
+          composite(SOURCE, "/management"),
+          composite(TARGET, "/management"),
+          Map.of(Symbol.valueOf("paired"), true));
     }
     awaitAnswers();
     grant(links - 1, count);
