@@ -7,6 +7,7 @@ import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_HEARTBEAT;
 import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_METHOD;
 import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_MIN_SIZE;
 
+import io.quorate.frontend.wire.Decoder;
 import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -33,7 +34,7 @@ import java.util.Arrays;
  * <p>A frame that is complete in the input is passed on as a slice, without a copy; see {@link
  * InputBuffer} for others. Not thread-safe.
  */
-public final class FrameDecoder {
+public final class FrameDecoder implements Decoder {
   /** Octets of a frame besides its payload: type, channel, size and end octet. */
   public static final int FRAME_OVERHEAD = 8;
 
@@ -82,13 +83,13 @@ public final class FrameDecoder {
 
   private FrameDecoder(State state, int frameMax) {
     this.state = state;
-    setFrameMax(frameMax);
+    setMaxSize(frameMax);
   }
 
   /**
    * A decoder for the input of a server: the protocol header comes first.
    *
-   * @param frameMax as {@link #setFrameMax}
+   * @param frameMax as {@link #setMaxSize}
    */
   public static FrameDecoder forServer(int frameMax) {
     return new FrameDecoder(State.OPENING, frameMax);
@@ -97,7 +98,7 @@ public final class FrameDecoder {
   /**
    * A decoder for the input of a client: frames only.
    *
-   * @param frameMax as {@link #setFrameMax}
+   * @param frameMax as {@link #setMaxSize}
    */
   public static FrameDecoder forClient(int frameMax) {
     return new FrameDecoder(State.HEADER, frameMax);
@@ -109,7 +110,8 @@ public final class FrameDecoder {
    *
    * @param frameMax at least {@link ProtocolConstants#FRAME_MIN_SIZE}
    */
-  public void setFrameMax(int frameMax) {
+  @Override
+  public void setMaxSize(int frameMax) {
     if (frameMax < FRAME_MIN_SIZE) {
       throw new IllegalArgumentException("frame-max " + frameMax + " is under " + FRAME_MIN_SIZE);
     }
@@ -122,6 +124,7 @@ public final class FrameDecoder {
   }
 
   /** Drops incomplete frames, and all further input other than {@code connection.close-ok}. */
+  @Override
   public void fail() {
     state = State.FAILED;
     buffer.clear();
@@ -244,7 +247,7 @@ public final class FrameDecoder {
       default ->
           throw failed(ReplyCode.FRAME_ERROR, "a frame of type " + type + ", not 1, 2, 3 or 8");
     }
-    if (announced > frameMax) { // without its overhead, see setFrameMax
+    if (announced > frameMax) { // without its overhead, see setMaxSize
       throw failed(
           ReplyCode.FRAME_ERROR,
           "a frame of "

@@ -1,5 +1,6 @@
 package io.quorate.amqp10.protocol;
 
+import io.quorate.frontend.wire.Decoder;
 import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 
@@ -11,7 +12,7 @@ import java.nio.ByteBuffer;
  * <p>A frame that is complete in the input is passed on as a slice, without a copy. Not
  * thread-safe.
  */
-public final class FrameReader {
+public final class FrameReader implements Decoder {
 
   /** Receives what was read, in order, on the thread that feeds the reader. */
   public interface Handler {
@@ -50,11 +51,13 @@ public final class FrameReader {
   }
 
   /** Sets the maximum size of later frames, in octets with their header. */
-  public void setMaxFrameSize(int maxFrameSize) {
+  @Override
+  public void setMaxSize(int maxFrameSize) {
     this.maxFrameSize = maxFrameSize;
   }
 
   /** Drops all further input. */
+  @Override
   public void fail() {
     failed = true;
     buffer.clear();

@@ -1,23 +1,22 @@
 package io.quorate.frontend.server;
 
 import io.quorate.frontend.core.ClientEndpoint;
+import io.quorate.frontend.wire.Decoder;
 import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
-/** A protocol on a client's socket: a decoder and a connection. For the socket's event loop. */
-interface ClientProtocol {
-
-  ClientEndpoint endpoint();
-
-  void onInput(ByteBuffer octets);
-
-  void setFrameMax(int octets);
-
-  /** Drops all further input. */
-  void stopReading();
-
-  void writeHeartbeat(WireWriter out);
-
-  /** The octets that it has read and not passed on. */
-  int undecodedBytes();
-}
+/**
+ * A protocol on a client's socket. For the socket's event loop.
+ *
+ * @param undecodedBytes those that it has read and not passed on
+ * @param input passes the client's bytes through the decoder to the connection
+ * @param heartbeat writes one
+ */
+record ClientProtocol(
+    ClientEndpoint endpoint,
+    Decoder decoder,
+    IntSupplier undecodedBytes,
+    Consumer<ByteBuffer> input,
+    Consumer<WireWriter> heartbeat) {}

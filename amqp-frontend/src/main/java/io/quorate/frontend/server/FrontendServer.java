@@ -37,7 +37,6 @@ import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.Progress;
 import io.quorate.stomp.StompSettings;
-import io.quorate.streams.StreamClientSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -62,8 +61,6 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(128 * 1024, 512 * 1024);
   private static final int BACKLOG = 1024;
-  private static final List<Setting<Integer>> STOMP_PORTS =
-      List.of(StompSettings.PORT, StompSettings.TLS_PORT, StompSettings.WEBSOCKET_PORT);
 
   private final String host;
   private final SettingValues settings;
@@ -111,20 +108,13 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
     broker.reportUsage(context.usage()::count);
     this.mqtt = new MqttNode(context);
     try {
-      if (AmqpSettings.allowsPlain(settings)) {
-        listeners.add(bind("amqp", AmqpSettings.PORT, null));
+      for (Protocol protocol : Protocol.values()) {
+        for (Protocol.Port port : protocol.ports) {
+          if ((tls != null || !port.hasTls()) && isWanted(protocol, port)) {
+            listeners.add(bind(protocol, port, port.hasTls() ? tls : null));
+          }
+        }
       }
-      if (tls != null) {
-        listeners.add(bind("amqp", AmqpSettings.TLS_PORT, tls));
-        listenIfSet("mqtt", MqttSettings.TLS_PORT, tls);
-        listenIfSet("stream", StreamClientSettings.TLS_PORT, tls);
-        listenIfSet("stomp", StompSettings.TLS_PORT, tls);
-      }
-      listenIfSet("mqtt", MqttSettings.PORT, null);
-      listenIfSet("mqtt", MqttSettings.WEBSOCKET_PORT, null);
-      listenIfSet("stream", StreamClientSettings.PORT, null);
-      listenIfSet("stomp", StompSettings.PORT, null);
-      listenIfSet("stomp", StompSettings.WEBSOCKET_PORT, null);
     } catch (IOException e) {
       listeners.forEach(Channel::close);
       shutDownThreads();
@@ -181,23 +171,20 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
         .build();
   }
 
-  private void listenIfSet(String kind, Setting<Integer> port, @Nullable ServerTls keys)
-      throws IOException {
-    if (settings.get(port) > 0) {
-      listeners.add(bind(kind, port, keys));
-    }
+  /** The number 0 means any free port for AMQP, and no port for the other protocols. */
+  private boolean isWanted(Protocol protocol, Protocol.Port port) {
+    return protocol == Protocol.AMQP_0_9_1
+        ? port.hasTls() || AmqpSettings.allowsPlain(settings)
+        : settings.get(port.number()) > 0;
   }
 
-  /**
-   * @param kind a value of {@link ProxySettings#PORTS}
-   */
-  private Channel bind(String kind, Setting<Integer> setting, @Nullable ServerTls keys)
+  private Channel bind(Protocol protocol, Protocol.Port wanted, @Nullable ServerTls keys)
       throws IOException {
-    int port = settings.get(setting);
+    int port = settings.get(wanted.number());
     SslContext tls = keys == null ? null : context(keys);
-    boolean isForWebSockets =
-        setting.equals(MqttSettings.WEBSOCKET_PORT) || setting.equals(StompSettings.WEBSOCKET_PORT);
-    ProxyProtocol proxies = new ProxyProtocol(settings, kind, isForWebSockets, pendingLogins);
+
+    ProxyProtocol proxies =
+        new ProxyProtocol(settings, wanted.kind(), wanted.isForWebSockets(), pendingLogins);
     ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(acceptor, loops)
@@ -219,7 +206,8 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
                       return;
                     }
                     watch.add(channel);
-                    proxies.start(channel, () -> serve(channel, setting, tls, keys));
+                    proxies.start(
+                        channel, () -> serve(channel, protocol, wanted.number(), tls, keys));
                   }
                 });
     var bound = bootstrap.bind(host, port).awaitUninterruptibly();
@@ -234,19 +222,23 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
   }
 
   private void serve(
-      Channel channel, Setting<Integer> port, @Nullable SslContext tls, @Nullable ServerTls keys) {
+      Channel channel,
+      Protocol protocol,
+      Setting<Integer> port,
+      @Nullable SslContext tls,
+      @Nullable ServerTls keys) {
     if (tls != null) {
       channel.pipeline().addLast(new ReadWhenWritable(), tls.newHandler(channel.alloc()));
     }
     boolean isForPages = port.equals(MqttSettings.WEBSOCKET_PORT);
-    boolean isForStomp = STOMP_PORTS.contains(port);
+    boolean isForStomp = protocol == Protocol.STOMP;
     Setting<Set<String>> origins =
         isForStomp
             ? StompSettings.WEBSOCKET_ORIGINS
             : isForPages ? MqttSettings.WEBSOCKET_ORIGINS : AmqpSettings.WEBSOCKET_ORIGINS;
     channel.pipeline().addLast(new WebSockets(settings, origins));
     if (isForPages || (tls == null && !isForStomp && !AmqpSettings.allowsPlain(settings))) {
-      boolean isForStreams = port.equals(StreamClientSettings.PORT);
+      boolean isForStreams = protocol == Protocol.STREAM;
       channel.pipeline().addLast(isForStreams ? OneProtocol.streams() : OneProtocol.mqtt());
     }
     channel.pipeline().addLast(new SocketHandler(context, mqtt, pendingLogins, keys, isForStomp));

@@ -214,7 +214,7 @@ final class NettyTransport implements Transport {
   void sendHeartbeat() {
     ClientProtocol spoken = protocol;
     if (spoken != null) {
-      spoken.writeHeartbeat(writer(8));
+      spoken.heartbeat().accept(writer(8));
       flush();
     }
   }
@@ -226,7 +226,7 @@ final class NettyTransport implements Transport {
 
   @Override
   public long undecodedBytes() {
-    return partialFrameBytes + (protocol == null ? 0 : protocol.undecodedBytes());
+    return partialFrameBytes + (protocol == null ? 0 : protocol.undecodedBytes().getAsInt());
   }
 
   /** What the decoder of a WebSocket holds. */
@@ -250,7 +250,7 @@ final class NettyTransport implements Transport {
     frameMaxBytes = frameMax;
     ClientProtocol spoken = protocol;
     if (spoken != null) {
-      spoken.setFrameMax(frameMax);
+      spoken.decoder().setMaxSize(frameMax);
     }
     heartbeats.start(sendSeconds, receiveSeconds);
     onTuned.run();
@@ -300,7 +300,7 @@ final class NettyTransport implements Transport {
       closing = true;
       ClientProtocol spoken = protocol;
       if (spoken != null) {
-        spoken.stopReading();
+        spoken.decoder().fail();
       }
       heartbeats.stop();
       flush();

@@ -21,7 +21,7 @@ final class OneProtocol extends ChannelInboundHandlerAdapter {
 
   /** Begins with CONNECT. */
   static OneProtocol mqtt() {
-    return new OneProtocol("MQTT", 0x10);
+    return new OneProtocol("MQTT", Protocol.MQTT_CONNECT);
   }
 
   /** Begins with the size of a small frame. */

@@ -13,8 +13,6 @@ import io.quorate.frontend.core.Peer;
 import io.quorate.mqtt.MqttNode;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.tls.ServerTls;
-import io.quorate.stomp.StompConnection;
-import io.quorate.streams.protocol.FrameReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
@@ -41,7 +39,9 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
   private @Nullable NettyTransport transport;
   private @Nullable Heartbeats heartbeats;
   private @Nullable ClientProtocol protocol;
-  private @Nullable Peer client;
+
+  /** Null once its protocol is known. */
+  private Protocol.@Nullable Client newcomer;
 
   /** The first octets of the client. */
   private final ByteBuffer header = ByteBuffer.allocate(Long.BYTES);
@@ -86,8 +86,9 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
     Peer peer = peer(ctx);
     pendingLogins.add(ctx.channel(), peer.network());
     onLoggedIn = () -> pendingLogins.remove(ctx.channel(), peer.network());
-    client = peer;
-    use(new Amqp091Protocol(context, socket, peer));
+    newcomer = new Protocol.Client(context, mqtt, socket, peer, ctx.pipeline());
+    use(Protocol.AMQP_0_9_1.open(newcomer)); // its timeout also ends a client that says nothing
+
     context.metrics().connectionOpened();
   }
 
@@ -134,21 +135,13 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
         beats.onRead();
         socket.onReceived(input.readableBytes());
         ByteBuffer octets = input.nioBuffer();
-        if (header.hasRemaining()) {
-          int before = header.position();
-          readHeader(ctx, octets.duplicate(), socket);
-          // AMQP 0-9-1 would refuse these at once, so it gets them when all eight have come.
-          if (protocol instanceof Amqp091Protocol other && mayBeStompOrStream(header.get(0))) {
-            if (header.hasRemaining()) {
-              return;
-            }
-            other.onInput(header.duplicate().flip().limit(before));
-          }
+        if (newcomer != null && !chooseProtocol(newcomer, octets.duplicate())) {
+          return;
         }
         ClientProtocol spoken = protocol;
         if (spoken != null) {
           spoken.endpoint().gate().onRead();
-          spoken.onInput(octets);
+          spoken.input().accept(octets);
           spoken.endpoint().updateInputMemory();
         }
       }
@@ -157,52 +150,25 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private static boolean mayBeStompOrStream(byte first) {
-    return first == 'C' || first == 'S' || first == 0;
-  }
-
-  /** Looks for the other protocols; everything else is up to AMQP 0-9-1. */
-  private void readHeader(ChannelHandlerContext ctx, ByteBuffer octets, NettyTransport socket) {
+  /** Returns whether the protocol is known now. It then has got the bytes of the earlier reads. */
+  private boolean chooseProtocol(Protocol.Client client, ByteBuffer octets) {
     int before = header.position();
     while (header.hasRemaining() && octets.hasRemaining()) {
       header.put(octets.get());
     }
-    Peer peer = client;
-    if ((isForStomp || (!header.hasRemaining() && StompProtocol.isHeader(header.array())))
-        && protocol instanceof Amqp091Protocol unused
-        && peer != null) {
-      unused.abandon();
-      boolean isWebSocket = WebSockets.isUsed(ctx.pipeline());
-      ClientProtocol spoken =
-          new StompProtocol(new StompConnection(context, socket, peer, isWebSocket));
+    Protocol chosen = isForStomp ? Protocol.STOMP : Protocol.recognize(header);
+    ClientProtocol spoken = protocol;
+    if (chosen == null || spoken == null) {
+      return false;
+    }
+    newcomer = null;
+    if (chosen != Protocol.AMQP_0_9_1) {
+      spoken.endpoint().abandon();
+      spoken = chosen.open(client);
       use(spoken);
-      spoken.onInput(header.duplicate().flip().limit(before));
-      return;
     }
-    if (before == 0
-        && header.position() > 0
-        && MqttProtocol.isFirst(header.get(0))
-        && protocol instanceof Amqp091Protocol unused
-        && peer != null) {
-      unused.abandon();
-      use(new MqttProtocol(mqtt, socket, peer));
-      return;
-    }
-    long first = header.getLong(0);
-    boolean isStream = FrameReader.isFirst(first);
-    if (!header.hasRemaining()
-        && (isStream || Amqp10Protocol.isHeader(first))
-        && protocol instanceof Amqp091Protocol unused
-        && peer != null) {
-      unused.abandon();
-      ClientProtocol spoken =
-          isStream
-              ? new StreamProtocol(
-                  context, socket, peer, StreamProtocol.reachedAddress(ctx.channel()))
-              : new Amqp10Protocol(context, socket, peer);
-      use(spoken);
-      spoken.onInput(header.duplicate().flip().limit(before));
-    }
+    spoken.input().accept(header.flip().limit(before));
+    return true;
   }
 
   @Override
@@ -238,6 +204,7 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
     onLoggedIn.run();
     context.metrics().connectionClosed();
     // tasks that outlive the socket, such as the deletion of queues, must not keep their memory
+    newcomer = null;
     protocol = null;
     transport = null;
     heartbeats = null;

@@ -1,5 +1,6 @@
 package io.quorate.mqtt.protocol;
 
+import io.quorate.frontend.wire.Decoder;
 import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A packet that is complete in the input is passed on as a slice, without a copy. Not
  * thread-safe.
  */
-public final class PacketReader {
+public final class PacketReader implements Decoder {
 
   /** Receives what was read, in order, on the thread that feeds the reader. */
   public interface Handler {
@@ -47,11 +48,13 @@ public final class PacketReader {
     this.maxSize = maxSize;
   }
 
+  @Override
   public void setMaxSize(int octets) {
     maxSize = octets;
   }
 
   /** Drops all further input. */
+  @Override
   public void fail() {
     failed = true;
     buffer.clear();

@@ -1,5 +1,6 @@
 package io.quorate.streams.protocol;
 
+import io.quorate.frontend.wire.Decoder;
 import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Cuts the octets of a connection into frames. The input may be cut anywhere. A frame that is
  * complete in the input is passed on as a slice, without a copy. Not thread-safe.
  */
-public final class FrameReader {
+public final class FrameReader implements Decoder {
 
   /** Receives what was read, in order, on the thread that feeds the reader. */
   public interface Handler {
@@ -47,6 +48,7 @@ public final class FrameReader {
     return octets >>> 56 == 0 && (int) octets == ((Command.PEER_PROPERTIES.key() << 16) | 1);
   }
 
+  @Override
   public void setMaxSize(int octets) {
     maxSize = octets;
   }
@@ -62,6 +64,7 @@ public final class FrameReader {
   }
 
   /** Drops all further input. */
+  @Override
   public void fail() {
     hasFailed = true;
     cutter = null;

@@ -224,12 +224,12 @@ class FrameDecoderTest {
         new Trace() {
           @Override
           public void onFrame(int type, int channel, ByteBuffer payload) {
-            decoder.setFrameMax(2 * FRAME_MAX);
+            decoder.setMaxSize(2 * FRAME_MAX);
             lent.add(payload);
           }
         });
     assertThat(lent).hasSize(4);
-    assertThatIllegalArgumentException().isThrownBy(() -> decoder.setFrameMax(4095));
+    assertThatIllegalArgumentException().isThrownBy(() -> decoder.setMaxSize(4095));
   }
 
   @Test
