@@ -250,7 +250,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
 
   private static long ready(QueueStatsCollector.Figures queue) {
     QueueStats known = queue.stats();
-    if (queue.queue().isStream()) {
+    if (!queue.queue().queueType().givesMessagesUp()) {
       throw Status.FAILED_PRECONDITION
           .withDescription("a stream cannot be purged; use 'quorate stream trim'")
           .asRuntimeException();

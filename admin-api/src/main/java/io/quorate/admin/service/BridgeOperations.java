@@ -247,7 +247,7 @@ public final class BridgeOperations {
 
   private QueueDefinition requireSource(String vhost, String from, String shovel) {
     QueueDefinition source = requireQueue(vhost, from);
-    if (source.isStream()) {
+    if (!source.queueType().givesMessagesUp()) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
           "'%s' is a stream, which keeps its messages; use 'quorate stream replay'"

@@ -27,7 +27,7 @@ public final class QueueProblem {
     QueueStats stats = queue.stats();
     if (stats == null) {
       return "It cannot be used: " + queue.problem() + ".";
-    } else if (queue.queue().isStream()) {
+    } else if (!queue.queue().queueType().givesMessagesUp()) {
       return ""; // its messages are meant to stay
     }
     List<String> problems = new ArrayList<>();

@@ -99,7 +99,9 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
         .thenApply(
             queue -> {
               int level = services.catalog().membership().level();
-              require(!queue.isStream(), "expected a queue, got a stream: " + ofStream);
+              require(
+                  queue.queueType().givesMessagesUp(),
+                  "expected a queue, got a stream: " + ofStream);
               require(!queue.isInternal(), "the broker keeps its own state in it");
               require(level >= Release.LEVEL_2, "this change needs feature level 2");
               return ExclusiveAccess.require(queue, null);

@@ -209,7 +209,7 @@ final class MethodDispatcher {
    * Asks the successor of a deleted queue only while the channel is open: a get takes a message.
    */
   private void get(BasicGet method, QueueDefinition queue) {
-    if (queue.isStream()) {
+    if (!queue.queueType().givesMessagesUp()) {
       throw Errors.notForStreams("basic.get", queue);
     }
     OutputMemory memory = connection.outputMemory();

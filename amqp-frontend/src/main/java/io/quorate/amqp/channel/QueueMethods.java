@@ -140,7 +140,7 @@ final class QueueMethods {
   }
 
   private void purge(QueuePurge method, QueueDefinition queue) {
-    if (queue.isStream()) {
+    if (!queue.queueType().givesMessagesUp()) {
       throw Errors.notForStreams("queue.purge", queue);
     }
     methods.await(

@@ -114,7 +114,7 @@ public final class Mover implements Work {
       CurrentCatalog current, QueueDefinition source) {
     sender = end.sender(current);
     sender.access().readQueue(source.name());
-    if (source.isStream() || source.isInternal()) {
+    if (!source.queueType().givesMessagesUp() || source.isInternal()) {
       throw new RefusedException(
           Reason.COMMAND_INVALID, "the messages of '%s' cannot be moved".formatted(source.name()));
     }

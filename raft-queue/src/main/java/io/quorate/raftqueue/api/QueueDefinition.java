@@ -56,4 +56,8 @@ public record QueueDefinition(
   public String declaredName() {
     return Objects.requireNonNullElse(Remnant.formerName(this), name);
   }
+
+  public QueueType queueType() {
+    return QueueType.of(arguments);
+  }
 }

@@ -61,4 +61,12 @@ public enum QueueType {
   public boolean canBeTemporary() {
     return this == CLASSIC;
   }
+
+  /**
+   * Whether a message leaves when it is consumed. Only then can it be got, purged or moved, and a
+   * backlog is a problem.
+   */
+  public boolean givesMessagesUp() {
+    return this != STREAM;
+  }
 }
