@@ -8,7 +8,7 @@ import io.quorate.frontend.message.StreamEntries;
 import io.quorate.frontend.message.StreamRecords;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.StreamBlock;
+import io.quorate.raftqueue.api.stream.StreamBlock;
 import io.quorate.streams.protocol.Chunk;
 import io.quorate.streams.protocol.FieldReader;
 import java.util.Objects;

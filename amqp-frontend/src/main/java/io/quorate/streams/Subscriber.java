@@ -1,13 +1,13 @@
 package io.quorate.streams;
 
 import io.quorate.raftqueue.api.ConsumerHandle;
-import io.quorate.raftqueue.api.GroupMember;
 import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.StreamFilter;
-import io.quorate.raftqueue.api.StreamStart;
 import io.quorate.raftqueue.api.access.SuperStreams;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
+import io.quorate.raftqueue.api.stream.GroupMember;
+import io.quorate.raftqueue.api.stream.StreamFilter;
+import io.quorate.raftqueue.api.stream.StreamStart;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

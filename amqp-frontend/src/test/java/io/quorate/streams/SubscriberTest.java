@@ -4,12 +4,12 @@ import static io.quorate.streams.Frames.entry;
 import static io.quorate.streams.Frames.frame;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.GroupMember;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.ReaderHalt;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
+import io.quorate.raftqueue.api.stream.GroupMember;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;

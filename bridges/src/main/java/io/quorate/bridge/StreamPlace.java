@@ -1,8 +1,8 @@
 package io.quorate.bridge;
 
 import io.quorate.frontend.core.StreamOptions;
-import io.quorate.raftqueue.api.StreamAge;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.stream.StreamAge;
 import java.time.Instant;
 import java.util.Date;
 import java.util.Map;

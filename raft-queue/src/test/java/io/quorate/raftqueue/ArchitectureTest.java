@@ -33,6 +33,7 @@ class ArchitectureTest {
   private static final String MODULE = "io.quorate.raftqueue.";
 
   private static final String[] PURE = {
+    MODULE + "operation",
     MODULE + "queue",
     MODULE + "queue.leader",
     MODULE + "queue.storage",

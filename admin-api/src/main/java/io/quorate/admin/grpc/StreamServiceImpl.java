@@ -94,7 +94,7 @@ final class StreamServiceImpl extends StreamServiceGrpc.StreamServiceImplBase {
                             .build()));
   }
 
-  static StreamStats toMessage(io.quorate.raftqueue.api.StreamStats stats) {
+  static StreamStats toMessage(io.quorate.raftqueue.api.stream.StreamStats stats) {
     return StreamStats.newBuilder()
         .setFirstOffset(stats.firstOffset())
         .setNextOffset(stats.nextOffset())

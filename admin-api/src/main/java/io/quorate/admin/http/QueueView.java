@@ -13,7 +13,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueDetails;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
-import io.quorate.raftqueue.api.StreamStats;
+import io.quorate.raftqueue.api.stream.StreamStats;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;

@@ -14,7 +14,7 @@ import io.quorate.admin.service.StreamClients.StreamPublisherView;
 import io.quorate.admin.service.StreamOperations;
 import io.quorate.admin.service.StreamOperations.NamedConsumer;
 import io.quorate.admin.service.SuperStreamChanges;
-import io.quorate.raftqueue.api.StreamTracking;
+import io.quorate.raftqueue.api.stream.StreamTracking;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.quorate.admin.service;
 
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.StreamStart;
+import io.quorate.raftqueue.api.stream.StreamStart;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;

@@ -11,7 +11,7 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.ReaderHalt;
-import io.quorate.raftqueue.api.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -2,11 +2,11 @@ package io.quorate.frontend.core;
 
 import io.quorate.frontend.message.StreamRecords;
 import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.StreamBlock;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamFilter;
-import io.quorate.raftqueue.api.StreamRead;
 import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.stream.StreamBlock;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamFilter;
+import io.quorate.raftqueue.api.stream.StreamRead;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -6,7 +6,7 @@ import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.StreamFilter;
+import io.quorate.raftqueue.api.stream.StreamFilter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.BlockEntries;
-import io.quorate.raftqueue.api.StreamBlock;
+import io.quorate.raftqueue.api.stream.BlockEntries;
+import io.quorate.raftqueue.api.stream.StreamBlock;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

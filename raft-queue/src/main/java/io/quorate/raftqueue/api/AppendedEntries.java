@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api;
 
 import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.stream.Block;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -12,8 +13,8 @@ import java.util.OptionalLong;
  *     #MAX_BYTES}
  * @param entries 1 to {@link Block#MAX_ENTRIES}; a sub-batch is one
  * @param records each takes one offset
- * @param filterHashes the different {@link StreamFilter#hash}es of the entries; among them {@link
- *     StreamFilter#UNFILTERED} if an entry has no value. Empty if none has one
+ * @param filterHashes the different {@code StreamFilter.hash}es of the entries; among them {@code
+ *     StreamFilter.UNFILTERED} if an entry has no value. Empty if none has one
  * @param reference of the publisher: an entry whose id is not above {@link Streams#lastId} is
  *     dropped. Empty without deduplication
  * @param ids with a reference one for each entry, rising as unsigned numbers; else ignored

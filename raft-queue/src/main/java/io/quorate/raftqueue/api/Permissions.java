@@ -1,13 +1,12 @@
 package io.quorate.raftqueue.api;
 
-import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a user may do in a virtual host; {@link Access} has the operations.
+ * What a user may do in a virtual host; {@code Access} has the operations.
  *
  * @param configure names of the queues and exchanges that the user may declare and delete
  * @param write names of the exchanges that it may publish to, and of the queues that it may bind

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api;
 
+import io.quorate.raftqueue.api.stream.StreamAge;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.List;

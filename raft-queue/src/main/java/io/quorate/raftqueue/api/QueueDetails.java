@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api;
 
 import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.stream.StreamStats;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,11 @@
 package io.quorate.raftqueue.api;
 
+import io.quorate.raftqueue.api.stream.GroupMember;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamRead;
+import io.quorate.raftqueue.api.stream.StreamStart;
+import io.quorate.raftqueue.api.stream.StreamStats;
+import io.quorate.raftqueue.api.stream.StreamTracking;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 

@@ -8,7 +8,7 @@ import io.quorate.raftqueue.api.QueueArgument.Use;
 import io.quorate.raftqueue.api.QueueArgument.Values;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueType;
-import io.quorate.raftqueue.api.StreamAge;
+import io.quorate.raftqueue.api.stream.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.TableValues;

@@ -2,10 +2,10 @@ package io.quorate.raftqueue.client;
 
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.NamedQueues;
 import io.quorate.raftqueue.api.QueuePlace;
 import io.quorate.raftqueue.api.QueuePlaces;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.operation.NamedQueues;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -7,7 +7,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Feedback;
-import io.quorate.raftqueue.api.NamedQueues;
+import io.quorate.raftqueue.operation.NamedQueues;
 import io.quorate.raftqueue.queue.storage.Digest;
 import java.util.Collection;
 import java.util.Collections;

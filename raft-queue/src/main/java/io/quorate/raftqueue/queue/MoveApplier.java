@@ -10,7 +10,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.SealQueue;
 import io.quorate.log.v1.SettleMove;
-import io.quorate.raftqueue.api.NamedQueues;
+import io.quorate.raftqueue.operation.NamedQueues;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.Moves.Event;
 import io.quorate.raftqueue.queue.ShardState.Outcome;

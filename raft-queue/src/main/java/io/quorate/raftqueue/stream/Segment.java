@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.stream;
 
-import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.stream.Block;
 
 /**
  * What the state knows of a segment file, which has whole blocks and nothing else. Its headers

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.stream;
 
-import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.stream.Block;
 
 /**
  * The segment files of a shard's streams, as apply sees them. A segment is named by its stream and

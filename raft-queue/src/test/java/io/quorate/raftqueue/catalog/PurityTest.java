@@ -34,6 +34,7 @@ class PurityTest {
               "io.quorate.log.v1",
               "io.quorate.raftqueue.api",
               "io.quorate.raftqueue.api.pattern",
+              "io.quorate.raftqueue.api.stream",
               "io.quorate.raftqueue.catalog",
               "io.quorate.raftqueue.catalog.routing")
           .because("replicated state must not depend on Ratis, gRPC or Netty");

@@ -2,10 +2,10 @@ package io.quorate.raftqueue.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.GroupMember;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.StreamTracking;
 import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.stream.GroupMember;
+import io.quorate.raftqueue.api.stream.StreamTracking;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.BlockEntries;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.BlockEntries;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.stream.MemorySegments;

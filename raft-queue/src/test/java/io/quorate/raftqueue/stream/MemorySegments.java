@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.stream;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.stream.Block;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;

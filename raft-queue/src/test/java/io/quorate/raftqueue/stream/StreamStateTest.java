@@ -14,7 +14,7 @@ import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.StoreOffset;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.Pages;

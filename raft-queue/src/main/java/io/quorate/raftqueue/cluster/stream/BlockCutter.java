@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.cluster.stream;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.BlockBuilder;
-import io.quorate.raftqueue.api.BlockEntries;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamRead;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.BlockBuilder;
+import io.quorate.raftqueue.api.stream.BlockEntries;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamRead;
 import java.util.List;
 
 /**

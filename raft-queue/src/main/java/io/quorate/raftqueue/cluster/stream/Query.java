@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.stream;
 
 import io.quorate.link.v1.BlocksQuery.Purpose;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamFilter;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamFilter;
 
 /**
  * A read at one replica.

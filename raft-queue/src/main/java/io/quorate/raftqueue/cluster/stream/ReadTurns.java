@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.stream;
 
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamRead;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamRead;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.IdentityHashMap;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.stream;
 
 import io.quorate.link.v1.BlocksQuery.Purpose;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamRead;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;

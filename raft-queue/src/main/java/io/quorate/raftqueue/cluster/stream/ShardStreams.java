@@ -2,7 +2,7 @@ package io.quorate.raftqueue.cluster.stream;
 
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.SegmentList;
-import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.raft.SnapshotPrelude;

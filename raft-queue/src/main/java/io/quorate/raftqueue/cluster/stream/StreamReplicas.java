@@ -7,7 +7,7 @@ import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.FromNode;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.StreamRead;
+import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.stream.disk;
 
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamFilter;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamFilter;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.stream.disk;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.StreamCursor;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.stream.Segment;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.stream.disk;
 
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.StreamCursor;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.StreamCursor;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.stream.disk;
 
-import io.quorate.raftqueue.api.Block;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.BlockBuilder;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamRead;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.BlockBuilder;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamRead;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Block;
-import io.quorate.raftqueue.api.BlockBuilder;
-import io.quorate.raftqueue.api.StreamCursor;
-import io.quorate.raftqueue.api.StreamFilter;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.BlockBuilder;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.stream.Segment;
 import java.io.IOException;
 import java.nio.file.Files;

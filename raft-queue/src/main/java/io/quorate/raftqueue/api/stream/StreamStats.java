@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 /**
  * Figures of a stream at its leader. Times are in milliseconds since 1970, and 0 if it is empty.

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 import java.math.BigInteger;
 import java.util.Map;

@@ -1,9 +1,9 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 import java.util.List;
 
 /**
- * The result of {@link Streams#read}.
+ * The result of {@code Streams.read}.
  *
  * @param blocks checked, in order. The first may begin before the cursor. There may be none
  *     although the read was to wait: a filter has passed over many

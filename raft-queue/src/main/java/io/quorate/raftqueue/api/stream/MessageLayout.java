@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Annotation;

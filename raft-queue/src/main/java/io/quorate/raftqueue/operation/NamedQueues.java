@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.operation;
 
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Hold;

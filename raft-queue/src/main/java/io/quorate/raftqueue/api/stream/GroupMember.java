@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +40,7 @@ public interface GroupMember {
     void onStreamDeleted();
   }
 
-  /** As {@link ConsumerHandle#id}. */
+  /** As {@code ConsumerHandle.id}. */
   long id();
 
   /** The answer to {@link Listener#onDeactivated}; without effect at other times. */

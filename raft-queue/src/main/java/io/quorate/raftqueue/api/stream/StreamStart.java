@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 /**
  * Where a client wants to begin in a stream: an offset specification.

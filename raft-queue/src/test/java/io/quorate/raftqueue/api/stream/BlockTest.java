@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.api;
+package io.quorate.raftqueue.api.stream;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
@@ -20,7 +20,7 @@ public interface StreamBlock {
   /** When it was appended, in milliseconds since 1970; not before the block before it. */
   long timeMs();
 
-  /** Without {@link #hasMessages}: as {@link AppendedEntries#data}. */
+  /** Without {@link #hasMessages}: as {@code AppendedEntries.data}. */
   ByteString data();
 
   /** The CRC-32 of {@link #data}. */
