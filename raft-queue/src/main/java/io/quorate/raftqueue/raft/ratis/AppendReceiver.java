@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.lease.Promise;
 import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.thread.Activity;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +13,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -33,8 +33,6 @@ import org.slf4j.LoggerFactory;
  * is beyond the logs of all of them, or beyond that of the leader. Thread-safe.
  */
 final class CutLogGuard {
-  /** In the directory of the group. Has the numbers of a {@link Doubt}. */
-  static final String FILE = "cut-log";
 
   private static final Logger LOG = LoggerFactory.getLogger(CutLogGuard.class);
   private static final int SURVEY_MS = 200;
@@ -44,13 +42,7 @@ final class CutLogGuard {
    * No node has this number. Ratis of each release refuses it a pre-vote, changes nothing, and
    * names its last entry in the reply.
    */
-  private static final RaftPeerId SURVEYOR = RatisGroup.peerId(-1);
-
-  /**
-   * The last entry in doubt, and the voters before the cut. The rest of the log may name other
-   * voters, or only this node.
-   */
-  private record Doubt(TermIndex last, List<Integer> voters) {}
+  private static final RaftPeerId SURVEYOR = PeerIds.peerId(-1);
 
   private final RatisGroup group;
   private volatile List<Integer> votersBeforeCut = List.of();
@@ -67,48 +59,13 @@ final class CutLogGuard {
     this.group = group;
   }
 
-  /** Notes an entry in doubt, before it is cut off. */
-  static void record(Path logDirectory, TermIndex last) throws IOException {
-    Path file = logDirectory.resolveSibling(FILE);
-    Doubt earlier = read(file);
-    Set<Integer> voters = VoteFiles.storedVoters(logDirectory);
-    TermIndex highest = last;
-    if (earlier != null) {
-      voters.addAll(earlier.voters());
-      highest = earlier.last().compareTo(last) > 0 ? earlier.last() : last;
-    }
-    StringBuilder text = new StringBuilder(highest.getTerm() + " " + highest.getIndex());
-    voters.forEach(node -> text.append(' ').append(node));
-    DurableFiles.write(file, text.toString());
-  }
-
-  private static @Nullable Doubt read(Path file) throws IOException {
-    if (!Files.exists(file)) {
-      return null;
-    }
-    try {
-      String[] words = Files.readString(file).trim().split(" ", -1);
-      return new Doubt(
-          TermIndex.valueOf(Long.parseLong(words[0]), Long.parseLong(words[1])),
-          Stream.of(words).skip(2).map(Integer::valueOf).toList());
-    } catch (NumberFormatException | IndexOutOfBoundsException e) {
-      throw new IOException("invalid file " + file + ": expected a term, an index and nodes", e);
-    }
-  }
-
-  /** Returns the voters from before a cut that is still in doubt. */
-  static List<Integer> formerVoters(Path directory) throws IOException {
-    Doubt doubt = read(directory.resolve(FILE));
-    return doubt == null ? List.of() : doubt.voters();
-  }
-
   static boolean isSurvey(RaftRpcRequestProto header) {
     return header.getRequestorId().equals(SURVEYOR.toByteString());
   }
 
   void load(Path directory) throws IOException {
-    file = directory.resolve(FILE);
-    Doubt doubt = read(directory.resolve(FILE));
+    file = directory.resolve(CutMark.FILE);
+    CutMark doubt = CutMark.read(directory.resolve(CutMark.FILE));
     if (doubt != null) {
       votersBeforeCut = doubt.voters();
       needed = doubt.last();
@@ -136,7 +93,7 @@ final class CutLogGuard {
       RaftServer.Division division = group.machine().division();
       Set<Integer> others = new LinkedHashSet<>(group.members().all());
       others.addAll(votersBeforeCut);
-      others.remove(RatisGroup.nodeOf(division.getId()));
+      others.remove(PeerIds.nodeOf(division.getId()));
       List<Integer> silent = others.stream().filter(node -> !answers.containsKey(node)).toList();
       if (silent.isEmpty()) {
         lowerTo(
@@ -177,7 +134,7 @@ final class CutLogGuard {
     if (asked.contains(node)) {
       return;
     }
-    RaftPeerId peer = RatisGroup.peerId(node);
+    RaftPeerId peer = PeerIds.peerId(node);
     long term = group.currentTerm();
     boolean isLeader = peer.equals(division.getInfo().getLeaderId());
     CompletableFuture<RequestVoteReplyProto> replied =

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -113,7 +114,7 @@ final class ElectionCandidate {
         LOG.info(
             "{}: leader {} is silent, requesting pre-votes",
             this,
-            RatisGroup.nodeOf(info.getLeaderId()));
+            PeerIds.nodeOf(info.getLeaderId()));
       }
       try {
         RatisInternals.stand(division);

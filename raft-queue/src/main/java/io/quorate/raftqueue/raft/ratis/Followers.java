@@ -1,6 +1,9 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.raft.ratis.lease.FollowerLease;
+import io.quorate.raftqueue.raft.ratis.lease.Promise;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -141,7 +144,7 @@ final class Followers {
       Quorum voters = quorum(known, members.getCurrentPeers());
       boolean isSettled =
           members.getPreviousPeers().isEmpty()
-              && members.getPeer(RatisGroup.peerId(config.node())) != null
+              && members.getPeer(PeerIds.peerId(config.node())) != null
               && voters.followers.length == members.getCurrentPeers().size() - 1;
       current =
           new Quorums(
@@ -247,7 +250,7 @@ final class Followers {
    */
   void admit(List<Integer> listeners) {
     for (Follower follower : followers) {
-      if (listeners.contains(RatisGroup.nodeOf(follower.id))) {
+      if (listeners.contains(PeerIds.nodeOf(follower.id))) {
         RatisInternals.setCaughtUp(follower.appender.getFollower());
       }
     }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +52,7 @@ final class GroupMembers {
     return division == null
         ? List.of()
         : division.getRaftConf().getAllPeers(role).stream()
-            .map(peer -> Objects.requireNonNull(RatisGroup.nodeOf(peer.getId())))
+            .map(peer -> Objects.requireNonNull(PeerIds.nodeOf(peer.getId())))
             .sorted()
             .toList();
   }

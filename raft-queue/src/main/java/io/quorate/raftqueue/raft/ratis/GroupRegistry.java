@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +26,7 @@ final class GroupRegistry {
   boolean refuses(RaftRpcRequestProto header) {
     Set<Integer> nodes = refused;
     return !nodes.isEmpty()
-        && nodes.contains(RatisGroup.nodeOf(RaftPeerId.valueOf(header.getRequestorId())));
+        && nodes.contains(PeerIds.nodeOf(RaftPeerId.valueOf(header.getRequestorId())));
   }
 
   void add(RatisGroup group) {

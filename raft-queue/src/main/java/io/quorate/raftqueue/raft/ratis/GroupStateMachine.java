@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
+import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

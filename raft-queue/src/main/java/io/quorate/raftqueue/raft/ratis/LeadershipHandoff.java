@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.NotProposedException;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +82,7 @@ final class LeadershipHandoff {
       long index,
       int waitedMs,
       CompletableFuture<Void> result) {
-    if (group.followers().isLevel(RatisGroup.peerId(toNode), index)) {
+    if (group.followers().isLevel(PeerIds.peerId(toNode), index)) {
       start(toNode, result);
     } else if (waitedMs >= group.election().requestTimeoutMs()
         || !division.getInfo().isLeader()
@@ -96,7 +97,7 @@ final class LeadershipHandoff {
 
   private void start(int toNode, CompletableFuture<Void> result) {
     transfers.incrementAndGet();
-    submit(RatisGroup.peerId(toNode))
+    submit(PeerIds.peerId(toNode))
         .whenComplete(
             (reply, failure) -> {
               onEnd();

@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
+import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
 import io.quorate.raftqueue.thread.Activity;
 import io.quorate.raftqueue.thread.PeriodicTask;
 import java.io.IOException;

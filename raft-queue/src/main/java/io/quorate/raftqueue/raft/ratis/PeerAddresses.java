@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.link.route.Route;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,14 +20,14 @@ final class PeerAddresses {
 
   /** Adds a node or changes its address. */
   void put(int node, String host, int port) {
-    RaftPeerId id = RatisGroup.peerId(node);
+    RaftPeerId id = PeerIds.peerId(node);
     peers.put(id, RaftPeer.newBuilder().setId(id).setAddress(host + ":" + port).build());
     setRoute(node, Route.direct(host, port));
   }
 
   /** Changes the way to a node, and closes the connections on the earlier one. */
   synchronized void setRoute(int node, Route route) {
-    RaftPeerId id = RatisGroup.peerId(node);
+    RaftPeerId id = PeerIds.peerId(node);
     Route earlier = routes.get(id);
     if (earlier == null || !earlier.isSameAs(route)) {
       routes.put(id, route);
@@ -59,6 +60,6 @@ final class PeerAddresses {
 
   /** Returns nodes for a configuration of a group. */
   List<RaftPeer> members(List<Integer> nodes) {
-    return nodes.stream().map(node -> get(RatisGroup.peerId(node))).toList();
+    return nodes.stream().map(node -> get(PeerIds.peerId(node))).toList();
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.ClusterId;
 import io.quorate.raftqueue.raft.RequestGuard;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -33,7 +34,7 @@ final class RaftIdentity {
   private final Supplier<String> clusterId;
 
   RaftIdentity(RatisConfig config) {
-    this.self = RatisGroup.peerId(config.node()).toByteString();
+    this.self = PeerIds.peerId(config.node()).toByteString();
     this.clusterId = config.clusterId();
     this.guard = config.guard();
   }
@@ -74,9 +75,7 @@ final class RaftIdentity {
   }
 
   private static int node(ByteString id) {
-    return id.isEmpty()
-        ? 0
-        : Objects.requireNonNullElse(RatisGroup.nodeOf(RaftPeerId.valueOf(id)), 0);
+    return id.isEmpty() ? 0 : Objects.requireNonNullElse(PeerIds.nodeOf(RaftPeerId.valueOf(id)), 0);
   }
 
   /**

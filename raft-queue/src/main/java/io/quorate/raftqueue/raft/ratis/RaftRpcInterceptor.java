@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.lease.TransferFlag;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A request that is meant for another node is refused, see {@link RaftIdentity}.
  *   <li>A vote is durable, with its directory entry, before its reply is sent.
- *   <li>Votes are sent only if the {@link VoteGuard} of the group permits it. A replica that joins
+ *   <li>Votes are sent only if the {@code VoteGuard} of the group permits it. A replica that joins
  *       does not vote before it has a part of the log: its node may have lost its disk.
  *   <li>Ratis's client and admin services are disabled, because Quorate does not use them.
  * </ul>

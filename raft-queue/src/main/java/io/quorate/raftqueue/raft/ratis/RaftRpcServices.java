@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Before a candidate requests votes, its vote for itself is durable and permitted by the
- *       {@link VoteGuard}.
+ *       {@code VoteGuard}.
  *   <li>Requests to other nodes use {@link VoteChannels}, since Ratis keeps the first address of a
  *       node.
  * </ul>

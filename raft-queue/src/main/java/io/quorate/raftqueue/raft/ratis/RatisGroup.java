@@ -8,6 +8,12 @@ import io.quorate.raftqueue.raft.RaftGroup.Standing;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.election.Election;
 import io.quorate.raftqueue.raft.election.ElectionClock;
+import io.quorate.raftqueue.raft.ratis.lease.Promise;
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
+import io.quorate.raftqueue.raft.ratis.storage.LogDirectory;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
+import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
+import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -126,14 +132,6 @@ final class RatisGroup implements RaftGroup {
     this.snapshotTaker = new SnapshotTaker(this, server, machine, snapshots, background);
   }
 
-  static RaftPeerId peerId(int node) {
-    return RaftPeerId.valueOf("n" + node);
-  }
-
-  static @Nullable Integer nodeOf(@Nullable RaftPeerId peer) {
-    return peer == null ? null : Integer.valueOf(peer.toString().substring(1));
-  }
-
   @Override
   public int id() {
     return id;
@@ -227,7 +225,7 @@ final class RatisGroup implements RaftGroup {
   }
 
   static int sender(RaftRpcRequestProto header) {
-    return Objects.requireNonNull(nodeOf(RaftPeerId.valueOf(header.getRequestorId())));
+    return Objects.requireNonNull(PeerIds.nodeOf(RaftPeerId.valueOf(header.getRequestorId())));
   }
 
   boolean isSittingOut() {
@@ -547,7 +545,7 @@ final class RatisGroup implements RaftGroup {
               + ": expected one of "
               + members.all());
     }
-    if (peerId(toNode).equals(server.getId())) {
+    if (PeerIds.peerId(toNode).equals(server.getId())) {
       return CompletableFuture.completedFuture(null);
     }
     sleep.use();
@@ -563,7 +561,7 @@ final class RatisGroup implements RaftGroup {
     DivisionInfo info = current.getInfo();
     return new ClusterStatus.Group(
         id,
-        nodeOf(info.getLeaderId()),
+        PeerIds.nodeOf(info.getLeaderId()),
         members.listens() ? "LISTENER" : info.getCurrentRole().name(),
         info.getCurrentTerm(),
         current.getRaftLog().getLastCommittedIndex(),

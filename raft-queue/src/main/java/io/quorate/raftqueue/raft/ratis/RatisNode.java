@@ -9,6 +9,8 @@ import io.quorate.raftqueue.raft.RaftNode;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.StoredReplica;
 import io.quorate.raftqueue.raft.election.ElectionClock;
+import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
@@ -142,7 +144,7 @@ public final class RatisNode implements RaftNode {
     RatisProperties.setStorage(properties, config.dataDirectory().resolve("none"));
     RaftServer server =
         RaftServer.newBuilder()
-            .setServerId(RatisGroup.peerId(config.node()))
+            .setServerId(PeerIds.peerId(config.node()))
             .setOption(RaftStorage.StartupOption.RECOVER)
             .setStateMachineRegistry(id -> registry.get(id).machine())
             .setProperties(properties)
@@ -295,7 +297,7 @@ public final class RatisNode implements RaftNode {
     // A log that was cut may no longer name the others.
     if (replica.holders().size() <= 1
         || !Collections.disjoint(replica.holders(), lost)
-        || !Collections.disjoint(CutLogGuard.formerVoters(directory(id)), lost)) {
+        || !Collections.disjoint(CutMark.formerVoters(directory(id)), lost)) {
       files(id).acceptLoss();
     }
   }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,6 +2,12 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredReplica;
+import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
+import io.quorate.raftqueue.raft.ratis.storage.SpareSegments;
+import io.quorate.raftqueue.raft.ratis.storage.StaleSegments;
+import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,15 +17,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.regex.Matcher;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
@@ -81,7 +83,7 @@ final class ReplicaFiles {
   /** Lets the replica vote with whatever it has, because the members that had more are gone. */
   void acceptLoss() throws IOException {
     Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
-    Files.deleteIfExists(directory.resolve(CutLogGuard.FILE));
+    Files.deleteIfExists(directory.resolve(CutMark.FILE));
   }
 
   boolean exist() throws IOException {
@@ -124,9 +126,9 @@ final class ReplicaFiles {
         last.getIndex(),
         Stream.of(current.getPeersList(), current.getOldPeersList())
             .filter(peers -> !peers.isEmpty())
-            .map(ReplicaFiles::nodes)
+            .map(PeerIds::nodes)
             .toList(),
-        nodes(current.getListenersList()),
+        PeerIds.nodes(current.getListenersList()),
         writtenMs);
   }
 
@@ -153,14 +155,6 @@ final class ReplicaFiles {
         && (members == null || entry.getIndex() >= members.getIndex())) {
       members = entry;
     }
-  }
-
-  private static int node(RaftPeerProto peer) {
-    return Objects.requireNonNull(RatisGroup.nodeOf(RaftPeerId.valueOf(peer.getId())));
-  }
-
-  static Set<Integer> nodes(List<RaftPeerProto> peers) {
-    return peers.stream().map(ReplicaFiles::node).collect(Collectors.toSet());
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
+import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
+import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;

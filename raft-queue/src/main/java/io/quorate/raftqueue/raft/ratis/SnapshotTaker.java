@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
+import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;

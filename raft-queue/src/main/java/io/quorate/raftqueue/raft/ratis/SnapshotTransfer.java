@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import java.io.IOException;
 import java.util.Objects;
@@ -153,7 +154,7 @@ final class SnapshotTransfer {
 
   ClusterStatus.Copy progress() {
     return new ClusterStatus.Copy(
-        Objects.requireNonNull(RatisGroup.nodeOf(appender.getFollowerId())),
+        Objects.requireNonNull(PeerIds.nodeOf(appender.getFollowerId())),
         sentBytes,
         snapshot.getFiles().stream().mapToLong(FileInfo::getFileSize).sum(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));

@@ -2,6 +2,8 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.raft.ratis.PendingAppends.PendingAppend;
+import io.quorate.raftqueue.raft.ratis.lease.FollowerLease;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PacedTask;
@@ -115,7 +117,7 @@ final class StreamLogAppender extends LogAppenderBase
     this.sideHeartbeats = new SideHeartbeats(this, config.limits().electionTimeoutMinMs() / 4);
     this.connector = new FollowerConnector(toString(), follower.getId(), addresses, config);
     this.promises = new FollowerPromises(group, lease, config);
-    int node = Objects.requireNonNull(RatisGroup.nodeOf(follower.getId()));
+    int node = Objects.requireNonNull(PeerIds.nodeOf(follower.getId()));
     this.gate = new SnapshotGate(group, node, this::triggerHeartbeat);
     this.emptyGuard = new EmptyFollowerGuard(group, division, follower.getId());
     this.maxBytesInFlight = config.limits().appendBytesInFlight();

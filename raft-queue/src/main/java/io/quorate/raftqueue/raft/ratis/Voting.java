@@ -1,6 +1,9 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.lease.Promise;
+import io.quorate.raftqueue.raft.ratis.lease.TransferFlag;
+import io.quorate.raftqueue.raft.ratis.lease.VoteGuard;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.CompletableFuture;

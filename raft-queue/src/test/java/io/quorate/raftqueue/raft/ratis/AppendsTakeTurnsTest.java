@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -94,8 +95,8 @@ class AppendsTakeTurnsTest {
         AppendEntriesRequestProto.newBuilder()
             .setServerRequest(
                 RaftRpcRequestProto.newBuilder()
-                    .setRequestorId(RatisGroup.peerId(2).toByteString())
-                    .setReplyId(RatisGroup.peerId(1).toByteString())
+                    .setRequestorId(PeerIds.peerId(2).toByteString())
+                    .setReplyId(PeerIds.peerId(1).toByteString())
                     .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group.groupId()))
                     .setCallId(first))
             .setLeaderTerm(TERM)

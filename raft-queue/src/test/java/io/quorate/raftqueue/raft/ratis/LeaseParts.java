@@ -1,5 +1,8 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.lease.FollowerLease;
+import io.quorate.raftqueue.raft.ratis.lease.Promise;
+import io.quorate.raftqueue.raft.ratis.lease.VoteGuard;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredReplica;
+import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +58,7 @@ class LostMajorityTest {
       }
       leading.propose("not committed".getBytes(StandardCharsets.UTF_8), null);
       expected.add("not committed");
-      Path guard = cluster.directory(last).resolve(CutLogGuard.FILE);
+      Path guard = cluster.directory(last).resolve(CutMark.FILE);
       cluster.stop(last);
       Set<Integer> lost = Set.copyOf(founders.stream().filter(n -> n != last).toList());
 

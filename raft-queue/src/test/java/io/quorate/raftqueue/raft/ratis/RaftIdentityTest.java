@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RequestGuard;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
@@ -181,8 +182,8 @@ class RaftIdentityTest {
   /** Returns the header of a request from node 1. */
   private static RaftRpcRequestProto header(int to) {
     return RaftRpcRequestProto.newBuilder()
-        .setRequestorId(RatisGroup.peerId(1).toByteString())
-        .setReplyId(RatisGroup.peerId(to).toByteString())
+        .setRequestorId(PeerIds.peerId(1).toByteString())
+        .setReplyId(PeerIds.peerId(to).toByteString())
         .setRaftGroupId(
             ProtoUtils.toRaftGroupIdProtoBuilder(RatisNode.groupId("test", TestCluster.GROUP)))
         .build();
@@ -288,7 +289,7 @@ class RaftIdentityTest {
     private RaftRpcReplyProto success(RaftRpcRequestProto header) {
       return RaftRpcReplyProto.newBuilder()
           .setRequestorId(header.getRequestorId())
-          .setReplyId(RatisGroup.peerId(node).toByteString())
+          .setReplyId(PeerIds.peerId(node).toByteString())
           .setRaftGroupId(header.getRaftGroupId())
           .setCallId(header.getCallId())
           .setSuccess(true)

@@ -8,6 +8,10 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
+import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
+import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -395,8 +399,8 @@ class RatisNodeTest {
         RequestVoteRequestProto.newBuilder()
             .setServerRequest(
                 RaftRpcRequestProto.newBuilder()
-                    .setRequestorId(RatisGroup.peerId(from).toByteString())
-                    .setReplyId(RatisGroup.peerId(to).toByteString())
+                    .setRequestorId(PeerIds.peerId(from).toByteString())
+                    .setReplyId(PeerIds.peerId(to).toByteString())
                     .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(candidate.groupId())))
             .setCandidateTerm(candidate.currentTerm() + 1)
             .setPreVote(true)
@@ -531,8 +535,8 @@ class RatisNodeTest {
     return StartLeaderElectionRequestProto.newBuilder()
         .setServerRequest(
             RaftRpcRequestProto.newBuilder()
-                .setRequestorId(RatisGroup.peerId(node).toByteString())
-                .setReplyId(RatisGroup.peerId(node).toByteString())
+                .setRequestorId(PeerIds.peerId(node).toByteString())
+                .setReplyId(PeerIds.peerId(node).toByteString())
                 .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group.groupId())))
         .build();
   }

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.link.TestPort;
 import io.quorate.raftqueue.link.route.Relay;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -61,7 +62,7 @@ class RelayedRaftTest {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName(HOST))) {
       PeerAddresses addresses = new PeerAddresses();
       addresses.put(2, HOST, silent.getLocalPort());
-      Route route = addresses.route(RatisGroup.peerId(2));
+      Route route = addresses.route(PeerIds.peerId(2));
       CompletableFuture<IOException> failure = new CompletableFuture<>();
       Runnable open =
           () -> {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftGroup.Standing;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -77,7 +78,7 @@ class ReturningMemberTest {
       group.found();
       group.fill(); // the next entry begins a segment
       long next = group.log(1).getNextIndex();
-      group.until(() -> group.replica(1).followers().isLevel(RatisGroup.peerId(3), next - 1));
+      group.until(() -> group.replica(1).followers().isLevel(PeerIds.peerId(3), next - 1));
       group.stop(3);
       group.confirm();
       group.snapshot(1);

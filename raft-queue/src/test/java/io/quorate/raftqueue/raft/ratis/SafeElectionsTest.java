@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.DiscardedLog;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +68,7 @@ class SafeElectionsTest {
     group.start(1);
     group.check();
     assertThat(group.files(2).resolve(DiscardedLog.DIRECTORY)).isNotEmptyDirectory();
-    group.until(() -> !Files.exists(group.files(2).resolve(CutLogGuard.FILE)));
+    group.until(() -> !Files.exists(group.files(2).resolve(CutMark.FILE)));
   }
 
   @Test
@@ -106,7 +109,7 @@ class SafeElectionsTest {
     String point = "RaftServerImpl.startLeaderElection";
     CompletableFuture<Boolean> thawed = new CompletableFuture<>();
     CodeInjectionForTesting.put(
-        point, (local, remote, request) -> RatisGroup.peerId(2).equals(local) && thawed.join());
+        point, (local, remote, request) -> PeerIds.peerId(2).equals(local) && thawed.join());
     try {
       assertThatThrownBy(() -> group.replica(1).transferLeadership(2).join())
           .hasCauseInstanceOf(NotProposedException.class);
@@ -124,11 +127,11 @@ class SafeElectionsTest {
     group.start(1);
     RaftServer.Division division = group.replica(1).machine().division();
     RaftLog log = group.log(1);
-    RaftStorageMetadata granted = RaftStorageMetadata.valueOf(6, RatisGroup.peerId(2));
+    RaftStorageMetadata granted = RaftStorageMetadata.valueOf(6, PeerIds.peerId(2));
     FutureTask<Boolean> ownVote =
         new FutureTask<>(
             () -> {
-              log.persistMetadata(RaftStorageMetadata.valueOf(5, RatisGroup.peerId(1)));
+              log.persistMetadata(RaftStorageMetadata.valueOf(5, PeerIds.peerId(1)));
               return true;
             });
     Thread election = new Thread(ownVote);
@@ -243,7 +246,7 @@ class SafeElectionsTest {
       group.start(1);
       group.until(election::isHeld);
       RatisGroup replica = group.replica(1);
-      RaftRpcRequestProto header = replica.header(RatisGroup.peerId(2), RatisGroup.peerId(1));
+      RaftRpcRequestProto header = replica.header(PeerIds.peerId(2), PeerIds.peerId(1));
       rival.requestVote(
           RequestVoteRequestProto.newBuilder()
               .setServerRequest(header)
@@ -287,7 +290,7 @@ class SafeElectionsTest {
     CodeInjectionForTesting.put(
         APPEND,
         (local, remote, arguments) ->
-            RatisGroup.peerId(node).equals(local)
+            PeerIds.peerId(node).equals(local)
                 && !((AppendEntriesRequestProto) arguments[1]).getInitializing()
                 && ended.complete(null));
     await(ended::isDone);

@@ -5,6 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.DiscardedLog;
+import io.quorate.raftqueue.raft.ratis.storage.FileDigests;
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
+import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
+import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -269,7 +276,7 @@ class ScriptedLeaderTest {
     Thread.sleep(700); // If this is too short, the test misses a defect but does not fail.
 
     assertThat(replica.currentTerm()).isEqualTo(1);
-    assertThat(files.resolve(CutLogGuard.FILE)).hasContent("1 8 1 2 3");
+    assertThat(files.resolve(CutMark.FILE)).hasContent("1 8 1 2 3");
   }
 
   @Test
@@ -458,7 +465,7 @@ class ScriptedLeaderTest {
   }
 
   private RaftRpcRequestProto header() {
-    return replica.header(RatisGroup.peerId(2), RatisGroup.peerId(1));
+    return replica.header(PeerIds.peerId(2), PeerIds.peerId(1));
   }
 
   private static LogEntryProto entry(long term, long index) {

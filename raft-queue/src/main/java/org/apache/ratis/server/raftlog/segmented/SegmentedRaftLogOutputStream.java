@@ -1,7 +1,7 @@
 package org.apache.ratis.server.raftlog.segmented;
 
-import io.quorate.raftqueue.raft.ratis.ForcedMark;
-import io.quorate.raftqueue.raft.ratis.SpareSegments;
+import io.quorate.raftqueue.raft.ratis.storage.ForcedMark;
+import io.quorate.raftqueue.raft.ratis.storage.SpareSegments;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -10,7 +10,7 @@ import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.jspecify.annotations.Nullable;
 
 /** A snapshot on disk: the file of the state and its attachments. Thread-safe. */
-final class GroupSnapshot extends FileListSnapshotInfo {
+public final class GroupSnapshot extends FileListSnapshotInfo {
 
   /**
    * Maximum time between two chunks of a transfer. A slower transfer fails and starts again with
@@ -44,11 +44,11 @@ final class GroupSnapshot extends FileListSnapshotInfo {
   }
 
   /** Returns the size with the attachments: what a follower receives. */
-  long bytes() {
+  public long bytes() {
     return super.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
   }
 
-  Path file() {
+  public Path file() {
     return super.getFiles().get(0).getPath();
   }
 
@@ -56,7 +56,7 @@ final class GroupSnapshot extends FileListSnapshotInfo {
     return super.getFiles().get(0).getFileDigest();
   }
 
-  Path attachments() {
+  public Path attachments() {
     return attachments;
   }
 }

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
@@ -39,11 +39,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The latest snapshot is cached, because Ratis asks for it with each append.
  */
-final class SnapshotStore implements StateMachineStorage {
+public final class SnapshotStore implements StateMachineStorage {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotStore.class);
 
   /** Number of snapshots kept on disk, including the latest. */
-  static final int MAX_SNAPSHOTS = 2;
+  public static final int MAX_SNAPSHOTS = 2;
 
   private static final Pattern ATTACHMENTS = Pattern.compile("files\\.(\\d+_\\d+)");
   private static final String DIGEST_SUFFIX = ".md5";
@@ -70,7 +70,7 @@ final class SnapshotStore implements StateMachineStorage {
   /**
    * @param group directory of the group; exists
    */
-  void open(Path group) throws IOException {
+  public void open(Path group) throws IOException {
     root = group;
     Files.createDirectories(directory());
     Files.createDirectories(temporaryDirectory());
@@ -141,12 +141,12 @@ final class SnapshotStore implements StateMachineStorage {
   }
 
   /** Returns the path for a new snapshot of this replica. No file exists there. */
-  Path newFile() throws IOException {
+  public Path newFile() throws IOException {
     return clearTemporary("own-snapshot");
   }
 
   /** Returns the path for the attachments of a new snapshot. No directory exists there. */
-  Path newAttachments() throws IOException {
+  public Path newAttachments() throws IOException {
     return clearTemporary("own-files");
   }
 
@@ -162,7 +162,7 @@ final class SnapshotStore implements StateMachineStorage {
    *
    * @param last the last entry that the snapshot covers
    */
-  GroupSnapshot add(Path file, Path attachments, TermIndex last) throws IOException {
+  public GroupSnapshot add(Path file, Path attachments, TermIndex last) throws IOException {
     String name = SimpleStateMachineStorage.getSnapshotFileName(last.getTerm(), last.getIndex());
     Path target = directory().resolve(name);
     Path targetAttachments = attachmentsOf(target);
@@ -203,7 +203,7 @@ final class SnapshotStore implements StateMachineStorage {
    *
    * @return the latest snapshot
    */
-  GroupSnapshot publish(GroupSnapshot snapshot) {
+  public GroupSnapshot publish(GroupSnapshot snapshot) {
     GroupSnapshot current = latest;
     if (current != null && snapshot.getIndex() <= current.getIndex()) {
       return current;
@@ -220,7 +220,7 @@ final class SnapshotStore implements StateMachineStorage {
    * <p>Skips what {@link #onReceived} has forced. So the last chunk takes about as long as the
    * others, however large the snapshot is, and the leader can tell a slow follower from a dead one.
    */
-  void forceReceived() throws IOException {
+  public void forceReceived() throws IOException {
     // The snapshot replaces entries that were not committed. Ratis deletes their segments after
     // this.
     SpareSegments.clear(logDirectory());
@@ -236,7 +236,7 @@ final class SnapshotStore implements StateMachineStorage {
    * operating system would write gigabytes at once, and clients would wait for their confirms
    * meanwhile. The first chunk deletes what transfers before this one have left.
    */
-  void onReceived(SnapshotChunkProto chunk) throws IOException {
+  public void onReceived(SnapshotChunkProto chunk) throws IOException {
     Path received = temporaryDirectory().resolve(RECEIVED_PREFIX + chunk.getRequestId());
     if (chunk.getRequestIndex() == 0) {
       forced.clear();
@@ -270,7 +270,7 @@ final class SnapshotStore implements StateMachineStorage {
    *
    * @return hard links to its files, since the next received snapshot deletes that directory
    */
-  GroupSnapshot holdInstalled() throws IOException {
+  public GroupSnapshot holdInstalled() throws IOException {
     DurableFiles.forceDirectory(directory());
     DurableFiles.forceDirectory(root());
     loadLatest();
@@ -289,7 +289,7 @@ final class SnapshotStore implements StateMachineStorage {
   }
 
   /** Deletes the links of {@link #holdInstalled}. */
-  void releaseInstalled() throws IOException {
+  public void releaseInstalled() throws IOException {
     clearTemporary(HELD);
   }
 
@@ -302,7 +302,7 @@ final class SnapshotStore implements StateMachineStorage {
    * Deletes all snapshots except the latest to free disk space. The older ones are of little use,
    * because the log entries after them are purged.
    */
-  void deleteAllButLatest() throws IOException {
+  public void deleteAllButLatest() throws IOException {
     deleteOld(1);
   }
 
@@ -349,7 +349,7 @@ final class SnapshotStore implements StateMachineStorage {
     return path;
   }
 
-  Path logDirectory() {
+  public Path logDirectory() {
     return root().resolve("current");
   }
 

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.lease;
 
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -11,10 +11,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  * rests on the stated length, so the nodes need not have equal settings (decision 0072).
  *
  * <p>The length travels in a field that Ratis does not define. Release 0.1.0 ignores it, states
- * nothing, and keeps its minimum election timeout. A second field asks for a nap of {@link
+ * nothing, and keeps its minimum election timeout. A second field asks for a nap of {@code
  * GroupSleep}, and grants it.
  */
-final class Promise {
+public final class Promise {
   private static final int FIELD = 1001;
   private static final int NAP_FIELD = 1002;
 
@@ -27,45 +27,45 @@ final class Promise {
   private Promise() {}
 
   /** Returns the longest promise of a node with this minimum election timeout. */
-  static int longest(int minMs) {
+  public static int longest(int minMs) {
     return Math.max(minMs, MAX_MS);
   }
 
   /** Returns the promise that keeps a lease without gaps at this round trip. */
-  static int neededFor(long roundTripMs, int minMs) {
+  public static int neededFor(long roundTripMs, int minMs) {
     return bounded(ROUND_TRIPS * roundTripMs, minMs);
   }
 
-  static AppendEntriesRequestProto.Builder ask(
+  public static AppendEntriesRequestProto.Builder ask(
       AppendEntriesRequestProto.Builder request, int ms, boolean nap) {
     return request.setUnknownFields(fields(ms, nap));
   }
 
-  static boolean asksForNap(AppendEntriesRequestProto request) {
+  public static boolean asksForNap(AppendEntriesRequestProto request) {
     return request.getUnknownFields().hasField(NAP_FIELD);
   }
 
-  static boolean grantsNap(AppendEntriesReplyProto reply) {
+  public static boolean grantsNap(AppendEntriesReplyProto reply) {
     return reply.getUnknownFields().hasField(NAP_FIELD);
   }
 
   /** Returns what a follower promises in its reply to a request. */
-  static int granted(AppendEntriesRequestProto request, int minMs) {
+  public static int granted(AppendEntriesRequestProto request, int minMs) {
     return bounded(read(request.getUnknownFields(), minMs), minMs);
   }
 
   /** A follower that reports an inconsistent log has accepted the leader too. */
-  static boolean isMadeBy(AppendEntriesReplyProto reply) {
+  public static boolean isMadeBy(AppendEntriesReplyProto reply) {
     return reply.getResult() == AppendResult.SUCCESS
         || reply.getResult() == AppendResult.INCONSISTENCY;
   }
 
-  static AppendEntriesReplyProto state(AppendEntriesReplyProto reply, int ms, boolean nap) {
+  public static AppendEntriesReplyProto state(AppendEntriesReplyProto reply, int ms, boolean nap) {
     return reply.toBuilder().setUnknownFields(fields(ms, nap)).build();
   }
 
   /** Returns what the follower has promised; {@code minMs} for release 0.1.0. */
-  static int stated(AppendEntriesReplyProto reply, int minMs) {
+  public static int stated(AppendEntriesReplyProto reply, int minMs) {
     return (int) read(reply.getUnknownFields(), minMs);
   }
 

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;

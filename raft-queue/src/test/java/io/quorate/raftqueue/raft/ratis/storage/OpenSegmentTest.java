@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -204,7 +204,7 @@ class OpenSegmentTest {
       OpenSegment.cut(log);
 
       assertThat(read(open(first))).as("seed %d", seed).hasSizeBetween(1, 10);
-      assertThat(group.resolve(CutLogGuard.FILE)).hasContent("2 " + (first + 10));
+      assertThat(group.resolve(CutMark.FILE)).hasContent("2 " + (first + 10));
       assertThat(DurableFiles.list(group.resolve(DiscardedLog.DIRECTORY)).get(0))
           .hasBinaryContent(after);
       DurableFiles.deleteContents(group);
@@ -269,11 +269,11 @@ class OpenSegmentTest {
     Files.write(open(0), before);
 
     OpenSegment.cut(log);
-    assertThat(group.resolve(CutLogGuard.FILE)).hasContent("2 " + intact);
+    assertThat(group.resolve(CutMark.FILE)).hasContent("2 " + intact);
 
-    Files.delete(group.resolve(CutLogGuard.FILE));
+    Files.delete(group.resolve(CutMark.FILE));
     OpenSegment.cut(log);
-    assertThat(group.resolve(CutLogGuard.FILE)).doesNotExist();
+    assertThat(group.resolve(CutMark.FILE)).doesNotExist();
   }
 
   @Test
@@ -287,6 +287,6 @@ class OpenSegmentTest {
     Files.write(log.resolve(ForcedMark.FILE), mark);
     OpenSegment.cut(log);
 
-    assertThat(group.resolve(CutLogGuard.FILE)).doesNotExist();
+    assertThat(group.resolve(CutMark.FILE)).doesNotExist();
   }
 }

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.lease;
 
 import java.util.concurrent.TimeUnit;
 
@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>All times are {@link System#nanoTime}. Thread-safe.
  */
-final class FollowerLease {
+public final class FollowerLease {
   /** Duration of the lease relative to the promise. Allows for clock drift. */
   private static final double LEASE_RATIO = 0.8;
 
@@ -25,7 +25,7 @@ final class FollowerLease {
   private volatile long roundTripMs = Long.MAX_VALUE;
 
   /** The follower accepted an append. The promise counts from its sending, to be safe. */
-  synchronized void renew(long appendSentNanos, int promiseMs, long nowNanos) {
+  public synchronized void renew(long appendSentNanos, int promiseMs, long nowNanos) {
     long end = appendSentNanos + (long) (promiseMs * LEASE_RATIO * 1e6);
     if (!granted || end - endNanos > 0) {
       endNanos = end;
@@ -42,12 +42,12 @@ final class FollowerLease {
   }
 
   /** Returns whether the follower has accepted an append that was sent after a time. */
-  boolean isRenewedSince(long nanos) {
+  public boolean isRenewedSince(long nanos) {
     return granted && lastSentNanos - nanos > 0;
   }
 
   /** Returns whether the follower sends no vote to another candidate now. */
-  boolean isValid(long nowNanos) {
+  public boolean isValid(long nowNanos) {
     return granted && endNanos - nowNanos > 0;
   }
 
@@ -55,7 +55,7 @@ final class FollowerLease {
    * Returns the shortest recent round trip; {@link Long#MAX_VALUE} if the follower has not replied
    * for so long that the figure says nothing.
    */
-  long roundTripMs(long nowNanos) {
+  public long roundTripMs(long nowNanos) {
     long roundTrip = roundTripMs;
     return granted && TimeUnit.NANOSECONDS.toMillis(nowNanos - endNanos - WINDOW_NANOS) < roundTrip
         ? roundTrip

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Ratis forces the files but not the directory. Without forcing the directory, a power failure
  * could undo a vote or delete a new segment. Thread-safe.
  */
-final class LogDirectory {
+public final class LogDirectory {
   /** Two changes within this time may have the same modification time. */
   private static final long CLOCK_GRANULARITY_MS = 20;
 
@@ -22,17 +22,17 @@ final class LogDirectory {
   /** Modification time of the directory when it was last forced; null if it must be forced. */
   private @Nullable Long forcedAtMs;
 
-  LogDirectory(Path path) {
+  public LogDirectory(Path path) {
     this.path = path;
     this.votes = new VoteFiles(path);
   }
 
-  Path path() {
+  public Path path() {
     return path;
   }
 
   /** Forces the directory and keeps the current vote. */
-  synchronized void force() throws IOException {
+  public synchronized void force() throws IOException {
     votes.keep();
     long modifiedMs = Files.getLastModifiedTime(path).toMillis();
     DurableFiles.forceDirectory(path);
@@ -40,7 +40,7 @@ final class LogDirectory {
   }
 
   /** Forces the directory if a file was created, deleted or renamed since the last time. */
-  synchronized void forceIfChanged() throws IOException {
+  public synchronized void forceIfChanged() throws IOException {
     Long forced = forcedAtMs;
     if (forced == null || forced != Files.getLastModifiedTime(path).toMillis()) {
       force();

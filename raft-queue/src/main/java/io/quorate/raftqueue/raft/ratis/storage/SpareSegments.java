@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
@@ -89,7 +89,7 @@ public final class SpareSegments {
   }
 
   /** Forgets all segments. Those in use are deleted when Ratis purges them. */
-  static void clear(Path logDirectory) throws IOException {
+  public static void clear(Path logDirectory) throws IOException {
     DurableFiles.deleteContents(directory(logDirectory));
   }
 }

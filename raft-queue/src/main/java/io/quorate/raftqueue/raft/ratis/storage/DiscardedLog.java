@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Objects;
 
 /** Keeps the bytes that a start removes from a log, for an operator. Nothing reads them again. */
-final class DiscardedLog {
+public final class DiscardedLog {
   /** In the directory of the group. */
-  static final String DIRECTORY = "discarded";
+  public static final String DIRECTORY = "discarded";
 
   /** Each file has at most the size of a segment. */
   private static final int MAX_FILES = 8;

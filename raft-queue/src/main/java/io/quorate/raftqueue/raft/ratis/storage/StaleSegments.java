@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * installation of a snapshot leaves segments that end before it. Releases up to 0.2.0 also left
  * entries that were never committed. Each step can be repeated after a crash.
  */
-final class StaleSegments {
+public final class StaleSegments {
   private static final Logger LOG = LoggerFactory.getLogger(StaleSegments.class);
 
   private StaleSegments() {}
@@ -25,7 +25,7 @@ final class StaleSegments {
   /**
    * @param snapshot the last entry of a stored snapshot
    */
-  static void remove(Path logDirectory, TermIndex snapshot) throws IOException {
+  public static void remove(Path logDirectory, TermIndex snapshot) throws IOException {
     NavigableMap<Long, Path> segments = new TreeMap<>();
     for (Path file : DurableFiles.list(logDirectory)) {
       if (LogSegmentPath.matchLogSegment(file) != null) {

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.ByteArrayInputStream;
@@ -16,10 +16,10 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
  * The files in which Ratis stores the term, the vote and the members of a group. Keeps their last
  * valid versions, see {@link LastValidFile}. Not thread-safe.
  */
-final class VoteFiles {
+public final class VoteFiles {
 
-  static final String VOTE = "raft-meta";
-  static final String MEMBERS = "raft-meta.conf";
+  public static final String VOTE = "raft-meta";
+  public static final String MEMBERS = "raft-meta.conf";
 
   private final LastValidFile vote;
   private final LastValidFile members;
@@ -27,7 +27,7 @@ final class VoteFiles {
   /**
    * @param directory directory of the group's log
    */
-  VoteFiles(Path directory) {
+  public VoteFiles(Path directory) {
     vote = new LastValidFile(directory.resolve(VOTE), VoteFiles::isVote);
     members = new LastValidFile(directory.resolve(MEMBERS), VoteFiles::isMembers);
   }
@@ -39,13 +39,13 @@ final class VoteFiles {
   }
 
   /** See {@link LastValidFile#restore}. */
-  void restore() throws IOException {
+  public void restore() throws IOException {
     vote.restore();
     members.restore();
   }
 
   /** Replaces the stored members. Atomic and durable. */
-  static void writeMembers(Path directory, LogEntryProto entry) throws IOException {
+  public static void writeMembers(Path directory, LogEntryProto entry) throws IOException {
     Path fresh = directory.resolve(MEMBERS + ".new");
     Files.write(fresh, entry.toByteArray());
     DurableFiles.forceFile(fresh);
@@ -64,8 +64,8 @@ final class VoteFiles {
   /** Returns the stored voters, old and new ones. */
   static Set<Integer> storedVoters(Path directory) throws IOException {
     RaftConfigurationProto stored = readMembers(directory);
-    Set<Integer> voters = new TreeSet<>(ReplicaFiles.nodes(stored.getPeersList()));
-    voters.addAll(ReplicaFiles.nodes(stored.getOldPeersList()));
+    Set<Integer> voters = new TreeSet<>(PeerIds.nodes(stored.getPeersList()));
+    voters.addAll(PeerIds.nodes(stored.getOldPeersList()));
     return voters;
   }
 

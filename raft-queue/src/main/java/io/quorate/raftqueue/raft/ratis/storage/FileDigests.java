@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,12 +12,12 @@ import org.apache.ratis.io.MD5Hash;
  * MD5 digests of snapshot files, in Ratis's format. Ratis's own implementation maps the whole file
  * into memory, which counts as resident memory until the next garbage collection.
  */
-final class FileDigests {
+public final class FileDigests {
   private static final int BUFFER_BYTES = 1 << 16;
 
   private FileDigests() {}
 
-  static MD5Hash md5(Path file) throws IOException {
+  public static MD5Hash md5(Path file) throws IOException {
     MessageDigest digest = newMd5();
     byte[] buffer = new byte[BUFFER_BYTES];
     try (InputStream in = Files.newInputStream(file)) {

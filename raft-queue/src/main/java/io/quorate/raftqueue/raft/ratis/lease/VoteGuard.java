@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.lease;
 
 import java.util.concurrent.TimeUnit;
 
@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
  * <p>A leadership transfer is the exception: the leader has given up its lease, so votes may be
  * sent at once. Thread-safe.
  */
-final class VoteGuard {
+public final class VoteGuard {
   private long promisedUntilNanos;
   private long votedTerm = -1;
 
   /**
    * @param promisedUntilNanos until when a promise of an earlier process may last
    */
-  VoteGuard(long promisedUntilNanos) {
+  public VoteGuard(long promisedUntilNanos) {
     this.promisedUntilNanos = promisedUntilNanos;
   }
 
@@ -28,7 +28,7 @@ final class VoteGuard {
    *
    * @param term term of the leader that sent the append
    */
-  synchronized boolean mayAcknowledge(long term, int promiseMs, long nowNanos) {
+  public synchronized boolean mayAcknowledge(long term, int promiseMs, long nowNanos) {
     if (term < votedTerm) {
       return false;
     }
@@ -40,7 +40,7 @@ final class VoteGuard {
   }
 
   /** Returns whether a promise still holds. A pre-vote would then only start a term in vain. */
-  synchronized boolean isBound(long nowNanos) {
+  public synchronized boolean isBound(long nowNanos) {
     return nowNanos - promisedUntilNanos < 0;
   }
 
@@ -50,7 +50,7 @@ final class VoteGuard {
    *
    * @param isTransfer whether the leader asked the candidate to start the election
    */
-  synchronized boolean mayVote(long term, boolean isTransfer, long nowNanos) {
+  public synchronized boolean mayVote(long term, boolean isTransfer, long nowNanos) {
     if (!isTransfer && isBound(nowNanos)) {
       return false;
     }

@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.raft.ratis;
+package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each write ends with zeros. If they are missing, or if intact entries follow them, then a
  * write is torn or the disk has damaged it. A segment that ends before its {@link ForcedMark} has
- * lost a write. The start says so, keeps a copy, and tells the {@link CutLogGuard}.
+ * lost a write. The start says so, keeps a copy, and tells the {@code CutLogGuard}.
  */
-final class OpenSegment {
+public final class OpenSegment {
   private static final Logger LOG = LoggerFactory.getLogger(OpenSegment.class);
 
   private static final int CHECKSUM_BYTES = 4;
@@ -66,7 +66,7 @@ final class OpenSegment {
   }
 
   /** Returns the first index of a log segment; the largest number for another file. */
-  static long firstIndex(Path file) {
+  public static long firstIndex(Path file) {
     Matcher matcher = NAME.matcher(file.getFileName().toString());
     return matcher.matches() ? Long.parseLong(matcher.group(2)) : Long.MAX_VALUE;
   }
@@ -76,7 +76,7 @@ final class OpenSegment {
    *
    * @param logDirectory need not exist
    */
-  static void cut(Path logDirectory) throws IOException {
+  public static void cut(Path logDirectory) throws IOException {
     for (Path file : DurableFiles.list(logDirectory)) {
       if (isOpen(file)) {
         new OpenSegment(Files.readAllBytes(file)).cutFile(logDirectory, file);
@@ -90,7 +90,7 @@ final class OpenSegment {
    *
    * @param snapshot the last entry of the newest snapshot
    */
-  static void reportIfMissing(Path logDirectory, TermIndex snapshot) throws IOException {
+  public static void reportIfMissing(Path logDirectory, TermIndex snapshot) throws IOException {
     TermIndex forced = ForcedMark.read(logDirectory);
     if (forced.getIndex() <= snapshot.getIndex() || forced.getTerm() < snapshot.getTerm()) {
       return;
@@ -101,7 +101,7 @@ final class OpenSegment {
         return;
       }
     }
-    CutLogGuard.record(logDirectory, forced);
+    CutMark.record(logDirectory, forced);
     Files.delete(logDirectory.resolve(ForcedMark.FILE));
     LOG.warn(
         "{}: the last file of the log is missing. The disk had reported the entries up to {} as durable",
@@ -117,7 +117,7 @@ final class OpenSegment {
   /**
    * Returns the term of a segment, which all its entries share; -1 if its first one is not intact.
    */
-  static long term(Path file) throws IOException {
+  public static long term(Path file) throws IOException {
     Entry first =
         new OpenSegment(Files.readAllBytes(file)).entryAt(SegmentedRaftLogFormat.getHeaderLength());
     return first == null ? -1 : first.term();
@@ -169,11 +169,11 @@ final class OpenSegment {
       Path copy = DiscardedLog.keep(logDirectory, file);
 
       if (isDamaged) {
-        CutLogGuard.record(
+        CutMark.record(
             logDirectory, lastInDoubt(later.isEmpty() ? last : later.get(later.size() - 1)));
       }
       if (lacksForced) {
-        CutLogGuard.record(logDirectory, forced);
+        CutMark.record(logDirectory, forced);
         Files.delete(logDirectory.resolve(ForcedMark.FILE));
       }
       LOG.warn("{}. The log is cut there, and {} has the whole file", damage, copy);
