@@ -58,7 +58,7 @@ class FrontendArchitectureTest {
   static final ArchRule ONLY_THE_CORE_PUBLISHES_CONSUMES_AND_CHANGES_THE_CATALOG =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.quorate.frontend.core")
+          .resideOutsideOfPackage("io.quorate.frontend.core..")
           .should()
           .accessTargetWhere(
               describe(
@@ -85,7 +85,7 @@ class FrontendArchitectureTest {
               "io.quorate.stomp",
               "io.quorate.streams")
           .layer("core")
-          .definedBy("io.quorate.frontend.core")
+          .definedBy("io.quorate.frontend.core..")
           .layer("message")
           .definedBy("io.quorate.frontend.message")
           .layer("transform")

@@ -5,7 +5,7 @@ import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.http.HttpApi;
 import io.quorate.admin.service.LocalReports;
 import io.quorate.admin.service.Services;
-import io.quorate.frontend.core.AdminMessages;
+import io.quorate.frontend.core.admin.AdminMessages;
 import io.quorate.logins.OpenIdClient;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;

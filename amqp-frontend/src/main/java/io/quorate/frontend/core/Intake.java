@@ -153,7 +153,7 @@ public final class Intake {
    * Admits a stored message. As for a dead letter, its priority and its group count again, its
    * times and its number do not.
    */
-  Admitted asStored(Sender sender, Message stored, String queue) {
+  public Admitted asStored(Sender sender, Message stored, String queue) {
     QueueRef target = target(sender.access(), queue).ref();
     BasicProperties properties = BasicFormat.properties(BasicFormat.convert(stored));
     Map<String, @Nullable Object> headers =
@@ -183,7 +183,7 @@ public final class Intake {
   }
 
   /** Cancels the delayed messages with a key, in a queue that the user may read. */
-  void cancel(Access access, QueueRef queue, String key, Completion completion) {
+  public void cancel(Access access, QueueRef queue, String key, Completion completion) {
     router.requireRightToCancel(access, List.of(queue));
     PublishOptions options =
         PublishOptions.NONE.withKeys(KeyHeaders.cancellation(broker.catalog(), key));
@@ -249,7 +249,7 @@ public final class Intake {
     return !purpose.has(Rule.IGNORES_ALARMS) && !broker.isWritable(queues);
   }
 
-  void requireUnblocked(List<QueueRef> queues) {
+  public void requireUnblocked(List<QueueRef> queues) {
     if (isBlocked(queues)) {
       throw new RefusedException(
           Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());

@@ -31,7 +31,7 @@ public enum Purpose {
   /** The broker reports an alarm. */
   ALARM(Rule.IGNORES_ALARMS);
 
-  enum Rule {
+  public enum Rule {
     /** The message counts in the publish rates of its virtual host and its exchange. */
     IS_COUNTED,
 

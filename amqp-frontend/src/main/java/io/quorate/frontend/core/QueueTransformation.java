@@ -133,7 +133,7 @@ public final class QueueTransformation {
    *
    * @throws IllegalArgumentException if a property or a header gets a value that AMQP has not
    */
-  static Message transform(Transformations transformations, String steps, Message message)
+  public static Message transform(Transformations transformations, String steps, Message message)
       throws Transformation.FailedException {
     BasicProperties original = BasicFormat.properties(message);
     Map<String, @Nullable Object> properties = new LinkedHashMap<>(PropertyNames.decode(original));

@@ -39,11 +39,11 @@ public final class Refusals {
         PRECONDITION_FAILED, "message size %d is larger than configured max size %d", size, max);
   }
 
-  static RefusedException noVhost(String vhost) {
+  public static RefusedException noVhost(String vhost) {
     return refusal(NOT_ALLOWED, "vhost %s not found", vhost);
   }
 
-  static RefusedException vhostRefused(String vhost, String user) {
+  public static RefusedException vhostRefused(String vhost, String user) {
     return refusal(NOT_ALLOWED, "access to vhost '%s' refused for user '%s'", vhost, user);
   }
 

@@ -244,7 +244,7 @@ public class Subscription {
   }
 
   /** Null unless it reads a stream. */
-  final @Nullable StreamConsumer stream() {
+  public final @Nullable StreamConsumer stream() {
     return handle instanceof StreamConsumer stream ? stream : null;
   }
 

@@ -15,7 +15,7 @@ import io.quorate.amqp10.protocol.Section;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Transfer;
 import io.quorate.amqp10.protocol.ValueWriter;
-import io.quorate.frontend.core.AdminMessages;
+import io.quorate.frontend.core.admin.AdminMessages;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.settings.SettingValues;

@@ -1,7 +1,8 @@
-package io.quorate.frontend.core;
+package io.quorate.frontend.core.admin;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.frontend.core.Intake;
 import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.frontend.message.DeathOrigin;
 import io.quorate.message.v1.Message;

@@ -1,4 +1,4 @@
-package io.quorate.frontend.core;
+package io.quorate.frontend.core.admin;
 
 import com.google.protobuf.ByteString;
 import io.quorate.frontend.message.BasicFormat;

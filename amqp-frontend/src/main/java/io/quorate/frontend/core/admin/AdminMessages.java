@@ -1,11 +1,17 @@
-package io.quorate.frontend.core;
+package io.quorate.frontend.core.admin;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicPublish;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.Intake;
 import io.quorate.frontend.core.Intake.Admitted;
 import io.quorate.frontend.core.Intake.Sender;
+import io.quorate.frontend.core.Purpose;
+import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.Refusals;
+import io.quorate.frontend.core.Subscription;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
