@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.quorate.amqp.ChannelFixture;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

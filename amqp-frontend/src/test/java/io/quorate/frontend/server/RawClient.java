@@ -34,17 +34,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A client that says exactly what a test wants, right or wrong. */
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
 
   /** A frame from the server. */
-  record Frame(int type, int channel, byte[] payload) {
-    Method method() {
+  public record Frame(int type, int channel, byte[] payload) {
+    public Method method() {
       assertThat(type).as("frame type").isEqualTo(ProtocolConstants.FRAME_METHOD);
       return MethodCodec.read(ByteBuffer.wrap(payload));
     }
   }
 
-  static final Map<String, @Nullable Object> AUTHENTICATION_FAILURE_CLOSE =
+  public static final Map<String, @Nullable Object> AUTHENTICATION_FAILURE_CLOSE =
       Map.of("capabilities", Map.of("authentication_failure_close", true));
 
   private final Socket socket;
@@ -57,22 +57,22 @@ final class RawClient implements AutoCloseable {
   /** Whether it closes its side of the socket when connection.close is answered. */
   boolean closesWhenAnswered = true;
 
-  RawClient(int port) throws IOException {
+  public RawClient(int port) throws IOException {
     this(new InetSocketAddress("127.0.0.1", port));
   }
 
-  RawClient(InetSocketAddress server) throws IOException {
+  public RawClient(InetSocketAddress server) throws IOException {
     socket = new Socket(server.getAddress(), server.getPort());
     socket.setSoTimeout(10_000);
     socket.setTcpNoDelay(true);
   }
 
   /** A client that has opened its connection. */
-  static RawClient open(int port) throws IOException {
+  public static RawClient open(int port) throws IOException {
     return open(new InetSocketAddress("127.0.0.1", port));
   }
 
-  static RawClient open(InetSocketAddress server) throws IOException {
+  public static RawClient open(InetSocketAddress server) throws IOException {
     return open(server, 0);
   }
 
@@ -80,7 +80,7 @@ final class RawClient implements AutoCloseable {
    * A client that has opened its connection and owes a heartbeat every so many seconds, which it
    * does not send by itself.
    */
-  static RawClient open(InetSocketAddress server, int heartbeatSeconds) throws IOException {
+  public static RawClient open(InetSocketAddress server, int heartbeatSeconds) throws IOException {
     RawClient client = new RawClient(server);
     client.sendHeader();
     client.expect(0, ConnectionStart.class);
@@ -92,13 +92,13 @@ final class RawClient implements AutoCloseable {
     return client;
   }
 
-  RawClient openChannel(int number) throws IOException {
+  public RawClient openChannel(int number) throws IOException {
     send(number, new ChannelOpen());
     expect(number, ChannelOpenOk.class);
     return this;
   }
 
-  void login(String mechanism, String response) throws IOException {
+  public void login(String mechanism, String response) throws IOException {
     send(
         0,
         new ConnectionStartOk(
@@ -108,16 +108,16 @@ final class RawClient implements AutoCloseable {
             "en_US"));
   }
 
-  void sendHeader() throws IOException {
+  public void sendHeader() throws IOException {
     send(FrameWriter::protocolHeader);
   }
 
-  void send(int channel, Method method) throws IOException {
+  public void send(int channel, Method method) throws IOException {
     send(writer -> FrameWriter.method(writer, channel, method));
   }
 
   /** A frame of any type and content. */
-  void sendFrame(int type, int channel, byte[] payload) throws IOException {
+  public void sendFrame(int type, int channel, byte[] payload) throws IOException {
     ByteBuf frame = Unpooled.buffer();
     frame.writeByte(type).writeShort(channel).writeInt(payload.length).writeBytes(payload);
     frame.writeByte(ProtocolConstants.FRAME_END);
@@ -125,18 +125,18 @@ final class RawClient implements AutoCloseable {
   }
 
   /** A content header without properties. */
-  void sendContentHeader(int channel, long bodySize) throws IOException {
+  public void sendContentHeader(int channel, long bodySize) throws IOException {
     ByteBuf payload = Unpooled.buffer();
     payload.writeShort(ProtocolConstants.CLASS_BASIC).writeShort(0).writeLong(bodySize);
     payload.writeShort(0);
     sendFrame(ProtocolConstants.FRAME_HEADER, channel, bytes(payload));
   }
 
-  void sendBody(int channel, String text) throws IOException {
+  public void sendBody(int channel, String text) throws IOException {
     sendFrame(ProtocolConstants.FRAME_BODY, channel, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  void sendBytes(byte[] bytes) throws IOException {
+  public void sendBytes(byte[] bytes) throws IOException {
     if (gathered == null) {
       socket.getOutputStream().write(bytes);
     } else {
@@ -145,12 +145,12 @@ final class RawClient implements AutoCloseable {
   }
 
   /** Buffers what is sent until {@link #flush}. */
-  void gather() {
+  public void gather() {
     gathered = new ByteArrayOutputStream();
   }
 
   /** Sends what has gathered. */
-  void flush() throws IOException {
+  public void flush() throws IOException {
     ByteArrayOutputStream waiting = gathered;
     if (waiting != null) {
       waiting.writeTo(socket.getOutputStream());
@@ -171,7 +171,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** The next frame, heartbeats left out; null at the end of the stream. */
-  @Nullable Frame next() throws IOException {
+  public @Nullable Frame next() throws IOException {
     while (frames.isEmpty()) {
       int count = read();
       if (count < 0) {
@@ -193,7 +193,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** The next frame, which must be this method on this channel. */
-  <M extends Method> M expect(int channel, Class<M> type) throws IOException {
+  public <M extends Method> M expect(int channel, Class<M> type) throws IOException {
     Frame frame = next();
     assertThat(frame).as("a frame, not the end, while waiting for %s", type).isNotNull();
     Method method = frame.method();
@@ -203,7 +203,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** The server closes the connection with an error; answers so that the socket closes. */
-  ConnectionClose expectConnectionError(ReplyCode code) throws IOException {
+  public ConnectionClose expectConnectionError(ReplyCode code) throws IOException {
     ConnectionClose close = expect(0, ConnectionClose.class);
     assertThat(close.replyCode()).as(close.replyText()).isEqualTo(code.code());
     assertThat(close.replyText()).startsWith(code.name());
@@ -213,12 +213,12 @@ final class RawClient implements AutoCloseable {
   }
 
   /** The server closes the socket without a word. */
-  void expectEnd() throws IOException {
+  public void expectEnd() throws IOException {
     assertThat(next()).as("end of the stream").isNull();
   }
 
   /** Closes the connection unless the server has; nothing but the answer may come. */
-  void closeInOrder() throws IOException {
+  public void closeInOrder() throws IOException {
     if (ended) {
       return;
     }
@@ -228,7 +228,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** Closes the connection unless the server has, and the socket once that is answered. */
-  void leave() throws IOException {
+  public void leave() throws IOException {
     if (!ended) {
       send(0, new ConnectionClose(200, "bye", 0, 0));
       expect(0, ConnectionCloseOk.class);
@@ -237,7 +237,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** The octets up to the end of the stream, undecoded. */
-  byte[] rest() throws IOException {
+  public byte[] rest() throws IOException {
     return socket.getInputStream().readAllBytes();
   }
 
@@ -248,7 +248,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** Ends like a restarted machine: the server receives a reset next. */
-  void reset() throws IOException {
+  public void reset() throws IOException {
     socket.setSoLinger(true, 0);
     socket.close();
   }

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * Gives tests one broker, started once for all of them, or its address. With {@code
  * -Dquorate.conversations.peer=host:port} the address is that of another server.
  */
-final class SharedBroker implements ParameterResolver {
+public final class SharedBroker implements ParameterResolver {
 
   private static final ExtensionContext.Namespace NAMESPACE =
       ExtensionContext.Namespace.create(SharedBroker.class);
 
   /** The server to play conversations to, instead of one of our own; null if there is none. */
-  static final @Nullable String PEER = System.getProperty("quorate.conversations.peer");
+  public static final @Nullable String PEER = System.getProperty("quorate.conversations.peer");
 
   private record Held(TestBroker broker) implements ExtensionContext.Store.CloseableResource {
     @Override

@@ -32,22 +32,22 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** A broker of one node in this process: a real store on disk, a real server on loopback. */
-final class TestBroker implements AutoCloseable {
+public final class TestBroker implements AutoCloseable {
 
   /** Below the default, so that the tests of this limit need not send 16 MiB each. */
-  static final int MAX_MESSAGE_BYTES = 1 << 20;
+  public static final int MAX_MESSAGE_BYTES = 1 << 20;
 
   private final Path dir;
   private final ClusterMember store;
-  final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-  final FrontendServer server;
+  public final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+  public final FrontendServer server;
 
-  TestBroker(UnaryOperator<SettingValues> settings) throws Exception {
+  public TestBroker(UnaryOperator<SettingValues> settings) throws Exception {
     this(settings, config -> config);
   }
 
   /** A broker whose store may hold so many bytes of messages in memory, and pages nothing out. */
-  static TestBroker withResidentBytes(long bytes) throws Exception {
+  public static TestBroker withResidentBytes(long bytes) throws Exception {
     return new TestBroker(
         config -> config,
         store ->
@@ -57,14 +57,14 @@ final class TestBroker implements AutoCloseable {
   }
 
   /** A broker with so much memory for each direction, which soon gives up on stalled clients. */
-  static TestBroker withMemoryBudget(long bytes) throws Exception {
+  public static TestBroker withMemoryBudget(long bytes) throws Exception {
     return new TestBroker(
         config -> config.with(AmqpSettings.SEND_TIMEOUT, Duration.ofSeconds(9)),
         store -> store.with(LimitSettings.MEMORY_BUDGET_BYTES, bytes));
   }
 
   /** A broker whose queues are in several shards, in turn. */
-  static TestBroker withShards(int shards) throws Exception {
+  public static TestBroker withShards(int shards) throws Exception {
     return new TestBroker(config -> config, store -> store.with(ClusterSettings.SHARDS, shards));
   }
 
@@ -94,7 +94,7 @@ final class TestBroker implements AutoCloseable {
   }
 
   /** A further server on this store, which reaches the store through another broker. */
-  FrontendServer serverWith(UnaryOperator<Broker> between) throws Exception {
+  public FrontendServer serverWith(UnaryOperator<Broker> between) throws Exception {
     return FrontendServer.start(
         "127.0.0.1",
         defaults(),
@@ -105,7 +105,7 @@ final class TestBroker implements AutoCloseable {
   }
 
   /** Creates or replaces a user, whose password is its name. */
-  void putUser(String name, Set<String> tags, Map<String, Permissions> permissions)
+  public void putUser(String name, Set<String> tags, Map<String, Permissions> permissions)
       throws Exception {
     UserDefinition known = store.broker().catalog().user(name);
     changeCatalog(
@@ -119,7 +119,7 @@ final class TestBroker implements AutoCloseable {
                 known == null ? UserDefinition.NEW : known.revision())));
   }
 
-  void changeCatalog(CatalogChange command) throws Exception {
+  public void changeCatalog(CatalogChange command) throws Exception {
     store.broker().changeCatalog(command).get(30, TimeUnit.SECONDS);
   }
 
@@ -139,20 +139,20 @@ final class TestBroker implements AutoCloseable {
         .with(AmqpSettings.MAX_MESSAGE, (long) (MAX_MESSAGE_BYTES));
   }
 
-  Broker queues() {
+  public Broker queues() {
     return store.broker();
   }
 
-  int maxMessageBytes() {
+  public int maxMessageBytes() {
     return MAX_MESSAGE_BYTES;
   }
 
-  int port() {
+  public int port() {
     return server.port();
   }
 
   /** A factory for the ordinary Java client, without its recovery. */
-  ConnectionFactory factory() {
+  public ConnectionFactory factory() {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setHost("127.0.0.1");
     factory.setPort(port());
@@ -161,11 +161,11 @@ final class TestBroker implements AutoCloseable {
     return factory;
   }
 
-  Connection connect() throws Exception {
+  public Connection connect() throws Exception {
     return factory().newConnection("test");
   }
 
-  double count(String counter) {
+  public double count(String counter) {
     return registry.get(counter).counter().count();
   }
 

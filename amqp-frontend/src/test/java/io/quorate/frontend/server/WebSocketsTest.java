@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who may open a WebSocket. {@link QpidJmsTest} uses one. */
+/** Who may open a WebSocket. {@code QpidJmsTest} uses one. */
 @Tag("nodes")
 class WebSocketsTest {
 
