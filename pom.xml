@@ -17,6 +17,7 @@
   </licenses>
 
   <modules>
+    <module>raft-queue/api</module>
     <module>raft-queue</module>
     <module>amqp-frontend</module>
     <module>bridges</module>
@@ -156,6 +157,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>admin-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>raft-queue-api</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -507,6 +513,7 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
+                <include>src/fixtures/java/**/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${google-java-format.version}</version>

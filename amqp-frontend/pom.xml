@@ -14,7 +14,12 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>raft-queue-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>raft-queue</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

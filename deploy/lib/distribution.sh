@@ -5,7 +5,11 @@
 . "$root/node/src/main/dist/bin/find-java.sh"
 
 # The product's code: all that the distribution is built from.
-product_sources=(pom.xml {raft-queue,amqp-frontend,bridges,admin-api,node}/{pom.xml,src/main})
+product_sources=(pom.xml {raft-queue{,/api},amqp-frontend,bridges,admin-api,node}/{pom.xml,src/main})
+
+# Arguments with which Maven takes the classes of an earlier build and writes none, so that several runs of tests can share a checkout.
+# shellcheck disable=SC2034
+as_built=(--also-make compile -Dmaven.main.skip -Dmaven.resources.skip -Dprotobuf.skip -Denforcer.skip -Dmdep.skip)
 
 # Prints the newest archive of a build, or nothing.
 newest_archive() {

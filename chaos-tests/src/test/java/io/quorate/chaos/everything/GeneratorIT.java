@@ -132,7 +132,7 @@ class GeneratorIT {
     Set<Object> arguments = new HashSet<>();
     Set<Object> keys = new HashSet<>(Set.of("alternate-exchange"));
     Set<Object> operatorKeys = new HashSet<>();
-    URL classes = Repository.root().resolve("raft-queue/target/classes").toUri().toURL();
+    URL classes = Repository.root().resolve("raft-queue/api/target/classes").toUri().toURL();
     try (URLClassLoader product = new URLClassLoader(new URL[] {classes})) {
       Class<?> table = product.loadClass("io.quorate.raftqueue.api.QueueArgument");
       for (Object row : table.getEnumConstants()) {

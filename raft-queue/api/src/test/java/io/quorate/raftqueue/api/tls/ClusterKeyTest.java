@@ -20,7 +20,7 @@ class ClusterKeyTest {
   void aKeyIsReplacedWithoutAStop() throws Exception {
     Files.writeString(directory.resolve("old.pem"), ClusterKey.create());
     Files.writeString(directory.resolve("new.pem"), ClusterKey.create());
-    String page = Files.readString(Path.of("../docs/security.md"));
+    String page = Files.readString(Path.of("../../docs/security.md"));
     List<String> commands =
         page.substring(page.indexOf("certificate() {")).lines().limit(4).toList();
     List<ClusterKey> steps = new ArrayList<>();
