@@ -18,6 +18,7 @@
 
   <modules>
     <module>raft-queue/api</module>
+    <module>raft-queue/raft</module>
     <module>raft-queue</module>
     <module>amqp-frontend</module>
     <module>bridges</module>
@@ -162,6 +163,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>raft-queue-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>raft-queue-raft</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

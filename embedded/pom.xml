@@ -76,7 +76,7 @@
               </artifactSet>
               <filters>
                 <filter>
-                  <!-- raft-queue replaces these classes. -->
+                  <!-- raft-queue-raft replaces these classes. -->
                   <artifact>org.apache.ratis:*</artifact>
                   <excludes>
                     <exclude>**/PureJavaCrc32C.class</exclude>

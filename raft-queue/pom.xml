@@ -19,15 +19,11 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>raft-queue-raft</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>raft-queue-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-grpc</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -103,6 +99,7 @@
             <configuration>
               <sources>
                 <source>api/src/fixtures/java</source>
+                <source>raft/src/fixtures/java</source>
               </sources>
             </configuration>
           </execution>
@@ -110,22 +107,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- For chaos-tests/prove threads. Lincheck's own dependencies do not converge. -->
-      <id>lincheck</id>
-      <properties>
-        <enforcer.skip>true</enforcer.skip>
-      </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.jetbrains.lincheck</groupId>
-          <artifactId>lincheck</artifactId>
-          <version>3.7</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

@@ -55,12 +55,12 @@ build_key() {
   } | cksum | tr -s ' \t' - | cut -d - -f 1
 }
 
-# Always in the same order, which the JVM's own expansion of lib/* does not promise and a cache needs. raft-queue replaces a class of Ratis's
+# Always in the same order, which the JVM's own expansion of lib/* does not promise and a cache needs. raft-queue-raft replaces a class of Ratis's
 # and comes first.
 class_path() {
   (
     LC_ALL=C
-    printf '%s' "$(echo "$QUORATE_HOME"/lib/raft-queue-*.jar)"
+    printf '%s' "$(echo "$QUORATE_HOME"/lib/raft-queue-raft-*.jar)"
     printf ':%s' "$QUORATE_HOME"/lib/*.jar
   )
 }

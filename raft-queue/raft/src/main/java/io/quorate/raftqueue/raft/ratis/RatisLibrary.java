@@ -26,7 +26,7 @@ final class RatisLibrary {
     if (!originals.isEmpty()) {
       // The originals write the same format, so the node can run.
       LOG.warn(
-          "slow Raft log: expected raft-queue's jar before Ratis's jars in the class path, got"
+          "slow Raft log: expected raft-queue-raft before Ratis's jars in the class path, got"
               + " Ratis's own {}",
           String.join(" and ", originals));
     }
