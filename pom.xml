@@ -23,6 +23,7 @@
     <module>amqp-frontend</module>
     <module>bridges</module>
     <module>admin-api</module>
+    <module>node/logins</module>
     <module>node</module>
     <module>embedded</module>
     <module>benchmarks/jmh</module>
@@ -168,6 +169,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>raft-queue-raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>node-logins</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -58,7 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Against the library's own server, which needs no tool. {@code LdapIT} has OpenLDAP. */
-@Tag("replication")
+@Tag("nodes")
 @Timeout(120)
 class DirectoryTest {
 
