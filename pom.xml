@@ -24,6 +24,7 @@
     <module>bridges</module>
     <module>admin-api</module>
     <module>node/logins</module>
+    <module>admin-api/cli</module>
     <module>node</module>
     <module>embedded</module>
     <module>benchmarks/jmh</module>
@@ -174,6 +175,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>node-logins</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>admin-api-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

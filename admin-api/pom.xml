@@ -9,7 +9,7 @@
   </parent>
   <artifactId>admin-api</artifactId>
   <name>Quorate admin-api</name>
-  <description>The gRPC admin services, the HTTP API and the command line quorate</description>
+  <description>The gRPC admin services and the HTTP API</description>
 
   <dependencies>
     <dependency>
@@ -63,51 +63,6 @@
   <build>
     <plugins>
       <plugin>
-        <!-- picocli is published as Java 5 bytecode, which no AOT cache can hold: its classes took a third of the time that the
-             command line needs. Its source is meant to be compiled with a program. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>picocli-source</id>
-            <phase>generate-sources</phase>
-            <goals>
-              <goal>unpack</goal>
-            </goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>info.picocli</groupId>
-                  <artifactId>picocli</artifactId>
-                  <version>${picocli.version}</version>
-                  <classifier>sources</classifier>
-                  <includes>picocli/*.java</includes>
-                  <outputDirectory>${project.build.directory}/generated-sources/picocli</outputDirectory>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>picocli-source</id>
-            <phase>generate-sources</phase>
-            <goals>
-              <goal>add-source</goal>
-            </goals>
-            <configuration>
-              <sources>
-                <source>${project.build.directory}/generated-sources/picocli</source>
-              </sources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
@@ -120,6 +75,23 @@
             </binaryMavenPlugin>
           </binaryMavenPlugins>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>add-test-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>src/fixtures/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

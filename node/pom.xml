@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>admin-api-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>node-logins</artifactId>
     </dependency>
     <dependency>

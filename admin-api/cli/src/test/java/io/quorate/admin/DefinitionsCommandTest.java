@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nodes")
 class DefinitionsCommandTest {
 
-  private static final Path EXPORT = Path.of("src/test/resources/definitions/rabbitmq-4.2.json");
+  private static final Path EXPORT = Path.of("../src/test/resources/definitions/rabbitmq-4.2.json");
 
   @TempDir Path directory;
   private final CatalogBroker cluster = new CatalogBroker();
