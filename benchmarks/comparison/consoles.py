@@ -22,7 +22,7 @@ HEADERS = {
     "Accept-Encoding": "gzip, deflate",
 }
 
-# What the pages ask for, and every how many seconds: "useFigures" and "PagedTable" in admin-api/src/main/console.
+# What the pages ask for, and every how many seconds: "useFigures" and "PagedTable" in admin-api/console.
 HISTORY = "lengths_age=600&lengths_incr=10&msg_rates_age=600&msg_rates_incr=10"
 OVERVIEW = [
     ("overview?" + HISTORY, 5),

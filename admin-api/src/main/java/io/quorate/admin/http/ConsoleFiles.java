@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32;
 
-/** The files of the web console, which are built from src/main/console. */
+/** The files of the web console, which are built from admin-api/console. */
 final class ConsoleFiles {
 
   private static final Map<String, String> TYPES =

@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The web console in a browser: {@code admin-api/src/main/console/test/browser.js}. It keeps a
+ * The web console in a browser: {@code admin-api/console/test/browser.js}. It keeps a
  * picture of each screen in {@code target/console/screenshots}.
  */
 @Tag("tools")
 @OnSharedCluster
 class ConsoleIT {
 
-  private static final Path SOURCES = Repository.root().resolve("admin-api/src/main/console");
+  private static final Path SOURCES = Repository.root().resolve("admin-api/console");
   private static final Path BUILT =
       Repository.root().resolve("admin-api/src/main/resources/console");
 

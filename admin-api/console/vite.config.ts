@@ -5,7 +5,7 @@ export default defineConfig({
   base: './',
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'inline' },
   build: {
-    outDir: '../resources/console',
+    outDir: '../src/main/resources/console',
     emptyOutDir: true,
     assetsInlineLimit: 0,
     modulePreload: false,
