@@ -31,8 +31,9 @@
     <module>chaos-tests/perf-test</module>
     <module>chaos-tests/spring-cloud-stream</module>
     <module>chaos-tests/mutants</module>
-    <!-- Last: its tests run what the modules above have packaged, and depend on none of them. -->
+    <!-- Last: their tests run what the modules above have packaged, and depend on none of them. -->
     <module>chaos-tests</module>
+    <module>chaos-tests/e2e</module>
   </modules>
 
   <properties>
@@ -180,6 +181,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>admin-api-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>chaos-tests</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -17,16 +17,15 @@ public final class Repository {
 
   private Repository() {}
 
-  /** The directory of this module. */
-  public static Path module() {
-    Path here = Path.of("").toAbsolutePath();
-    return Files.exists(here.resolve("chaos-tests/pom.xml")) ? here.resolve("chaos-tests") : here;
-  }
+  /** The directory {@code chaos-tests}. */
+public static Path module() { return root().resolve("chaos-tests"); }
 
-  /** The checkout. */
-  public static Path root() {
-    return Objects.requireNonNull(module().getParent(), "a module is below its checkout");
-  }
+/** The checkout that has the working directory. */
+public static Path root() {
+  Path here = Path.of("").toAbsolutePath();
+  while (!Files.exists(here.resolve("chaos-tests/pom.xml"))) { here = Objects.requireNonNull(here.getParent(), "expected to run in a checkout of Quorate"); }
+  return here;
+}
 
   /** The script that users start clusters with. */
   public static Path launcher() {

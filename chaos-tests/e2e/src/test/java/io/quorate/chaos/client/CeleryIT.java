@@ -42,7 +42,7 @@ class CeleryIT {
 
   @Test
   void twoWorkersShareTheRateOfTheirQueue(Cluster cluster) {
-    Path script = Repository.module().resolve("src/test/resources/celery/rate.py");
+    Path script = Repository.module().resolve("e2e/src/test/resources/celery/rate.py");
     Command.Result result =
         PythonClient.require("celery")
             .script(script, cluster.amqpUri(1), cluster.amqpUri(2))

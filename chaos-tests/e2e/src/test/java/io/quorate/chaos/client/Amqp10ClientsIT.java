@@ -133,7 +133,7 @@ class Amqp10ClientsIT {
         Disturbed.run(
             file ->
                 proton.script(
-                    Repository.module().resolve("src/test/resources/proton/recovery.py"),
+                    Repository.module().resolve("e2e/src/test/resources/proton/recovery.py"),
                     file.toString(),
                     "proton-recovery",
                     address(cluster, 3),

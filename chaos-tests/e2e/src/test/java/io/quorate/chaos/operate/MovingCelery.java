@@ -18,7 +18,7 @@ final class MovingCelery implements AutoCloseable {
   MovingCelery(String order, ManagedBroker from, ManagedBroker to, Path folder) throws Exception {
     from.addVhost(order);
     log = folder.resolve(order + ".log");
-    Path script = Repository.module().resolve("src/test/resources/celery/moving.py");
+    Path script = Repository.module().resolve("e2e/src/test/resources/celery/moving.py");
     process =
         new ProcessBuilder(
                 "/usr/bin/python3", "-B", script.toString(), order, from.uri(order), to.uri(order))

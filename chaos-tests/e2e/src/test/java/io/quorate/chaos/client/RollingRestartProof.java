@@ -137,7 +137,7 @@ class RollingRestartProof {
 
   private void startScripts(Cluster cluster) {
     JAVASCRIPT.forEach(NpmClient::install);
-    Path scripts = Repository.module().resolve("src/test/resources/restart");
+    Path scripts = Repository.module().resolve("e2e/src/test/resources/restart");
     String host = cluster.host(NODE);
     String port = Integer.toString(cluster.amqpPort(NODE));
     for (Command command :

@@ -38,7 +38,7 @@ final class PythonClient {
   /** Its program {@code client.py}. */
   Command program(String... arguments) {
     return script(
-        Repository.module().resolve("src/test/resources").resolve(name).resolve("client.py"),
+        Repository.module().resolve("e2e/src/test/resources").resolve(name).resolve("client.py"),
         arguments);
   }
 

@@ -30,7 +30,7 @@ public final class NpmClient {
 
   /** Installs a client unless that was done before; fails if it can't be had. */
   public static NpmClient install(String name) {
-    return install(Repository.module().resolve("src/test/resources").resolve(name));
+    return install(Repository.module().resolve("e2e/src/test/resources").resolve(name));
   }
 
   /** As {@link #install(String)}, with programs of another directory. */
