@@ -112,29 +112,4 @@ class FrontendArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.netty..", "java.net..", "java.io..")
           .because("connections and channels must be testable without sockets");
-
-  @ArchTest
-  static final ArchRule ONLY_THE_API_OF_THE_BROKER =
-      noClasses()
-          .should()
-          .dependOnClassesThat(
-              resideInAPackage("io.quorate..")
-                  .and(not(resideInAnyPackage(PROTOCOLS)))
-                  .and(
-                      not(
-                          resideInAnyPackage(
-                              SHARED,
-                              "io.quorate.raftqueue.api..",
-                              "io.quorate.raftqueue.settings",
-                              "io.quorate.raftqueue.thread",
-                              "io.quorate.message.v1"))))
-          .because("a frontend must not know how queues are replicated");
-
-  @ArchTest
-  static final ArchRule NO_RATIS =
-      noClasses()
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("org.apache.ratis..", "io.grpc..")
-          .because("only raft-queue knows Ratis and the links");
 }

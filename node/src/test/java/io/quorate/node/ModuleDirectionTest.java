@@ -20,7 +20,7 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.util.List;
 
-/** Dependencies between modules: only the node depends on all of them. */
+/** The rules across modules that Maven cannot enforce. */
 @AnalyzeClasses(packages = "io.quorate", importOptions = ImportOption.DoNotIncludeTests.class)
 class ModuleDirectionTest {
 
@@ -31,9 +31,6 @@ class ModuleDirectionTest {
   };
   private static final String[] RAFT_QUEUE_API = {
     "io.quorate.raftqueue.api..", "io.quorate.raftqueue.settings..", "io.quorate.raftqueue.thread.."
-  };
-  private static final String[] RAFT_QUEUE_AND_FORMATS = {
-    RAFT_QUEUE, "io.quorate.log..", "io.quorate.link.."
   };
 
   private static final String[] FRONTEND = {
@@ -49,40 +46,6 @@ class ModuleDirectionTest {
 
   /** Each area declares its settings in a class such as {@code ShardSettings}. */
   private static final DescribedPredicate<JavaClass> SETTINGS = simpleNameEndingWith("Settings");
-
-  @ArchTest
-  static final ArchRule frontendDependsOnTheApiOfRaftQueueAlone =
-      noClasses()
-          .that()
-          .resideInAnyPackage(FRONTEND)
-          .should()
-          .dependOnClassesThat(
-              resideInAnyPackage(RAFT_QUEUE_AND_FORMATS)
-                  .and(resideOutsideOfPackages(RAFT_QUEUE_API)))
-          .because("the frontend must not know how queues are replicated");
-
-  @ArchTest
-  static final ArchRule adminDependsOnTheApiOfRaftQueueAlone =
-      noClasses()
-          .that()
-          .resideInAPackage("io.quorate.admin..")
-          .should()
-          .dependOnClassesThat(
-              resideInAnyPackage(RAFT_QUEUE_AND_FORMATS)
-                  .and(resideOutsideOfPackages(RAFT_QUEUE_API)))
-          .because("administration must not depend on how queues are replicated");
-
-  @ArchTest
-  static final ArchRule bridgesDependOnTheFrontendAndTheApiAlone =
-      noClasses()
-          .that()
-          .resideInAPackage(BRIDGES)
-          .should()
-          .dependOnClassesThat(
-              resideInAnyPackage(RAFT_QUEUE_AND_FORMATS)
-                  .and(resideOutsideOfPackages(RAFT_QUEUE_API))
-                  .or(resideInAnyPackage("io.quorate.admin..", "io.quorate.node..")))
-          .because("a bridge is a client inside the node");
 
   @ArchTest
   static final ArchRule thePackagesOfBridgesHaveNoCycle =
@@ -109,45 +72,16 @@ class ModuleDirectionTest {
               resideInAnyPackage(BRIDGES).and(resideOutsideOfPackages(BRIDGE_CONNECTIONS)))
           .because("the core of bridges uses them");
 
+  /** The generated methods of AMQP 0-9-1 and the classes that they extend are one codec. */
   @ArchTest
-  static final ArchRule onlyTheNodeDependsOnBridges =
-      noClasses()
-          .that(resideOutsideOfPackages(BRIDGES, "io.quorate.node.."))
+  static final ArchRule noPackagesFormACycle =
+      slices()
+          .matching("io.quorate.(**)")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(BRIDGES, "com.rabbitmq..")
-          .because("a node without bridges loads no client");
-
-  @ArchTest
-  static final ArchRule frontendDoesNotDependOnAdminOrNode =
-      noClasses()
-          .that()
-          .resideInAnyPackage(FRONTEND)
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("io.quorate.admin..", "io.quorate.node..")
-          .because("the node connects them");
-
-  @ArchTest
-  static final ArchRule adminDoesNotDependOnFrontendOrNode =
-      noClasses()
-          .that()
-          .resideInAPackage("io.quorate.admin..")
-          .should()
-          .dependOnClassesThat(
-              resideInAnyPackage(FRONTEND).or(resideInAnyPackage("io.quorate.node..")))
-          .because("the node connects them");
-
-  @ArchTest
-  static final ArchRule raftQueueDependsOnNoOtherModule =
-      noClasses()
-          .that()
-          .resideInAPackage(RAFT_QUEUE)
-          .should()
-          .dependOnClassesThat(
-              resideInAnyPackage(FRONTEND)
-                  .or(resideInAnyPackage("io.quorate.admin..", "io.quorate.node..")))
-          .because("raft-queue is the lowest module");
+          .beFreeOfCycles()
+          .ignoreDependency(
+              resideInAnyPackage("io.quorate.amqp.protocol"),
+              resideInAnyPackage("io.quorate.amqp.protocol.method"));
 
   @ArchTest
   static final ArchRule onlyTheMainPackageOfTheNodeDependsOnAllModules =

@@ -20,21 +20,6 @@ import io.quorate.raftqueue.settings.ValueTypes;
 class ArchitectureTest {
 
   @ArchTest
-  static final ArchRule clusterThroughTheApi =
-      noClasses()
-          .that()
-          .resideInAPackage("io.quorate.admin..")
-          .should()
-          .dependOnClassesThat(
-              com.tngtech.archunit.base.DescribedPredicate.describe(
-                  "are in raft-queue, outside of api and settings",
-                  type ->
-                      type.getPackageName().startsWith("io.quorate.raftqueue")
-                          && !type.getPackageName().startsWith("io.quorate.raftqueue.api")
-                          && !type.getPackageName().equals("io.quorate.raftqueue.settings")))
-          .because("the admin API must not depend on how queues are replicated");
-
-  @ArchTest
   static final ArchRule cliIsAnOrdinaryClient =
       noClasses()
           .that()
@@ -62,16 +47,6 @@ class ArchitectureTest {
               "every client of the published API must be able to do what the command line does;"
                   + " only the key of a cluster is made before there is an API, and the version is"
                   + " that of the command line itself");
-
-  @ArchTest
-  static final ArchRule serverKnowsNoCli =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.quorate.admin.cli..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("io.quorate.admin.cli..", "picocli..")
-          .because("the services run in a node, the command line in its own process");
 
   @ArchTest
   static final ArchRule servicesKnowNoTransport =
