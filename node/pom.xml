@@ -134,6 +134,17 @@
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>add-test-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>../raft-queue/api/src/fixtures/java</source>
+              </sources>
+            </configuration>
+          </execution>
+          <execution>
             <id>example</id>
             <goals>
               <goal>add-test-source</goal>

@@ -50,6 +50,7 @@
             <configuration>
               <sources>
                 <source>src/fixtures/java</source>
+                <source>../api/src/fixtures/java</source>
               </sources>
             </configuration>
           </execution>

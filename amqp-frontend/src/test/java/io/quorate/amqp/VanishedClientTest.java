@@ -1,5 +1,6 @@
 package io.quorate.amqp;
 
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
@@ -26,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -159,11 +159,7 @@ class VanishedClientTest extends ChannelFixture {
     return names;
   }
 
-  private static void awaitTrue(String what, Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as("until %s", what).isLessThan(deadline);
-      Thread.sleep(20);
-    }
+  private static void awaitTrue(String what, Callable<Boolean> condition) {
+    within(Duration.ofSeconds(20)).alias(what).until(condition);
   }
 }

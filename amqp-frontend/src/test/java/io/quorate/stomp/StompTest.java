@@ -1,6 +1,7 @@
 package io.quorate.stomp;
 
 import static io.quorate.stomp.RawStompClient.CLOSED;
+import static io.quorate.testing.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,7 +29,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -80,12 +80,6 @@ class StompTest {
 
   private static RawStompClient connect(String headers) throws IOException {
     return RawStompClient.connect(broker.port(), headers);
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(10);
-    }
   }
 
   private static void assertFails(RawStompClient client, String why) throws IOException {

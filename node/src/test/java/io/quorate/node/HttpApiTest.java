@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import static io.quorate.testing.Polling.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,7 +40,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -231,14 +231,6 @@ class HttpApiTest {
     }
     JsonArray samples = details.getAsJsonObject().getAsJsonArray("samples");
     return samples.isEmpty() ? -1 : samples.get(0).getAsJsonObject().get("sample").getAsLong();
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as("a minute has passed").isLessThan(deadline);
-      Thread.sleep(100);
-    }
   }
 
   @Test

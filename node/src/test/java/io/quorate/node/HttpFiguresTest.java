@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
@@ -14,12 +15,12 @@ import io.quorate.admin.service.Json;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -238,13 +239,9 @@ class HttpFiguresTest {
         figures);
   }
 
-  private static <T> void await(Callable<T> value, T expected) throws Exception {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    T actual = value.call();
-    while (!actual.equals(expected) && System.nanoTime() - end < 0) {
-      Thread.sleep(100);
-      actual = value.call();
-    }
-    assertThat(actual).isEqualTo(expected);
+  private static <T> void await(Callable<T> value, T expected) {
+    within(Duration.ofSeconds(30))
+        .pollInterval(Duration.ofMillis(100))
+        .untilAsserted(() -> assertThat(value.call()).isEqualTo(expected));
   }
 }

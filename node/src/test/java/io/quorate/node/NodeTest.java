@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -745,19 +746,10 @@ class NodeTest {
   }
 
   /** Repeats assertions until they hold, for at most 30 seconds. */
-  static void awaitAsserted(Callable<?> assertions) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (true) {
-      try {
-        assertions.call();
-        return;
-      } catch (AssertionError e) {
-        if (System.nanoTime() - deadline > 0) {
-          throw e;
-        }
-        Thread.sleep(50);
-      }
-    }
+  static void awaitAsserted(Callable<?> assertions) {
+    within(Duration.ofSeconds(30))
+        .pollInterval(Duration.ofMillis(50))
+        .untilAsserted(assertions::call);
   }
 
   private void start() throws Exception {

@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import static io.quorate.testing.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
@@ -92,12 +92,6 @@ class QueueRepairTest {
 
   private static String route(String queue, String action) {
     return "quorate/v1/queues/%2F/" + queue + "/messages/" + action;
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(20); // the test has a timeout
-    }
   }
 
   private static JsonObject queue(String name) throws Exception {

@@ -1,5 +1,6 @@
 package io.quorate.frontend.core;
 
+import static io.quorate.testing.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -37,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.qpid.jms.JmsConnectionFactory;
 import org.junit.jupiter.api.AfterAll;
@@ -113,12 +113,6 @@ class DroppedMessagesTest {
       Thread.sleep(5);
     }
     assertThat(dropped()).isEqualTo(expected);
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(5);
-    }
   }
 
   private void fill(String exchange, String key, int... sizes) throws Exception {

@@ -1,5 +1,6 @@
 package io.quorate.frontend.core;
 
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -291,11 +292,7 @@ class UsedUpMemoryTest {
     return received;
   }
 
-  private static void until(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
-    while (!condition.call()) {
-      assertThat(deadline - System.nanoTime()).as("time left").isPositive();
-      Thread.sleep(10);
-    }
+  private static void until(Callable<Boolean> condition) {
+    within(Duration.ofSeconds(20)).until(condition);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -337,15 +338,7 @@ final class TestCluster implements AutoCloseable {
   }
 
   static void await(Duration limit, BooleanSupplier condition) {
-    long end = System.nanoTime() + limit.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("waited too long").isLessThan(end);
-      try {
-        Thread.sleep(5);
-      } catch (InterruptedException e) {
-        throw new IllegalStateException(e);
-      }
-    }
+    within(limit).until(condition::getAsBoolean);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static io.quorate.testing.Polling.within;
 
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -213,15 +213,7 @@ final class TestCluster implements AutoCloseable {
   }
 
   static void await(Duration limit, BooleanSupplier condition) {
-    long end = System.nanoTime() + limit.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("condition not met in " + limit).isLessThan(end);
-      try {
-        Thread.sleep(2);
-      } catch (InterruptedException e) {
-        throw new IllegalStateException(e);
-      }
-    }
+    within(limit).pollInterval(Duration.ofMillis(2)).until(condition::getAsBoolean);
   }
 
   @Override
