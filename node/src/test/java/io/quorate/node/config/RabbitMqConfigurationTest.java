@@ -69,6 +69,7 @@ class RabbitMqConfigurationTest {
         "rabbitmq.conf|prometheus.return_per_object_metrics = true|metrics.per-object|true",
         "rabbitmq.conf|consumer_timeout = 60000|shard.consumer-timeout|PT1M",
         "advanced.config|[{rabbit, [{consumer_timeout, undefined}]}].|shard.consumer-timeout|PT0S",
+        "advanced.config|[{rabbit, [{consumer_timeout, false}]}].|shard.consumer-timeout|PT0S",
         "rabbitmq.conf|initial_frame_max = 32768|amqp.initial-frame-max|32768",
         "rabbitmq.conf|mqtt.max_session_expiry_interval_seconds = infinity|mqtt.max-session-expiry|PT87600H",
         "enabled_plugins|[rabbitmq_shovel, rabbitmq_shovel_management, rabbitmq_federation, rabbitmq_federation_management].|amqp.port|5672",

@@ -257,6 +257,35 @@ class RabbitMqLoginsTest {
         .hasToString("[ldap, ldap+internal]");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          initial_frame_max = 131072|amqp.initial-frame-max|65536
+          consumer_timeout = 99999999999999999999|shard.consumer-timeout|PT87600H
+          auth_backends.1 = cache;auth_cache.cached_backend = http;auth_cache.cache_ttl = 604800000|auth-http.remember|PT24H
+          """)
+  void aNumberBeyondItsSettingIsLoweredAndReported(String lines, String setting, String expected)
+      throws Exception {
+    Configuration loaded = load(lines);
+    assertThat((Object) loaded.get(Settings.named(setting))).hasToString(expected);
+    assertThat(loaded.warnings()).anyMatch(line -> line.contains("the most that Quorate permits"));
+  }
+
+  @Test
+  void aQueryInTermsReplacesThatOfTheOtherFile() throws Exception {
+    Files.writeString(
+        directory.resolve("advanced.config"),
+        "[{rabbitmq_auth_backend_ldap, [{vhost_access_query, {constant, false}}]}].");
+    Configuration loaded =
+        load(
+            "auth_backends.1 = ldap;auth_ldap.servers.1 = a;auth_ldap.queries.vhost_access = {constant, true}");
+    assertThat((Object) loaded.get(Settings.named("ldap.vhost-query")))
+        .isEqualTo("{constant, false}");
+    assertThat(loaded.warnings()).anyMatch(line -> line.contains("vhost_access has no effect"));
+  }
+
   @Test
   void aliasesInTermsAreLists() throws Exception {
     Files.writeString(

@@ -1,6 +1,7 @@
 package io.quorate.node.config.rabbitmq;
 
 import io.quorate.logins.BackendSettings;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +121,7 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
   private static void translateCache(
       Translation to, List<Backend> all, String name, String setting, Entry backend) {
     if (all.stream().anyMatch(one -> one.isCached() && one.name().contains(name))) {
+      to.cap("auth_cache.cache_ttl", Duration.ofDays(1).toMillis());
       Optional<Entry> time = to.take("auth_cache.cache_ttl");
       to.set(setting, time.map(Entry::value).orElse("15000") + "ms", time.orElse(backend));
     } else {

@@ -1,6 +1,7 @@
 package io.quorate.node.config.rabbitmq;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -283,7 +284,9 @@ public final class RabbitMqConfiguration {
     translateTime(
         "mqtt.max_session_expiry_interval_seconds", "mqtt.max-session-expiry", "s", "5256000m");
     translateTime("management.login_session_timeout", "api.session", "m", "43200m");
+    to.cap("consumer_timeout", Duration.ofDays(3650).toMillis());
     translateTime("consumer_timeout", "shard.consumer-timeout", "ms", "0s");
+    to.cap("initial_frame_max", 64 << 10);
     translateCount("initial_frame_max", "amqp.initial-frame-max", "64KiB");
     translateCount("channel_max", "amqp.channel-max", "65535");
     translateCount("channel_max_per_node", "amqp.max-channels", "10000000");
@@ -306,7 +309,9 @@ public final class RabbitMqConfiguration {
             time ->
                 to.set(
                     setting,
-                    time.value().matches("infinity|undefined") ? endless : time.value() + unit,
+                    time.value().matches("infinity|undefined|false")
+                        ? endless
+                        : time.value() + unit,
                     time));
   }
 

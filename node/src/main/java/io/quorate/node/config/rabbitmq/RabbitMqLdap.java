@@ -15,7 +15,7 @@ final class RabbitMqLdap {
   /** They change neither who may log in, nor with which rights. They get the usual warning. */
   private static final String HARMLESS =
       "auth_ldap\\.(log|(connection_)?pool_size|idle_timeout|group_lookup_base|anon_auth"
-          + "|"
+          + "|queries\\.((vhost|resource|topic)_access|tags)|" // advanced.config has replaced it
           + RabbitMqTls.HARMLESS_FOR_CLIENTS
           + ")";
 

@@ -1,5 +1,6 @@
 package io.quorate.node.config.rabbitmq;
 
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -92,6 +93,17 @@ public final class Translation {
 
   void set(String setting, String text, Entry from) {
     values.put(setting, new Value(setting, text, from.source()));
+  }
+
+  /** Lowers the number of a key to what its setting permits, so that the node still starts. */
+  void cap(String key, long most) {
+    Entry entry = entries.get(key);
+    if (entry != null
+        && entry.value().matches("[0-9]+")
+        && new BigInteger(entry.value()).compareTo(BigInteger.valueOf(most)) > 0) {
+      warn(entry, "is " + most + " here, the most that Quorate permits");
+      add(new Entry(key, Long.toString(most), entry.source()));
+    }
   }
 
   /** Whether the operator has set this setting by its own name. */
