@@ -3,6 +3,7 @@ package io.quorate.raftqueue.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.URL;
@@ -37,13 +38,24 @@ class RatisLibraryTest {
     assertThat(Thread.getDefaultUncaughtExceptionHandler()).isSameAs(before);
   }
 
+  /** Our classes in the packages of Ratis, as far as Ratis has one of the same name. */
   private static List<String> replacedClasses() throws IOException {
-    try (Stream<Path> files = Files.walk(Path.of("src/main/java/org/apache/ratis"))) {
+    Path sources = Path.of("src/main/java");
+    try (Stream<Path> files = Files.walk(sources.resolve("org/apache/ratis"))) {
       return files
           .filter(Files::isRegularFile)
+          .filter(file -> isInRatis(sources.relativize(file)))
           .map(file -> file.getFileName().toString().replace(".java", ""))
           .toList();
     }
+  }
+
+  private static boolean isInRatis(Path source) {
+    String name = source.toString().replace(File.separatorChar, '/').replace(".java", ".class");
+    return RatisLibrary.class
+        .getClassLoader()
+        .resources(name)
+        .anyMatch(url -> url.getPath().matches(".*/ratis-[^/]*\\.jar!.*"));
   }
 
   /** A new class loader initializes the classes of Ratis again. */
