@@ -525,6 +525,10 @@ final class RatisGroup implements RaftGroup {
     return entriesSinceSnapshot() > LogCache.SNAPSHOT_ENTRIES;
   }
 
+  boolean isCopyUrgent() {
+    return SnapshotTaker.isCopyUrgent(bytesSinceSnapshot(), entriesSinceSnapshot());
+  }
+
   long entriesSinceSnapshot() {
     GroupSnapshot latest = machine.getLatestSnapshot();
     return machine.updaterIndex() - (latest == null ? 0 : latest.getIndex());

@@ -77,7 +77,7 @@ final class SnapshotGate {
   private void advance(Round current, long now) {
     group.sleep().use(); // the leases of a sleeping group tell nothing
     boolean isUrgent =
-        group.bytesSinceSnapshot() >= SnapshotTransfer.MAX_LOG_BYTES
+        group.isCopyUrgent()
             || !group.followers().canCommit(group.machine().division().getRaftConf(), now);
     current.stepNanos = now;
     current.step =

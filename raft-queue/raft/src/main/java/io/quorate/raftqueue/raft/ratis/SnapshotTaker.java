@@ -37,7 +37,7 @@ final class SnapshotTaker {
   static final long MAX_LOG_FOR_FOLLOWER = 4L << 30;
 
   /** Their records take about a quarter of the heap. */
-  private static final long MAX_ENTRIES_FOR_FOLLOWER = 16 * LogCache.SNAPSHOT_ENTRIES;
+  static final long MAX_ENTRIES_FOR_FOLLOWER = 16 * LogCache.SNAPSHOT_ENTRIES;
 
   static final long MIN_USABLE_BYTES = 1L << 30;
 
@@ -107,6 +107,11 @@ final class SnapshotTaker {
             written.completeExceptionally(failure);
           }
         });
+  }
+
+  /** Whether the copy to a follower must hurry, to end while this log can still be kept for it. */
+  static boolean isCopyUrgent(long logBytes, long logEntries) {
+    return logBytes >= MAX_LOG_FOR_FOLLOWER / 2 || logEntries >= MAX_ENTRIES_FOR_FOLLOWER / 2;
   }
 
   private boolean mustKeepLog() {

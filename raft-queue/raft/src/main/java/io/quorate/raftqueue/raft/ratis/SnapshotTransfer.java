@@ -9,7 +9,7 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -30,9 +30,6 @@ final class SnapshotTransfer {
   /** Timeout of each chunk. The last reply is sent after the snapshot is forced to disk. */
   private static final int REPLY_TIMEOUT_S = 120;
 
-  /** From this size of the log on, the transfer must end before the log can be kept no longer. */
-  static final long MAX_LOG_BYTES = SnapshotTaker.MAX_LOG_FOR_FOLLOWER / 2;
-
   private sealed interface Event {}
 
   private record Reply(InstallSnapshotReplyProto reply) implements Event {}
@@ -45,22 +42,22 @@ final class SnapshotTransfer {
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final long startNanos = System.nanoTime();
   private final RateLimiter rate;
-  private final LongSupplier logBytes;
+  private final BooleanSupplier isUrgent;
 
   /** Written by the appender's thread only. */
   private volatile long sentBytes;
 
   /**
-   * @param maxRate in bytes per second, until {@code logBytes} reach {@link #MAX_LOG_BYTES}
-   * @param logBytes size of the log since the snapshot, which is kept for the follower
+   * @param maxRate in bytes per second
+   * @param isUrgent whether the rate no longer applies
    */
   SnapshotTransfer(
       StreamLogAppender appender,
       RaftIdentity identity,
       SnapshotInfo snapshot,
       int maxRate,
-      LongSupplier logBytes) {
-    this.logBytes = logBytes;
+      BooleanSupplier isUrgent) {
+    this.isUrgent = isUrgent;
     this.appender = appender;
     this.identity = identity;
     this.rate = RateLimiter.create(maxRate);
@@ -84,7 +81,7 @@ final class SnapshotTransfer {
           chunk.getSnapshotChunk().getFileChunksList().stream()
               .mapToInt(file -> file.getData().size())
               .sum();
-      if (logBytes.getAsLong() < MAX_LOG_BYTES) {
+      if (!isUrgent.getAsBoolean()) {
         rate.acquire(Math.max(1, bytes));
       }
       follower.updateLastRpcSendTime(false);

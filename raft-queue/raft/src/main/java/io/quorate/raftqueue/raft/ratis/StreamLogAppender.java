@@ -312,7 +312,7 @@ final class StreamLogAppender extends LogAppenderBase
             new RaftIdentity(config),
             snapshot,
             config.limits().snapshotRate(),
-            group::bytesSinceSnapshot);
+            group::isCopyUrgent);
     transfer = started;
     needsLog = true;
     try {
