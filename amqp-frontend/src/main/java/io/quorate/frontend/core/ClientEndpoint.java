@@ -109,7 +109,7 @@ public final class ClientEndpoint {
 
   private static final Logger log = LoggerFactory.getLogger(ClientEndpoint.class);
 
-  /** How long the input of a closed socket may still wait for the catalog. */
+  /** How long the input of a closed socket may still wait for the catalog, a right or a turn. */
   private static final long HELD_INPUT_MS = 1_000;
 
   private final FrontendContext context;
@@ -129,6 +129,9 @@ public final class ClientEndpoint {
 
   /** Answers of the broker that later input waits for. */
   private int awaited;
+
+  /** Messages that wait for their turn at costly routing. */
+  private int unrouted;
 
   /** Steps that wait for a backend's answer about a right. */
   private int asking;
@@ -278,6 +281,12 @@ public final class ClientEndpoint {
             protocol.resumeInput();
           }
         });
+  }
+
+  /** Keeps later input, and the close of the connection, behind a message that awaits its turn. */
+  void awaitRouting(CompletableFuture<Boolean> routed) {
+    unrouted++;
+    await(routed, done -> unrouted--);
   }
 
   /** For an answer that needs the broker only now and then. */
@@ -552,7 +561,10 @@ public final class ClientEndpoint {
    */
   public void onDisconnected(String reason) {
     outputMemory.close();
-    if (isOpen() && (gate.isHolding() || asking > 0)) {
+    if (!isHoldingInput()) {
+      finishInput();
+    }
+    if (isHoldingInput()) {
       // A WebSocket closes although it is not read, and so can overtake its last messages.
       socket.scheduleBeyondClose(HELD_INPUT_MS, () -> endDisconnected(reason));
     } else {
@@ -560,11 +572,19 @@ public final class ClientEndpoint {
     }
   }
 
-  private void endDisconnected(String reason) {
+  private boolean isHoldingInput() {
+    return isOpen() && (gate.isHolding() || asking > 0 || unrouted > 0);
+  }
+
+  private void finishInput() {
     if (flowControl.isAwaitingTurn()) { // what was read counts: acks, or a last DISCONNECT
       flowControl.stop();
       run(protocol::resumeInput);
     }
+  }
+
+  private void endDisconnected(String reason) {
+    finishInput();
     switch (state) {
       case HANDSHAKE -> log.debug("connection {}: {} before it was open", protocol, reason);
       case OPEN, LEAVING -> log.warn("connection {}: {}", protocol, reason);

@@ -140,7 +140,7 @@ public final class Publishing {
     }
     CompletableFuture<Boolean> turn = new CompletableFuture<>();
     CompletableFuture<Boolean> used = new CompletableFuture<>();
-    endpoint.await(used, done -> {}); // or the close of the connection would overtake the message
+    endpoint.awaitRouting(used);
     Runnable begin =
         () -> {
           turn.complete(true);
