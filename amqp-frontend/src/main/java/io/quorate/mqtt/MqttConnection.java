@@ -458,6 +458,9 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     endpoint.close(
         text,
         () -> {
+          if (!endpoint.isOpen() && reason == ReasonCode.SERVER_SHUTTING_DOWN) {
+            return false; // MQTT.js takes a refusal in CONNACK as final, and tries no other node
+          }
           WireWriter out = socket.writer(PacketWriter.OVERHEAD);
           if (!endpoint.isOpen()) {
             PacketWriter.refuse(out, isVersion5, reason, text);
