@@ -71,6 +71,11 @@ public interface Source {
     return false;
   }
 
+  /** Whether the bridge may give its messages back as often as it likes. */
+  default boolean isReturnFree() {
+    return !countsReturns();
+  }
+
   /** Precedes {@link #demand}, for a source that cannot follow the room. It never falls. */
   default void setPrefetch(int messages) {}
 
@@ -85,7 +90,7 @@ public interface Source {
   /**
    * Leaves a message in the queue, and goes on with the others.
    *
-   * @return whether it stays delivered until the source closes; a stream keeps it without that
+   * @return false if it cannot, because a stream has only one offset for the bridge
    */
   boolean keep(Parcel parcel);
 

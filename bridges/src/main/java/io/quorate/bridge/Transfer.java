@@ -37,11 +37,6 @@ public final class Transfer implements Work {
   /** A shorter refusal, of about a second, lets no message pass another. */
   private static final int LASTING_REFUSALS = 7;
 
-  /**
-   * Of the records of a stream in a row. More point to a wrong definition, not to their content.
-   */
-  private static final int MAX_SKIPPED = 10;
-
   /** So long a blocked bridge keeps memory for which other bridges wait. */
   private static final long YIELD_MS = 10_000;
 
@@ -86,8 +81,6 @@ public final class Transfer implements Work {
 
   /** Deliveries that the destination cannot take, and that the source keeps. */
   private int kept;
-
-  private int skipped;
 
   /** Names the latest such message. */
   private String notice = "";
@@ -315,8 +308,8 @@ public final class Transfer implements Work {
   private void yieldMemory(Input from, long now) {
     if (now - Math.max(progressMs, from.openedMs) >= YIELD_MS
         && from == input
-        && !countsReturns()
         && memory.isInTheWay()
+        && from.source.isReturnFree()
         && !refusalReason().isEmpty()) {
       from.onInterrupted();
     }
@@ -372,19 +365,19 @@ public final class Transfer implements Work {
   }
 
   private void keep(Source source, Parcel parcel, String problem) {
-    if (skipped >= MAX_SKIPPED) {
-      fail(problem + ". It has refused the " + MAX_SKIPPED + " records before it too");
-    } else if (source.keep(parcel)) {
+    if (source.keep(parcel)) {
       kept++;
       notice = problem + ". It stays in its queue, and other messages pass";
     } else {
-      count();
-      skipped++;
+      // Once the offset has passed a record, no later run would forward it.
       Object offset =
           parcel.queueId() == 0
               ? parcel.originalHeader(StreamOptions.OFFSET)
               : Long.valueOf(parcel.tag());
-      notice = problem + ". The bridge has left it in its stream, at the offset " + offset;
+      fail(
+          problem
+              + (offset == null ? "" : ". It has the offset " + offset)
+              + ". To skip such records of a stream, set on-invalid to reject");
     }
     parcel.dropContent();
     memory.release(parcel);
@@ -640,7 +633,6 @@ public final class Transfer implements Work {
     public void onTaken(Parcel parcel) {
       if (this == output && settle(parcel)) {
         forwarded++;
-        skipped = 0;
         returns.onTaken();
         backoff.onTaken();
         refusal = "";

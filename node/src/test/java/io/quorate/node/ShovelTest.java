@@ -689,6 +689,21 @@ class ShovelTest {
     api.succeed("PUT", "shovels/%2F/" + name + "/resume", "");
   }
 
+  @Test
+  void anInvalidRecordOfAStreamIsSkippedOnlyOnRequest() throws Exception {
+    declare(Route.PUSH, Map.of("x-queue-type", "stream"), null);
+    source.basicPublish("", from, null, new byte[3 << 20]);
+    publish(0, 3);
+    String keys =
+        queues() + ",'src-prefetch-count':1,'src-consumer-args':{'x-stream-offset':'first'}";
+    put(Route.PUSH, keys);
+    awaitState("terminated", "It has the offset 0");
+    assertThat(target.messageCount(to)).isZero();
+
+    put(Route.PUSH, keys + ",'on-invalid':'reject'");
+    assertThat(receive(target, to, 3)).isEqualTo(numbers(3));
+  }
+
   /** More follow it than a transit queue numbers in advance. */
   @Test
   void anInvalidMessageStaysWhileTheOthersPass() throws Exception {

@@ -561,7 +561,6 @@ public final class RemoteSource extends RemoteEnd implements Source {
   @Override
   public boolean keep(Parcel parcel) {
     if (isReadAsStream()) {
-      ack(List.of(parcel));
       return false;
     }
     kept++;

@@ -303,7 +303,6 @@ public final class Amqp10Source implements Source {
   @Override
   public boolean keep(Parcel parcel) {
     if (place.isStream()) {
-      ack(List.of(parcel));
       return false;
     }
     kept++;

@@ -269,6 +269,12 @@ public final class LocalSource implements Source {
     return reader != null;
   }
 
+  @Override
+  public boolean isReturnFree() {
+    return Objects.requireNonNull(queue).isStream()
+        || broker.catalog().membership().level() >= Release.LEVEL_3;
+  }
+
   /** One consumer. It begins without credit, so that no delivery comes before its handle. */
   private final class Reader implements DeliveryListener {
     /** Counts deliveries on their way to the loop, so that the leaders wait meanwhile. */
@@ -360,8 +366,7 @@ public final class LocalSource implements Source {
       if ((bytes <= window && heldBytes <= window) || memory.reserve(bytes)) {
         return true;
       }
-      boolean isReturnCounted =
-          !of.isStream() && broker.catalog().membership().level() < Release.LEVEL_3;
+      boolean isReturnCounted = !isReturnFree();
       if (isReturnCounted) {
         memory.add(bytes);
       }
@@ -426,7 +431,6 @@ public final class LocalSource implements Source {
   @Override
   public boolean keep(Parcel parcel) {
     if (feed != null) {
-      reject(parcel);
       return false;
     }
     kept++;

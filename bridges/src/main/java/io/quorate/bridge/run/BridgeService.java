@@ -168,7 +168,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
     } else if (value.toString().length() > MAX_VALUE_CHARACTERS) {
       throw invalid("value too large: expected at most " + MAX_VALUE_CHARACTERS + " characters");
     } else if (existing == null
-        && catalog.parameters().stream().filter(one -> Note.keyOf(one) == null).count()
+        && catalog.parameters().stream().filter(this::countsTowardsLimit).count()
             >= MAX_PARAMETERS) {
       throw invalid("too many parameters: expected at most " + MAX_PARAMETERS);
     }
@@ -248,12 +248,18 @@ public final class BridgeService implements Bridges, AutoCloseable {
     return started.context();
   }
 
+  /** The note of a deleted shovel stays for as long as its source cannot be reached. */
+  private boolean countsTowardsLimit(ParameterDefinition parameter) {
+    Key shovel = Note.keyOf(parameter);
+    return shovel == null || Cleanup.isDeleted(broker, shovel);
+  }
+
   // ---- across nodes
 
   @Override
   public CompletableFuture<Void> restart(String kind, String vhost, String name) {
     Key key = new Key(kind, vhost, name);
-    return askOthers(PREFIX, () -> Reports.encode(key))
+    return askOthers(PREFIX, ASK_MS, () -> Reports.encode(key))
         .thenCombine(
             restartHere(key),
             (replies, isPlanned) -> isPlanned || replies.stream().anyMatch(one -> !one.isEmpty()))
@@ -272,7 +278,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
     }
     Key key = new Key(component, vhost, name);
     return CompletableFuture.allOf(
-        askOthers(START_PREFIX, () -> Reports.encode(key)), awaitStartHere(key));
+        askOthers(START_PREFIX, Run.START_MS, () -> Reports.encode(key)), awaitStartHere(key));
   }
 
   private CompletableFuture<?> awaitStartHere(Key key) {
@@ -298,7 +304,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
     if (started == null && catalog.parameters().isEmpty()) {
       return completedFuture(List.of());
     }
-    return askOthers(PREFIX, () -> ByteString.EMPTY)
+    return askOthers(PREFIX, ASK_MS, () -> ByteString.EMPTY)
         .thenCombine(
             started == null ? completedFuture(List.<Status>of()) : started.status(true),
             (replies, own) -> {
@@ -324,7 +330,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
 
   /** Without the nodes that do not reply in time. */
   private CompletableFuture<List<ByteString>> askOthers(
-      ByteString prefix, Supplier<ByteString> request) {
+      ByteString prefix, long timeoutMs, Supplier<ByteString> request) {
     List<CompletableFuture<ByteString>> replies =
         cluster.nodes().stream()
             .filter(node -> node.reachable() && node.id() != cluster.nodeId())
@@ -333,7 +339,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
                     cluster
                         .ask(node.id(), prefix.concat(request.get()))
                         .exceptionally(failure -> ByteString.EMPTY)
-                        .completeOnTimeout(ByteString.EMPTY, ASK_MS, TimeUnit.MILLISECONDS))
+                        .completeOnTimeout(ByteString.EMPTY, timeoutMs, TimeUnit.MILLISECONDS))
             .toList();
     // Not on the thread of a link: the replies of 10,000 bridges take a while to read.
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))

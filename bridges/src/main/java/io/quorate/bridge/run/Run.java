@@ -35,7 +35,10 @@ final class Run {
   private static final Logger LOG = LoggerFactory.getLogger(Run.class);
 
   /** How long the request that sets a shovel waits for {@link #started}. */
-  static final long START_MS = 2_000;
+  static final long START_MS = 5_000;
+
+  /** A start that takes longer may have outlasted that request, which began earlier. */
+  private static final long LATE_MS = 2_000;
 
   final BridgeSpec spec;
   final Hooks hooks;
@@ -195,12 +198,12 @@ final class Run {
     if (now == State.RUNNING && !collector.problem().isEmpty()) {
       note(State.TERMINATED, collector.problem());
     } else {
-      note(now, of.reason());
+      note(now, collector.hasTried() ? of.reason() : collector.problem());
     }
     if (now == State.TERMINATED
         || now == State.BLOCKED
         || isStopping
-        || (now == State.STARTING && of.idleMs() > START_MS)) {
+        || (now == State.STARTING && of.idleMs() > LATE_MS)) {
       carryover.place().onLate();
     }
     if (collector.hasTried() && (now != State.STARTING || !carryover.place().mayBeStream())) {
