@@ -320,7 +320,8 @@ final class Lane {
   private boolean mayExpireThere(long nowMs) {
     return kind.isLasting()
         && !polls.wereThere()
-        && settings.deadLetterExchange() == null
+        && (settings.deadLetterExchange() == null
+            || settings.messageTtl() == QueueSettings.UNLIMITED)
         && nowMs - usedMs > settings.expires() / 2;
   }
 

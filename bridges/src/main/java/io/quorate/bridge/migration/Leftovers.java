@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
@@ -87,7 +88,8 @@ final class Leftovers {
     obstacles.refuse(
         found.inUse,
         "deleted or changed in RabbitMQ since the last start, but Quorate's copy has"
-            + " messages or consumers, and would stay as it is. Delete it in Quorate");
+            + " messages or consumers, or bindings of its own, and would stay as it is."
+            + " Delete it in Quorate");
     obstacles.refuse(
         lacksLedger ? found.unknown : List.of(),
         "perhaps left by a migration of release 0.2.0, and deleted in"
@@ -196,10 +198,7 @@ final class Leftovers {
     for (PolicyDefinition policy :
         catalog.policies().stream().sorted(PolicyDefinition.ORDER.reversed()).toList()) {
       String vhost = policy.vhost();
-      long key =
-          policy.operator()
-              ? Ledger.key("parameters", vhost, Export.OPERATOR_POLICY, policy.name())
-              : Ledger.key("policies", vhost, policy.name());
+      long key = keyOf(policy);
       if (!inRabbit.contains(key)) {
         planIf(
             imported.has(key),
@@ -212,7 +211,7 @@ final class Leftovers {
   /** During a migration, deleting a shovel in RabbitMQ hands it over. */
   private void findParameters() {
     for (ParameterDefinition one : catalog.parameters()) {
-      long key = Ledger.key("parameters", one.vhost(), one.component(), one.name());
+      long key = keyOf(one);
       if (isLeft(key) && isRunning) {
         imported.keep(key);
       } else if (isLeft(key)) {
@@ -234,21 +233,61 @@ final class Leftovers {
       findQueues(vhost, here, there);
     }
     long key = Ledger.key("vhosts", vhost);
-    boolean hasClients = here.queues().values().stream().anyMatch(Topology.Queue::isTemporary);
-    if (isLeft(key) && (isRunning || hasClients || inUse.size() + unknown.size() > staying)) {
+    if (!isLeft(key)) {
+      return;
+    }
+    if (isRunning || inUse.size() + unknown.size() > staying || hasOtherContent(vhost, here)) {
       imported.keep(key);
-    } else if (isLeft(key)) {
-      plan("vhost '" + vhost + "'", () -> quorate.change(new CatalogChange.DeleteVhost(vhost)));
+    } else {
+      plan("vhost '" + vhost + "'", () -> removeVhost(vhost, here));
     }
   }
 
+  /** Clients may have used it since the survey, and a deleted queue may have left a remnant. */
+  private void removeVhost(String vhost, Topology surveyed) throws IOException {
+    if (hasOtherContent(vhost, surveyed)) {
+      imported.keep(Ledger.key("vhosts", vhost));
+    } else {
+      quorate.change(new CatalogChange.DeleteVhost(vhost));
+    }
+  }
+
+  /** A topology lacks the queues that hold dead letters, retained messages and those in transit. */
+  private boolean hasOtherContent(String vhost, Topology surveyed) {
+    for (QueueDefinition queue : catalog.queues()) {
+      Topology.Queue seen = surveyed.queues().get(queue.name());
+      if (queue.vhost().equals(vhost)
+          && (seen == null || seen.isTemporary() || queue.isRemnant())) {
+        return true;
+      }
+    }
+    return catalog.policies().stream()
+            .anyMatch(one -> one.vhost().equals(vhost) && !imported.has(keyOf(one)))
+        || catalog.parameters().stream()
+            .anyMatch(one -> one.vhost().equals(vhost) && !imported.has(keyOf(one)));
+  }
+
+  private static long keyOf(PolicyDefinition policy) {
+    return policy.operator()
+        ? Ledger.key("parameters", policy.vhost(), Export.OPERATOR_POLICY, policy.name())
+        : Ledger.key("policies", policy.vhost(), policy.name());
+  }
+
+  private static long keyOf(ParameterDefinition one) {
+    return Ledger.key("parameters", one.vhost(), one.component(), one.name());
+  }
+
   private void findRoutes(String vhost, Topology here, Topology there) {
+    Set<String> withOwnBindings = new HashSet<>();
     for (BindingDefinition binding : here.bindings()) {
       if (here.sharesDestination(binding) && !there.bindings().contains(binding)) {
         planIf(
             mirrored.has(Ledger.of(binding)),
             "%s in vhost '%s'".formatted(Mirror.describe(binding), vhost),
             binding.toUnbind());
+        if (!mirrored.has(Ledger.of(binding))) {
+          withOwnBindings.add(binding.source());
+        }
       }
     }
     here.exchanges()
@@ -257,10 +296,13 @@ final class Leftovers {
               if (!name.isEmpty()
                   && !name.startsWith("amq.")
                   && !exchange.equals(there.exchanges().get(name))) {
-                planIf(
-                    mirrored.has(Ledger.ofExchange(vhost, name)),
-                    Obstacles.name("exchange", vhost, name),
-                    new CatalogChange.DeleteExchange(vhost, name, false));
+                boolean isKnown = mirrored.has(Ledger.ofExchange(vhost, name));
+                String label = Obstacles.name("exchange", vhost, name);
+                if (isKnown && withOwnBindings.contains(name)) {
+                  inUse.add(label);
+                } else {
+                  planIf(isKnown, label, new CatalogChange.DeleteExchange(vhost, name, false));
+                }
               }
             });
   }

@@ -62,6 +62,10 @@ final class Obstacles {
                     && queue.arguments().containsKey("x-dead-letter-exchange")),
         "a delay of more than 25 s begins again at the finish. To avoid that, finish when RabbitMQ"
             + " has no message in such a queue");
+    warn(
+        queues(queue -> queue.autoDelete() && queue.isShared()),
+        "once the consumers of an auto-delete queue have moved, RabbitMQ deletes it with its messages"
+            + " if the migration's connection fails. Move its publishers first");
     List<String> limited =
         new ArrayList<>(
             queues(

@@ -249,4 +249,20 @@ class LaneTest {
     run(10);
     assertThat(here.ready).isEqualTo(5);
   }
+
+  @Test
+  void aDeadLetterExchangeAloneDoesNotLeaveABacklogToExpire() {
+    arguments = Map.of("x-expires", 10_000, "x-dead-letter-exchange", "");
+    there.add(5);
+    run(10);
+    assertThat(here.ready).isEqualTo(5);
+  }
+
+  @Test
+  void theMessagesOfAnExpiringDelayQueueWaitWhereTheyAre() {
+    arguments = Map.of("x-expires", 10_000, "x-dead-letter-exchange", "", "x-message-ttl", 9_000);
+    there.add(5);
+    run(10);
+    assertThat(here.received).isZero();
+  }
 }
