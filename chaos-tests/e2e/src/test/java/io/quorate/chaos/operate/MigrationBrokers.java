@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import io.quorate.chaos.cluster.AdminApi;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension;
@@ -136,14 +135,13 @@ final class MigrationBrokers implements AutoCloseable {
    * Kills and restarts the node of Quorate that runs the migration, then the node that it talks to.
    */
   void killOneNodeOfEach() throws Exception {
-    int leader =
-        cluster.admin(1).shards().stream()
-            .filter(shard -> shard.id() < 0 && shard.leader() > 0)
-            .mapToInt(AdminApi.Shard::leader)
-            .findFirst()
-            .orElseThrow();
-    cluster.kill(leader);
-    cluster.start(leader);
+    int[] leader = new int[1];
+    Await.until(
+        "the catalog has a leader",
+        LIMIT,
+        () -> (leader[0] = cluster.admin(1).shards().get(0).leader()) > 0);
+    cluster.kill(leader[0]);
+    cluster.start(leader[0]);
     rabbits.get(0).killAndRestart();
     cluster.awaitReady();
   }
