@@ -120,6 +120,8 @@ def work_a_while():
     wait_until("each client has its results", lambda: all(client.batches >= goal for client, goal in zip(clients, goals)))
 
 
+# The workers have their own sessions, so only the last lines of this program end them.
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
 workers = [Worker(), Worker()]
 clients = [Client(is_short_lived=True), Client(is_short_lived=False)]
 try:
