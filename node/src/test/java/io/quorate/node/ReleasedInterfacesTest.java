@@ -20,7 +20,6 @@ import io.quorate.raftqueue.settings.Setting;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -157,8 +156,8 @@ class ReleasedInterfacesTest {
 
   private static List<Path> protoFiles() throws IOException {
     List<Path> files = new ArrayList<>();
-    try (DirectoryStream<Path> modules = Files.newDirectoryStream(Path.of(".."))) {
-      for (Path module : modules) {
+    try (Stream<Path> modules = Files.walk(Path.of(".."), 2)) {
+      for (Path module : modules.toList()) {
         Path directory = module.resolve("src/main/proto");
         if (Files.isDirectory(directory)) {
           try (Stream<Path> all = Files.walk(directory)) {
