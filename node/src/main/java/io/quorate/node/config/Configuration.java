@@ -217,7 +217,12 @@ public final class Configuration {
               name -> values.containsKey(Settings.named(name)));
       translation.values().forEach(this::addTranslated);
       warnings.addAll(translation.warnings());
-      problems.addAll(translation.problems());
+      problems.addAll(translation.problems(this::isInEffect));
+    }
+
+    private boolean isInEffect(Translation.Value wanted) {
+      Value value = values.get(Settings.named(wanted.setting()));
+      return value != null && value.text.equals(wanted.text());
     }
 
     private void addTranslated(Translation.Value value) {

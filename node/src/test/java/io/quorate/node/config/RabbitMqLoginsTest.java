@@ -140,6 +140,10 @@ class RabbitMqLoginsTest {
           auth_backends.1 = ldap;auth_ldap.servers.1 = a;auth_ldap.queries.vhost_access = ''';{constant, false};'''|ldap.vhost-query|{constant, false}
           auth_backends.10 = internal;auth_backends.9.authn = http;auth_backends.9.authz = internal|auth.backends|[http+internal, internal]
           auth_backends.1 = http|auth-http.remember|PT0S
+          auth_backends.1.authn = http;auth_backends.1.authz = cache;auth_cache.cached_backend = http|auth-http.remember|PT0S
+          auth_backends.1.authn = ldap;auth_backends.1.authz = cache;auth_cache.cached_backend = http;auth_ldap.servers.1 = a|ldap.remember|PT0S
+          auth_backends.1.authn = ldap;auth_backends.1.authz = cache;auth_cache.cached_backend = http;auth_ldap.servers.1 = a|auth-http.remember|PT15S
+          auth_backends.1 = cache;auth_cache.cached_backend = http;http_dispatch.auth_backends.1 = http|auth-http.remember|PT0S
           auth_backends.1 = cache;auth_cache.cached_backend = http|auth-http.remember|PT15S
           http_dispatch.auth_backends.1 = http|auth.admin-backends|[http]
           http_dispatch.auth_backends.1 = http|auth.backends|[internal]
@@ -181,6 +185,9 @@ class RabbitMqLoginsTest {
           DIRECTORY;auth_ldap.user_bind_pattern = ${username}${vhost}|user_bind_pattern cannot be ignored
           DIRECTORY;auth_ldap.ssl_options.crl_check = true|crl_check cannot be ignored
           DIRECTORY;auth_ldap.ssl_options.password = a|auth_ldap.ssl_options.password cannot be ignored
+          auth_backends.1 = http;auth_http.other = a|auth_http.other cannot be ignored
+          auth_backends.1 = http;auth_backends.2 = internal;auth_http.other = a|auth_http.other cannot be ignored
+          http_dispatch.auth_backends.1 = http;auth_http.other = a|auth_http.other cannot be ignored
           """)
   void aKeyThatCannotBeFollowedEndsTheStart(String lines, String expected) {
     assertThat(catchThrowableOfType(ConfigurationException.class, () -> load(lines)).problems())
@@ -293,5 +300,32 @@ class RabbitMqLoginsTest {
         "[{rabbitmq_auth_backend_oauth2, [{scope_aliases, #{<<\"a\">> => [<<\"b\">>, <<\"c\">>]}}]}].");
     assertThat((Object) load("OAUTH").get(Settings.named("oauth.scope-aliases")))
         .hasToString("{a=[b, c]}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ssl_options.password", "ssl_options.crl_check", "other"})
+  void aLastHttpBackendThatCannotBeFollowedIsLeftOut(String key) throws Exception {
+    Configuration loaded =
+        load("auth_backends.1 = internal;auth_backends.2 = http;auth_http." + key + " = true");
+    assertThat((Object) loaded.get(Settings.named("auth.backends"))).hasToString("[internal]");
+    assertThat((Object) loaded.get(Settings.named("auth-http.user-url"))).hasToString("");
+    assertThat(loaded.warnings())
+        .anyMatch(line -> line.contains("is left out") && line.contains(key));
+  }
+
+  @Test
+  void theAddressOfTheConsoleMustBeThatOfTheNode() throws Exception {
+    Files.writeString(directory.resolve("rabbitmq.conf"), "management.tcp.ip = 127.0.0.1");
+    Map<String, String> own =
+        new HashMap<>(Map.of("rabbitmq.dir", directory.toString(), "bind.host", "127.0.0.1"));
+    assertThat(Configuration.load(null, Map.of(), own).warnings())
+        .noneMatch(line -> line.contains("management.tcp.ip"));
+
+    own.put("bind.host", "0.0.0.0");
+    assertThat(
+            catchThrowableOfType(
+                    ConfigurationException.class, () -> Configuration.load(null, Map.of(), own))
+                .problems())
+        .anyMatch(line -> line.contains("management.tcp.ip cannot be ignored"));
   }
 }

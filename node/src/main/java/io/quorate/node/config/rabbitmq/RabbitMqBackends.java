@@ -29,8 +29,9 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
    * An element of the list.
    *
    * @param name of its module; two with a plus between them if another one gives the rights
+   * @param written the same, with {@code cache} in place of a module that is behind the cache
    */
-  private record Backend(Entry entry, String name, boolean isCached) {}
+  private record Backend(Entry entry, String name, String written) {}
 
   static RabbitMqBackends translate(Translation to) {
     List<Backend> forClients = read(to, "auth_backends");
@@ -38,7 +39,12 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
     if (forClients.isEmpty() && forAdmins.isEmpty()) {
       return new RabbitMqBackends(true, false, false);
     } else if (forClients.isEmpty()) {
-      forClients = List.of(new Backend(forAdmins.get(0).entry(), INTERNAL, false));
+      forClients = List.of(new Backend(forAdmins.get(0).entry(), INTERNAL, INTERNAL));
+    }
+    boolean dropsHttp = dropsHttp(to, forClients, forAdmins);
+    if (dropsHttp) {
+      forClients = beforeHttp(forClients);
+      forAdmins = beforeHttp(forAdmins);
     }
     List<Backend> all = Stream.concat(forClients.stream(), forAdmins.stream()).toList();
     Optional<Entry> http = find(all, name -> name.contains(HTTP));
@@ -46,6 +52,7 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
     // The other lists work as in release 0.2.0, so that an upgrade gives no user a second password.
     boolean isOrdered =
         http.isPresent()
+            || dropsHttp
             || !forAdmins.isEmpty()
             || to.isSet("auth.backends")
             || (hasDirectoryRights && !to.isSet("ldap.roles"))
@@ -87,6 +94,37 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
         hasOnlyTokens(forAdmins.isEmpty() ? forClients : forAdmins));
   }
 
+  /** Whether the node starts without an HTTP backend whose keys it cannot follow. Warns if so. */
+  private static boolean dropsHttp(
+      Translation to, List<Backend> forClients, List<Backend> forAdmins) {
+    Optional<Entry> http =
+        find(
+            Stream.concat(forClients.stream(), forAdmins.stream()).toList(),
+            name -> name.contains(HTTP));
+    if (http.isEmpty()
+        || to.isSet("auth.backends")
+        || to.isSet("auth.admin-backends")
+        || !canSpareHttp(forClients)
+        || !canSpareHttp(forAdmins)) {
+      return false;
+    }
+    List<String> problems = to.tryOut(trial -> RabbitMqHttp.translate(trial, http.get()));
+    problems.forEach(
+        problem -> to.warn(http.get(), "is left out, and its users cannot log in: " + problem));
+    return !problems.isEmpty();
+  }
+
+  /** A later backend could give a user more rights than the service, which would have decided. */
+  private static boolean canSpareHttp(List<Backend> backends) {
+    int kept = beforeHttp(backends).size();
+    return backends.isEmpty()
+        || (kept > 0 && backends.stream().skip(kept).allMatch(one -> one.name().contains(HTTP)));
+  }
+
+  private static List<Backend> beforeHttp(List<Backend> backends) {
+    return backends.stream().takeWhile(one -> !one.name().contains(HTTP)).toList();
+  }
+
   private static boolean hasOnlyTokens(List<Backend> backends) {
     return backends.stream().allMatch(one -> one.name().equals(TOKENS));
   }
@@ -117,15 +155,27 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
             });
   }
 
-  /** Without its cache, RabbitMQ asks at each login. */
+  /**
+   * Without its cache, RabbitMQ asks at each login. A backend has one cache here, so it remembers
+   * answers only if all its uses are cached.
+   */
   private static void translateCache(
       Translation to, List<Backend> all, String name, String setting, Entry backend) {
-    if (all.stream().anyMatch(one -> one.isCached() && one.name().contains(name))) {
+    if (all.stream().noneMatch(one -> one.written().contains(name))) {
       to.cap("auth_cache.cache_ttl", Duration.ofDays(1).toMillis());
       Optional<Entry> time = to.take("auth_cache.cache_ttl");
       to.set(setting, time.map(Entry::value).orElse("15000") + "ms", time.orElse(backend));
     } else {
       to.set(setting, "0s", backend);
+      if (all.stream().anyMatch(one -> one.written().contains("cache"))
+          && unwrap(to, "cache").contains(name)) {
+        to.warn(
+            backend,
+            "has no cache here, since "
+                + name
+                + " is also listed without one. To cache all its answers, set "
+                + setting);
+      }
     }
   }
 
@@ -142,9 +192,7 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
       String key = entry.key().replaceFirst("\\.auth[nz]$", "");
       String name = findName(to, key);
       byKey.putIfAbsent(
-          key,
-          new Backend(
-              entry, name.contains("cache") ? unwrap(to, name) : name, name.contains("cache")));
+          key, new Backend(entry, name.contains("cache") ? unwrap(to, name) : name, name));
     }
     List<Backend> known =
         byKey.values().stream().filter(one -> one.name().matches(BackendSettings.STEP)).toList();

@@ -159,8 +159,10 @@ public final class RabbitMqConfiguration {
         .filter(address -> !ALL_ADDRESSES.contains(address.value()))
         .ifPresent(
             address ->
-                to.refuse(
-                    address, "this port listens on " + setting + ". Set that, and remove it"));
+                to.refuseUnlessSame(
+                    address,
+                    setting,
+                    "this port listens on " + setting + ". Set that to the same address"));
   }
 
   private void translateListeners() {

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -28,6 +29,9 @@ public final class Translation {
   private final Map<String, Value> values = new LinkedHashMap<>();
   private final List<String> warnings = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
+
+  /** By problem, the value of a setting that solves it. */
+  private final Map<String, Value> remedies = new LinkedHashMap<>();
 
   /**
    * @param isSet whether the operator has set the setting of this name
@@ -52,6 +56,23 @@ public final class Translation {
   /** One line for each reason not to start. */
   public List<String> problems() {
     return List.copyOf(problems);
+  }
+
+  /** The reasons not to start that remain with the values that the node has. */
+  public List<String> problems(Predicate<Value> isInEffect) {
+    return problems.stream()
+        .filter(one -> Optional.ofNullable(remedies.get(one)).filter(isInEffect).isEmpty())
+        .toList();
+  }
+
+  /** The problems that a rule would find. Changes nothing. */
+  List<String> tryOut(Consumer<Translation> rule) {
+    Translation trial = new Translation(isSet);
+    trial.entries.putAll(entries);
+    trial.taken.addAll(taken);
+    trial.values.putAll(values);
+    rule.accept(trial);
+    return trial.problems();
   }
 
   /** A later entry overrides an earlier one. */
@@ -121,7 +142,17 @@ public final class Translation {
   }
 
   void refuse(Entry entry, String reason) {
-    problem(entry.source() + ": " + entry.key() + " cannot be ignored: " + reason);
+    problem(refusal(entry, reason));
+  }
+
+  /** Refuses a key unless a setting has the same value. */
+  void refuseUnlessSame(Entry entry, String setting, String reason) {
+    refuse(entry, reason);
+    remedies.put(refusal(entry, reason), new Value(setting, entry.value(), entry.source()));
+  }
+
+  private static String refusal(Entry entry, String reason) {
+    return entry.source() + ": " + entry.key() + " cannot be ignored: " + reason;
   }
 
   /** Refuses the keys with a prefix that no rule has taken, unless they match a pattern. */
