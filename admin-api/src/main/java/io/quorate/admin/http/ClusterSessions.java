@@ -42,14 +42,19 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
 
   private static final Kind<Boolean> END = new Kind<>("end-sessions", TypeToken.get(Boolean.class));
   private static final String TOKEN = "token";
-  private static final String CREDENTIALS = "credentials";
+  private static final String SALT = "salt";
+  private static final String DIGEST = "digest";
 
   /** Begins to answer the other nodes. */
   void start() {
     NodeReports reports = services.reports();
     reports.replyTo(USE, asked -> useHere(asked.getOrDefault(TOKEN, "")));
     reports.replyTo(TAKE, asked -> takeHere(asked.getOrDefault(TOKEN, "")));
-    reports.replyTo(END, asked -> completedFuture(local.end(asked.getOrDefault(CREDENTIALS, ""))));
+    reports.replyTo(
+        END,
+        asked ->
+            completedFuture(
+                local.end(asked.getOrDefault(SALT, ""), asked.getOrDefault(DIGEST, ""))));
   }
 
   @Override
@@ -75,11 +80,13 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
 
   /** Ends the sessions with these credentials on all nodes, and lets a reply delete the cookie. */
   CompletableFuture<Reply> end(String credentials, Reply reply) {
-    local.end(credentials);
+    String salt = local.newToken();
+    String digest = Sessions.digest(salt, credentials);
+    local.end(salt, digest);
     long timeoutMs = services.settings().millis(AdminSettings.STATS_TIMEOUT);
     return services
         .reports()
-        .all(END, Map.of(CREDENTIALS, credentials), timeoutMs)
+        .all(END, Map.of(SALT, salt, DIGEST, digest), timeoutMs)
         .thenApply(ended -> withoutCookie(reply));
   }
 

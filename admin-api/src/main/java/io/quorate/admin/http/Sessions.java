@@ -1,5 +1,8 @@
 package io.quorate.admin.http;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Iterator;
@@ -117,9 +120,21 @@ final class Sessions {
     sessions.remove(token);
   }
 
-  /** Ends all sessions with the same credentials, and returns whether there were any. */
-  synchronized boolean end(String credentials) {
-    return sessions.values().removeIf(session -> session.credentials().get().equals(credentials));
+  /** Ends all sessions whose credentials have a digest, and returns whether there were any. */
+  synchronized boolean end(String salt, String digest) {
+    return sessions
+        .values()
+        .removeIf(session -> digest(salt, session.credentials().get()).equals(digest));
+  }
+
+  /** Names credentials to nodes that need not learn them. */
+  static String digest(String salt, String credentials) {
+    try {
+      byte[] text = (salt + credentials).getBytes(StandardCharsets.UTF_8);
+      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-256").digest(text));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   String header(String token) {

@@ -39,6 +39,18 @@ class SessionsTest {
     assertThat(sessions.use(further)).isEqualTo("further");
   }
 
+  @Test
+  void aSaltedDigestEndsOnlyTheSessionsWithItsCredentials() {
+    Sessions sessions = new Sessions(1, false, Long.MAX_VALUE);
+    String alice = token(sessions.begin("alice"));
+    String bob = token(sessions.begin("bob"));
+    String digest = Sessions.digest("salt", "alice");
+    assertThat(sessions.end("other", digest)).isFalse();
+    assertThat(sessions.end("salt", digest)).isTrue();
+    assertThat(sessions.use(alice)).isNull();
+    assertThat(sessions.use(bob)).isEqualTo("bob");
+  }
+
   private static String token(String cookie) {
     return cookie.substring(cookie.indexOf('=') + 1, cookie.indexOf(';'));
   }
