@@ -14,6 +14,9 @@ public final class AmqpSettings {
   /** The smallest frame size that the specification lets peers agree on. */
   public static final int MIN_FRAME_MAX_BYTES = 4096;
 
+  /** The default frame size before client and server have agreed on one, as in RabbitMQ 4.1. */
+  public static final int INITIAL_FRAME_MAX_BYTES = 8192;
+
   /** Maximum message body: a message is one Raft entry. */
   public static final int MAX_MESSAGE_BYTES = 16 << 20;
 

@@ -38,7 +38,7 @@ public final class LoginSettings {
       GROUP.declare(
           "amqp.initial-frame-max",
           ValueTypes.bytes(4 << 10, 64 << 10),
-          "8KiB",
+          (AmqpSettings.INITIAL_FRAME_MAX_BYTES >> 10) + "KiB",
           "Maximum size of a frame before the login. A token has to fit into it.");
 
   private LoginSettings() {}
