@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Which queues a leader reports when it is asked every second. */
 class StuckQueuesTest {
-  private final SteppedShard shard = new SteppedShard(Set.of(1), false, event -> {});
+  private SteppedShard shard = new SteppedShard(Set.of(1), false, event -> {});
 
   private void start(Map<String, Object> arguments, int credit) {
     shard.declareWith(arguments);
@@ -86,5 +86,18 @@ class StuckQueuesTest {
     publish();
     publish();
     assertThat(lookThreeTimes()).isEmpty();
+  }
+
+  @Test
+  void aQueueThatWaitsForTheHandoverOfConsumersIsNotStuck() {
+    shard = new SteppedShard(Set.of(1, 2), false, event -> {});
+    start(Map.of(), 10);
+    shard.hasLease = false;
+    publish();
+    assertThat(lookThreeTimes()).isEmpty();
+
+    shard.frontend(2).connect();
+    publish();
+    assertThat(lookThreeTimes()).containsOnlyKeys(1L);
   }
 }

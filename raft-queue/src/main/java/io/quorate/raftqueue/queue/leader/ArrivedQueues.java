@@ -39,6 +39,7 @@ final class ArrivedQueues {
   void begin(MoveRecord record) {
     arrivals.put(record.getQueueId(), new Arrival(record));
     queues.moving.halted.add(record.getQueueId());
+    queues.moving.handingOver.remove(record.getQueueId());
     queues.moving.awaitingConsumers.add(record.getQueueId());
   }
 
@@ -49,6 +50,7 @@ final class ArrivedQueues {
       return;
     }
     arrival.isTimed = true;
+    queues.moving.handingOver.add(id);
     int timeoutMs = context.options().handoverTimeoutMs();
     context.schedule(
         () -> {
@@ -103,6 +105,7 @@ final class ArrivedQueues {
 
   private void beginDelivery(long id) {
     queues.moving.halted.remove(id);
+    queues.moving.handingOver.remove(id);
     QueueLeader queue = queues.find(id);
     if (queue != null) {
       queue.touch();

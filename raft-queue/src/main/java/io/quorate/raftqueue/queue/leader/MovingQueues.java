@@ -9,6 +9,9 @@ final class MovingQueues {
   /** They deliver nothing and their requests wait: a seal is in the log, or they have arrived. */
   final Set<Long> halted = new HashSet<>();
 
+  /** The halted ones that deliver when the timeout of their handover ends, if not before. */
+  final Set<Long> handingOver = new HashSet<>();
+
   /** A node may not have handed over its consumers from the source yet. */
   final Set<Long> awaitingConsumers = new HashSet<>();
 

@@ -273,7 +273,7 @@ public final class ShardLeader implements ApplyListener {
 
   /** See {@link StuckQueues#look}. */
   public Map<Long, Integer> lookForStuckQueues() {
-    return queues.stuck.look();
+    return queues.stuck.look(queues.isDelivering());
   }
 
   // ---- bursts of the event loop

@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the queues of a leader that serve nobody although their shard works: a delivery is due and
- * none is made, or a move has halted the queue. It does not ask why.
+ * none is made, or a move has halted the queue. The wait for a handover of consumers does not
+ * count, since its timeout ends it.
  */
 final class StuckQueues {
   private record Wait(long progress, int looks) {}
@@ -42,7 +43,7 @@ final class StuckQueues {
   }
 
   /** Returns the ids of the queues that have waited since an earlier look, with how many looks. */
-  Map<Long, Integer> look() {
+  Map<Long, Integer> look(boolean isDelivering) {
     Map<Long, Wait> next = new HashMap<>();
     for (Iterator<FifoLeader> all = watched.iterator(); all.hasNext(); ) {
       FifoLeader queue = all.next();
@@ -51,11 +52,14 @@ final class StuckQueues {
           || queue.states.readyCount() <= 0) {
         queue.isWatched = false;
         all.remove();
-      } else if (queue.deliverer.owesDelivery()) {
+      } else if (isDelivering
+          && queue.deliverer.owesDelivery()
+          && !queue.dispatch().awaitsHandover(queue)) {
         next.put(queue.id(), waitOf(queue.id(), queue.progress));
       }
     }
     moving.halted.forEach(id -> next.put(id, waitOf(id, -1)));
+    moving.handingOver.forEach(next::remove);
     waits = next;
     return next.entrySet().stream()
         .filter(one -> one.getValue().looks() > 0)
