@@ -91,7 +91,11 @@ class StuckQueuesTest {
   @Test
   void aQueueThatWaitsForTheHandoverOfConsumersIsNotStuck() {
     shard = new SteppedShard(Set.of(1, 2), false, event -> {});
+    shard.frontend(2).connect();
     start(Map.of(), 10);
+    shard.becomeLeader(2);
+    shard.commit();
+    shard.frontend(1).connect();
     shard.hasLease = false;
     publish();
     assertThat(lookThreeTimes()).isEmpty();
