@@ -133,6 +133,12 @@ public final class LinkServer implements AutoCloseable {
   void linkOpened(InboundLink link) {
     loggedRejections.clear();
     links.add(link);
+    if (checker
+        .isShutdown()) { // The port closes later, and this link would keep the stopped node
+                         // reachable.
+      link.close();
+      return;
+    }
     if (!unidentified.remove(link)) { // closed at the same time
       links.remove(link);
       return;

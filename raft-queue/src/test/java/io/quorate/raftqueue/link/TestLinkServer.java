@@ -4,13 +4,16 @@ import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 
 /** A real link server on a port of its own. */
 public final class TestLinkServer implements AutoCloseable {
 
-  private final LinkServer links;
+  final AtomicInteger accepted = new AtomicInteger();
+  final LinkServer links;
   private final Server server;
 
   public TestLinkServer(RecordingListener events, SettingValues settings) throws Exception {
@@ -19,10 +22,15 @@ public final class TestLinkServer implements AutoCloseable {
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
             .protocolNegotiator(
                 new StreamNegotiator(
-                    TestPort.NO_REPLICAS, 1, null, Map.of(LinkServer.MAGIC, links::accept)))
+                    TestPort.NO_REPLICAS, 1, null, Map.of(LinkServer.MAGIC, this::accept)))
             .addService(links.service())
             .build()
             .start();
+  }
+
+  private ChannelHandler accept() {
+    accepted.incrementAndGet();
+    return links.accept();
   }
 
   public int port() {
