@@ -18,14 +18,18 @@ public final class Repository {
   private Repository() {}
 
   /** The directory {@code chaos-tests}. */
-public static Path module() { return root().resolve("chaos-tests"); }
+  public static Path module() {
+    return root().resolve("chaos-tests");
+  }
 
-/** The checkout that has the working directory. */
-public static Path root() {
-  Path here = Path.of("").toAbsolutePath();
-  while (!Files.exists(here.resolve("chaos-tests/pom.xml"))) { here = Objects.requireNonNull(here.getParent(), "expected to run in a checkout of Quorate"); }
-  return here;
-}
+  /** The checkout that has the working directory. */
+  public static Path root() {
+    Path here = Path.of("").toAbsolutePath();
+    while (!Files.exists(here.resolve("chaos-tests/pom.xml"))) {
+      here = Objects.requireNonNull(here.getParent(), "expected to run in a checkout of Quorate");
+    }
+    return here;
+  }
 
   /** The script that users start clusters with. */
   public static Path launcher() {

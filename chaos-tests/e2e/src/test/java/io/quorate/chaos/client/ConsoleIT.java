@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The web console in a browser: {@code admin-api/console/test/browser.js}. It keeps a
- * picture of each screen in {@code target/console/screenshots}.
+ * The web console in a browser: {@code admin-api/console/test/browser.js}. It keeps a picture of
+ * each screen in {@code target/console/screenshots}.
  */
 @Tag("tools")
 @OnSharedCluster

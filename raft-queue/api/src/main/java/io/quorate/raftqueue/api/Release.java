@@ -36,7 +36,8 @@ public record Release(String version, int minLevel, int maxLevel) {
     Properties properties = new Properties();
     try (InputStream in = Release.class.getResourceAsStream("release.properties")) {
       if (in == null) {
-        throw new IllegalStateException("release.properties is missing from the raft-queue-api jar");
+        throw new IllegalStateException(
+            "release.properties is missing from the raft-queue-api jar");
       }
       properties.load(in);
     } catch (IOException e) {
