@@ -76,6 +76,18 @@ public record BridgeSpec(
           prefetch, reconnectDelay, other, isNumbered, onInvalid, limit, lifetime, isPaused);
     }
 
+    public Options withOnInvalid(OnInvalid other) {
+      return new Options(
+          prefetch,
+          reconnectDelay,
+          maxReconnectDelay,
+          isNumbered,
+          other,
+          limit,
+          lifetime,
+          isPaused);
+    }
+
     public Options withLimit(long other) {
       return new Options(
           prefetch,
@@ -93,6 +105,10 @@ public record BridgeSpec(
   public enum OnInvalid {
     /** It stays in its queue, and the others pass. */
     KEEP,
+    /**
+     * As {@link #KEEP}, with a {@link Renewal}, which can push another message out of a full queue.
+     */
+    RENEW,
     /** It ends the bridge. */
     STOP,
     REJECT

@@ -34,6 +34,13 @@ public interface Hooks {
   }
 
   /**
+   * Whether a remote source of AMQP 0-9-1 uses {@code basic.get}, unless it has a consumer already.
+   */
+  default boolean polls() {
+    return false;
+  }
+
+  /**
    * Called once for each delivery, to change its message. An exception makes it invalid.
    *
    * @return false to ack it without forwarding it

@@ -34,6 +34,9 @@ public interface Source {
     /** A delivery is no message. The parcel only serves to reject it. */
     void onUnreadable(Parcel parcel, String reason);
 
+    /** A message exceeds {@link HeldMemory#MAX_MESSAGE_BYTES}. The parcel lacks its body. */
+    void onTooLarge(Parcel parcel, String reason);
+
     /** The consumer has started or ended. */
     void onConsumerChanged();
 

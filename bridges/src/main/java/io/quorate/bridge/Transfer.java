@@ -352,7 +352,10 @@ public final class Transfer implements Work {
     } else if (options.onInvalid() == BridgeSpec.OnInvalid.STOP) {
       fail(problem + ". Remove it and restart the bridge, or set on-invalid to keep or reject");
     } else if (countsReturns() && parcel.requeues() > 0) {
-      Destination back = isReadable ? source.wayBack(parcel) : null;
+      Destination back =
+          isReadable && options.onInvalid() == BridgeSpec.OnInvalid.RENEW
+              ? source.wayBack(parcel)
+              : null;
       if (back == null) {
         failBeforeLimit(problem);
       } else {
@@ -585,6 +588,17 @@ public final class Transfer implements Work {
     public void onUnreadable(Parcel parcel, String reason) {
       if (accept(parcel)) {
         onInvalid(parcel, reason, false);
+      }
+    }
+
+    @Override
+    public void onTooLarge(Parcel parcel, String reason) {
+      if (options.onInvalid() != BridgeSpec.OnInvalid.REJECT) {
+        onUnreadable(parcel, reason);
+      } else if (accept(parcel)) {
+        fail(
+            "this node cannot read a message with the routing key '%s': %s. It may be valid, so it is not rejected"
+                .formatted(parcel.message().getRoutingKey(), reason));
       }
     }
 

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each failure, with and without the numbers of a transit queue. */
@@ -228,7 +229,8 @@ class TransferSimulationTest {
   /** Ends the deliveries of a bridge again and again, in every way that does not end its node. */
   private static Transfer interruptOften(World world, Runnable between) {
     Returns returns = new Returns();
-    Transfer transfer = world.new Node(USUAL, returns).transfer;
+    Transfer transfer =
+        world.new Node(USUAL.withOnInvalid(BridgeSpec.OnInvalid.RENEW), returns).transfer;
     for (int i = 0; i < 25; i++) {
       world.run(2_000);
       switch (world.random.nextInt(3)) {
@@ -241,7 +243,8 @@ class TransferSimulationTest {
           transfer.stop();
           world.run(100);
           assertThat(transfer.ended()).isDone();
-          transfer = world.new Node(USUAL, returns).transfer;
+          transfer =
+              world.new Node(USUAL.withOnInvalid(BridgeSpec.OnInvalid.RENEW), returns).transfer;
         }
       }
       world.run(1_000);
@@ -282,13 +285,15 @@ class TransferSimulationTest {
     assertThat(transfer.reason()).contains("routing key '" + seed + "'", "stays in its queue");
   }
 
-  @Test
-  void anInvalidMessageThatCannotBeRenewedStopsTheBridge() {
+  @ParameterizedTest
+  @CsvSource({"RENEW, false", "KEEP, true"})
+  void anInvalidMessageThatCannotBeRenewedStopsTheBridge(
+      BridgeSpec.OnInvalid onInvalid, boolean takesAnew) {
     World world = new World(1, 10, false);
     world.countsReturns = true;
-    world.takesAnew = false;
+    world.takesAnew = takesAnew;
     world.isInvalid = id -> id == 3;
-    Transfer transfer = world.new Node(USUAL).transfer;
+    Transfer transfer = world.new Node(USUAL.withOnInvalid(onInvalid)).transfer;
     failOften(world, World::crashSource);
 
     assertThat(transfer.reason()).contains("delivery limit");

@@ -46,6 +46,30 @@ class UnreadableDeliveryTest {
   @EnumSource
   void itIsKeptOrRejectedOrStopsTheBridge(BridgeSpec.OnInvalid onInvalid) {
     boolean rejects = onInvalid == BridgeSpec.OnInvalid.REJECT;
+    Transfer transfer = open(onInvalid);
+
+    events.onUnreadable(new Parcel(1, Message.getDefaultInstance(), false, null), "malformed");
+    transfer.step();
+
+    assertThat(calls).doesNotContain("offer", "ack");
+    assertThat(calls.contains("reject")).isEqualTo(rejects);
+    assertThat(transfer.ended().isDone()).isEqualTo(onInvalid == BridgeSpec.OnInvalid.STOP);
+    assertThat(transfer.reason().contains("malformed")).isEqualTo(!rejects);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aMessageThatIsTooLargeForThisNodeIsNeverRejected(BridgeSpec.OnInvalid onInvalid) {
+    Transfer transfer = open(onInvalid);
+
+    events.onTooLarge(new Parcel(1, Message.getDefaultInstance(), false, null), "too large");
+    transfer.step();
+
+    assertThat(calls).doesNotContain("offer", "ack", "reject");
+    assertThat(transfer.reason()).contains("too large");
+  }
+
+  private Transfer open(BridgeSpec.OnInvalid onInvalid) {
     Duration delay = Duration.ofSeconds(1);
     var options =
         new BridgeSpec.Options(1, delay, delay, false, onInvalid, -1, Duration.ZERO, false);
@@ -60,13 +84,6 @@ class UnreadableDeliveryTest {
             () -> {});
     transfer.step();
     transfer.step();
-
-    events.onUnreadable(new Parcel(1, Message.getDefaultInstance(), false, null), "malformed");
-    transfer.step();
-
-    assertThat(calls).doesNotContain("offer", "ack");
-    assertThat(calls.contains("reject")).isEqualTo(rejects);
-    assertThat(transfer.ended().isDone()).isEqualTo(onInvalid == BridgeSpec.OnInvalid.STOP);
-    assertThat(transfer.reason().contains("malformed")).isEqualTo(!rejects);
+    return transfer;
   }
 }

@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
+import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
@@ -35,6 +36,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +57,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private static final int CHECK_SHARE = 10;
 
   private static final int MAX_PREFETCH = 65_535;
+
+  private static final long MAX_POLL_PAUSE_MS = 200;
 
   /** What the sources of one bridge have learnt. */
   public static final class Prefetch {
@@ -83,6 +87,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private @Nullable String consumerTag;
   private boolean isChanging;
   private boolean isChecking;
+  private boolean isPollPaused;
+  private long pollPauseMs;
   private long checkAtNanos = System.nanoTime() + CHECK_NANOS;
   private int wantedPrefetch;
   private int consumerPrefetch;
@@ -302,7 +308,11 @@ public final class RemoteSource extends RemoteEnd implements Source {
     if (isChanging || isClosed) {
       return;
     } else if (tag == null && isWanted && room > 0) {
-      startConsumer(null);
+      if (hooks.polls()) {
+        poll();
+      } else {
+        startConsumer(null);
+      }
     } else if (tag != null && isWanted && needsMorePrefetch()) {
       startConsumer(tag);
     } else if (tag != null && !isWanted) {
@@ -312,6 +322,39 @@ public final class RemoteSource extends RemoteEnd implements Source {
             return "";
           });
     }
+  }
+
+  /** Fetches one message. Its delivery causes the next step, and so the next poll. */
+  private void poll() {
+    if (isPollPaused || isFull) {
+      return;
+    }
+    isChanging = true;
+    request(
+        channel -> Optional.ofNullable(channel.basicGet(opened().queue, false)),
+        reply -> {
+          isChanging = false;
+          reply.ifPresentOrElse(this::onPolled, this::pausePolls);
+        });
+  }
+
+  private void onPolled(GetResponse reply) {
+    pollPauseMs = 0;
+    receive(reply.getEnvelope(), reply.getBody());
+  }
+
+  private void pausePolls() {
+    isPollPaused = true;
+    pollPauseMs = Math.min(MAX_POLL_PAUSE_MS, 2 * pollPauseMs + 1);
+    context
+        .loop()
+        .schedule(
+            () -> {
+              isPollPaused = false;
+              listener().onConsumerChanged();
+            },
+            pollPauseMs,
+            TimeUnit.MILLISECONDS);
   }
 
   private boolean needsMorePrefetch() {
@@ -455,33 +498,37 @@ public final class RemoteSource extends RemoteEnd implements Source {
     @Override
     public void handleDelivery(
         String tag, Envelope envelope, AMQP.BasicProperties none, byte[] body) {
-      ByteString read = content.properties;
-      content.properties = null;
-      if (isClosed || read == null || !context.loop().inEventLoop()) {
-        context.post(() -> onLost("the channel has ended"));
-        return;
-      }
-      Message message =
-          Message.newBuilder()
-              .setExchange(envelope.getExchange())
-              .setRoutingKey(envelope.getRoutingKey())
-              .setProperties(read)
-              .setBody(content.takeBody(body))
-              .build();
-      Parcel parcel = new Parcel(envelope.getDeliveryTag(), message, envelope.isRedeliver(), null);
-      if (parcel.isRedelivered() && isExactlyOnce()) { // what the transit queue has counted
-        parcel.editHeaders(headers -> headers.remove("x-delivery-count"));
-      }
-      unacked.add(parcel.tag());
-      prefetch.largestBytes = Math.max(prefetch.largestBytes, parcel.bytes());
-      addBytes(parcel.bytes());
-      deliver(parcel);
+      receive(envelope, body);
     }
 
     @Override
     public void handleCancel(String tag) {
       context.post(() -> onLost("the broker has cancelled the consumer; the queue may be deleted"));
     }
+  }
+
+  private void receive(Envelope envelope, byte[] body) {
+    ByteString read = content.properties;
+    content.properties = null;
+    if (isClosed || read == null || !context.loop().inEventLoop()) {
+      context.post(() -> onLost("the channel has ended"));
+      return;
+    }
+    Message message =
+        Message.newBuilder()
+            .setExchange(envelope.getExchange())
+            .setRoutingKey(envelope.getRoutingKey())
+            .setProperties(read)
+            .setBody(content.takeBody(body))
+            .build();
+    Parcel parcel = new Parcel(envelope.getDeliveryTag(), message, envelope.isRedeliver(), null);
+    if (parcel.isRedelivered() && isExactlyOnce()) { // what the transit queue has counted
+      parcel.editHeaders(headers -> headers.remove("x-delivery-count"));
+    }
+    unacked.add(parcel.tag());
+    prefetch.largestBytes = Math.max(prefetch.largestBytes, parcel.bytes());
+    addBytes(parcel.bytes());
+    deliver(parcel);
   }
 
   private void deliver(Parcel parcel) {
@@ -500,7 +547,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
       ack(List.of(parcel));
     } else if (content.isTooLarge()) {
       listener()
-          .onUnreadable(
+          .onTooLarge(
               parcel,
               "expected at most %d bytes, got %d"
                   .formatted(HeldMemory.MAX_MESSAGE_BYTES, content.bodyBytes));

@@ -214,7 +214,10 @@ public final class Amqp10Source implements Source {
     unsettled.put(parcel, delivery);
     bytes += parcel.bytes();
     parcel.setRequeues(wasReturned(read) ? 1 : 0);
-    if (read == null) {
+    if (isTooLarge) {
+      listener().onTooLarge(parcel, problem);
+      return;
+    } else if (read == null) {
       listener().onUnreadable(parcel, problem);
       return;
     }

@@ -74,7 +74,9 @@ record Crossing(
     int prefetch = (int) Math.max(1, Math.min(Math.min(most, portion), settings.maxLength()));
     BridgeSpec.Options options =
         BridgeSpec.Options.of(prefetch, Duration.ofMillis(200), false)
-            .withMaxReconnectDelay(Duration.ofSeconds(1));
+            .withMaxReconnectDelay(Duration.ofSeconds(1))
+            .withOnInvalid(
+                settings.limitsLength() ? BridgeSpec.OnInvalid.KEEP : BridgeSpec.OnInvalid.RENEW);
     BridgeSpec.Key key = new BridgeSpec.Key(Migrations.COMPONENT, queue.vhost(), queue.name());
     return new BridgeSpec(key, source(), this, options, this, Map.of());
   }
@@ -161,7 +163,20 @@ record Crossing(
         } finally {
           channel.abort();
         }
+      } else if (direction == Direction.PULL && kind == Kind.AUTO_DELETE && !protocol.isAmqp10()) {
+        // An auto-delete queue that has never had a consumer outlives a failed connection.
+        Channel channel = Probes.open(connection);
+        try {
+          traffic.isPolling = channel.queueDeclarePassive(remote).getConsumerCount() == 0;
+        } finally {
+          channel.abort();
+        }
       }
+    }
+
+    @Override
+    public boolean polls() {
+      return kind == Kind.AUTO_DELETE && traffic.isPolling;
     }
 
     @Override
@@ -220,6 +235,7 @@ record Crossing(
 
     @Override
     public void close() {
+      traffic.isPolling = false;
       traffic.running.remove(direction);
     }
   }

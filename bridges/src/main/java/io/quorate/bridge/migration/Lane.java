@@ -55,6 +55,7 @@ final class Lane {
   private static final long PATIENCE_MS = 1_000;
 
   private static final long BACKLOG = 1_000;
+  private static final long MAX_POLLED_BACKLOG = 10_000;
 
   /** From this length on a queue gives only half of its messages to the other side. */
   private static final long SHARED_BACKLOG = 100;
@@ -64,6 +65,9 @@ final class Lane {
 
   /** Celery ends its reply queue after each result, and declares it again for the next call. */
   private static final long LINGER_MS = 10_000;
+
+  /** The end of that time, in which a bridge that polls can become a consumer. */
+  private static final long LAST_MS = 2_000;
 
   /** A gate opens if its bridge moves nothing for so long. */
   private static final long STALLED_MS = 10_000;
@@ -98,6 +102,12 @@ final class Lane {
   /** For a while after this time, RabbitMQ lists the bridge as a consumer. */
   private long pulledMs = -Polls.LAG_MS;
 
+  /** For a while after this time, RabbitMQ's count of gets grows by those of the bridge. */
+  private long polledMs = -Polls.LAG_MS;
+
+  /** Whether RabbitMQ's queue may be about to expire, however recently it was asked. */
+  private boolean isLeaseUnknown;
+
   /** Whether the local queue belongs to a client, and is not only a copy; and when it last did. */
   private boolean isOwned = true;
 
@@ -114,6 +124,11 @@ final class Lane {
 
   /** The most messages that the bridge should have on their way. */
   private long portion = Long.MAX_VALUE;
+
+  /** The limit and the portion of a push whose backlog does not fit into RabbitMQ's queue. */
+  private record Ration(long limit, long portion) {}
+
+  private @Nullable Ration ration;
 
   Direction direction() {
     return direction;
@@ -180,15 +195,42 @@ final class Lane {
 
   /** Notes what RabbitMQ's management API says, which is seconds old. */
   void observeListed(int consumers, long gets, long nowMs) {
-    polls.observeThere(gets, nowMs);
+    polledMs = isPolling() ? nowMs : polledMs;
+    if (nowMs - polledMs < Polls.LAG_MS) {
+      polls.skipThere(gets);
+    } else {
+      polls.observeThere(gets, nowMs);
+    }
     pulledMs = direction == Direction.PULL ? nowMs : pulledMs;
     if (polls.hasAskedThereSince(usedMs) || (consumers > 0 && nowMs - pulledMs >= Polls.LAG_MS)) {
       usedMs = nowMs;
     }
   }
 
+  private boolean isPolling() {
+    return kind == Kind.AUTO_DELETE && direction == Direction.PULL && traffic.isPolling;
+  }
+
+  /**
+   * The {@link Mirror} deletes only copies. An original whose clients have come and gone in this
+   * cluster ends by having the bridge as its last consumer.
+   */
+  void endUnusedOriginal(long nowMs) {
+    if (isPolling()
+        && phase == Phase.RUNNING
+        && !isOwned
+        && nowMs - ownedMs >= LINGER_MS - LAST_MS) {
+      traffic.isPolling = false;
+    }
+  }
+
+  /** For a quorum queue, whose {@code x-expires} only a consumer or a get is sure to renew. */
+  void distrustLease() {
+    isLeaseUnknown = true;
+  }
+
   private Counts without(Counts counts, Direction consuming) {
-    return direction == consuming
+    return direction == consuming && !isPolling()
         ? new Counts(counts.ready(), Math.max(0, counts.consumers() - 1))
         : counts;
   }
@@ -218,6 +260,7 @@ final class Lane {
           settings.expires() != QueueSettings.UNLIMITED || polls.wereHere() || isGateOpen;
       return here.ready() > 0 || takesHere(nowMs) ? soon : isWatched ? later : Long.MAX_VALUE;
     } else if (direction != Direction.PULL
+        || isPolling()
         || here.consumers() == 0
         || isGateClosed(nowMs)
         || polls.areThere(nowMs)
@@ -240,13 +283,25 @@ final class Lane {
       emptyThereMs = counts.ready() == 0 ? nowMs : emptyThereMs;
       Counts there = without(counts, Direction.PULL);
       usedMs = there.consumers() > 0 ? nowMs : usedMs;
+      isLeaseUnknown &= counts.consumers() == 0;
+      if (isPolling() && (there.consumers() > 0 || outrunsPolls(there, nowMs))) {
+        // Only a consumer gets a share, and keeps the queue when a client leaves.
+        traffic.isPolling = false;
+      }
       next = choose(there, nowMs);
+      if (next == Direction.PUSH && phase == Phase.RUNNING) {
+        next = pushWhatFits(there, nowMs);
+      }
       if (kind == Kind.GATED) {
         isGateOpen = takesHere(nowMs) && (isGateOpen || isHandedOver(next, there, nowMs));
       }
     }
     if (next != direction) {
       direction = next;
+      if (next != Direction.PUSH && ration != null) {
+        ration = null;
+        liftLimit();
+      }
       if (next == Direction.REST) {
         liftLimit();
       } else {
@@ -259,6 +314,35 @@ final class Lane {
       wasDrained = false;
       handoverMark = Long.MAX_VALUE;
     }
+  }
+
+  /** A backlog is older than the messages that it would push out of a full queue. */
+  private Direction pushWhatFits(Counts there, long nowMs) {
+    if (direction != Direction.PUSH
+        && there.ready() > 0
+        && settings.overflow() == QueueSettings.Overflow.DROP_HEAD
+        && here.ready() > settings.maxLength() - there.ready()) {
+      // A bridge can pass its limit by one portion.
+      long half = (settings.maxLength() - there.ready()) / 2;
+      if (half <= 0) {
+        return Direction.REST;
+      }
+      ration = new Ration(traffic.moved.get() + half, half);
+    }
+    if (ration == null) {
+      return Direction.PUSH;
+    }
+    traffic.limit = ration.limit();
+    portion = ration.portion();
+    return direction != Direction.PUSH || (traffic.hasRoom() && !isIdle(nowMs))
+        ? Direction.PUSH
+        : Direction.REST;
+  }
+
+  /** Polls are slow. A backlog must neither grow without end nor meet the limits of its queue. */
+  private boolean outrunsPolls(Counts there, long nowMs) {
+    boolean mayDrop = settings.limitsLength() || settings.messageTtl() != QueueSettings.UNLIMITED;
+    return there.ready() >= MAX_POLLED_BACKLOG || (mayDrop && isBehind(there, emptyThereMs, nowMs));
   }
 
   private void liftLimit() {
@@ -274,7 +358,9 @@ final class Lane {
           ? balance(there, nowMs)
           : relieve(there, nowMs);
     }
-    liftLimit();
+    if (ration == null || phase != Phase.RUNNING) {
+      liftLimit();
+    }
     if (kind == Kind.TWIN || kind == Kind.TEMPORARY) {
       return kind == Kind.TWIN ? Direction.PUSH : Direction.PULL;
     } else if (kind == Kind.SHOVELLED && there.consumers() > 0) {
@@ -322,7 +408,8 @@ final class Lane {
         && !polls.wereThere()
         && (settings.deadLetterExchange() == null
             || settings.messageTtl() == QueueSettings.UNLIMITED)
-        && nowMs - usedMs > settings.expires() / 2;
+        && settings.expires() != QueueSettings.UNLIMITED
+        && (isLeaseUnknown || nowMs - usedMs > settings.expires() / 2);
   }
 
   private boolean awaitsDelay(long nowMs) {
@@ -332,12 +419,14 @@ final class Lane {
   }
 
   private boolean keepsCopyAlive(Counts there, long nowMs) {
+    // The gets of the bridge hide those of clients, so it does not poll for an unused queue.
+    long neededMs = isPolling() ? Math.min(ownedMs, usedMs) : ownedMs;
     return kind == Kind.AUTO_DELETE
         && direction == Direction.PULL
         && there.consumers() == 0
         && !polls.areThere(nowMs)
         && !isAbandoned(nowMs)
-        && (phase == Phase.FINISHING || nowMs - ownedMs < LINGER_MS);
+        && (phase == Phase.FINISHING || nowMs - neededMs < LINGER_MS);
   }
 
   /** Whether this cluster has all that RabbitMQ had when its last consumer left. */

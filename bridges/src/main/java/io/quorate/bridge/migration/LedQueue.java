@@ -74,6 +74,9 @@ final class LedQueue {
     this.queue = queue;
     this.plain = Topology.Queue.of(queue);
     lane.onReplaced(!plain.isCopy(), nowMs);
+    if (queue.type().equals("quorum")) {
+      lane.distrustLease();
+    }
   }
 
   QueueDefinition queue() {
@@ -196,6 +199,9 @@ final class LedQueue {
 
   void decide(@Nullable Counts there, long nowMs) {
     lane.decide(there, nowMs);
+    if (!isGone) {
+      lane.endUnusedOriginal(nowMs);
+    }
     if (there != null && lane.direction() == Direction.PULL) {
       largestBacklog = Math.max(largestBacklog, there.ready());
     }

@@ -64,8 +64,8 @@ final class Obstacles {
             + " has no message in such a queue");
     warn(
         queues(queue -> queue.autoDelete() && queue.isShared()),
-        "once the consumers of an auto-delete queue have moved, RabbitMQ deletes it with its messages"
-            + " if the migration's connection fails. Move its publishers first");
+        "if the consumers of an auto-delete queue overlap while they move, the migration becomes its last"
+            + " consumer in RabbitMQ, and a failed connection deletes it. Move its publishers first");
     List<String> limited =
         new ArrayList<>(
             queues(

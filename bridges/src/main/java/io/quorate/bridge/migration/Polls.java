@@ -38,6 +38,11 @@ final class Polls {
     getsThere = gets;
   }
 
+  /** The gets up to this count may be those of a bridge. */
+  void skipThere(long gets) {
+    getsThere = gets;
+  }
+
   boolean areHere(long nowMs) {
     return nowMs - hereMs < ACTIVE_MS;
   }

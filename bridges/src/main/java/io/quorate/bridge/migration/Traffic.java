@@ -31,6 +31,11 @@ final class Traffic {
   /** Whether a destination has refused a message for good. */
   volatile boolean hasInvalid;
 
+  /**
+   * Whether the bridge that pulls does so without a consumer. It sets this, and the lane ends it.
+   */
+  volatile boolean isPolling;
+
   volatile Protocol protocol = Protocol.BASIC_SO_FAR;
 
   /** Whether the bridge may take more. */

@@ -171,7 +171,7 @@ final class Cleanup {
       long seconds = Math.min(MAX_RETRY_SECONDS, attempts * RETRY_SECONDS);
       context.loop().schedule(this::start, seconds, TimeUnit.SECONDS);
     } else {
-      ended.complete(null);
+      finish(); // a note that stayed would start the attempts again
     }
     if (attempts == WARN_AFTER) {
       String text = "%s was removed, but its queues at the source remain so far: %s";

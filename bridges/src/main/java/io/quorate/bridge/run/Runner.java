@@ -221,7 +221,7 @@ final class Runner implements AutoCloseable {
     }
   }
 
-  /** No node may remember the shovel: all have restarted, or have given up on its source. */
+  /** No node may remember the shovel: all may have restarted. */
   private void sweep(Key key) {
     Optional<BridgeSpec> spec =
         Cleanup.isDeleted(context.broker(), key)

@@ -273,8 +273,10 @@ final class ShovelReader {
     Duration delay = Duration.ofMillis((long) Math.ceil(seconds * 1_000));
     String ackMode = keys.oneOf("ack-mode", "on-confirm", "on-publish", "no-ack");
     BridgeSpec.OnInvalid onInvalid =
-        BridgeSpec.OnInvalid.valueOf(
-            keys.oneOf("on-invalid", "keep", "stop", "reject").toUpperCase(Locale.ROOT));
+        "keep".equals(keys.get("on-invalid"))
+            ? BridgeSpec.OnInvalid.RENEW
+            : BridgeSpec.OnInvalid.valueOf(
+                keys.oneOf("on-invalid", "keep", "stop", "reject").toUpperCase(Locale.ROOT));
     long limit = limit(ackMode);
     double lifetime =
         keys.number("src-delete-after-duration", MIN_LIFETIME_SECONDS, Integer.MAX_VALUE, 0);

@@ -77,7 +77,8 @@ class LaneTest {
       lane.observe(counts(here, way == Direction.PUSH), here.received, here.gets, nowMs);
       if (lane.dueMs(nowMs) <= nowMs) {
         questions++;
-        lane.decide(counts(there, way == Direction.PULL), nowMs);
+        lane.decide(counts(there, way == Direction.PULL && !lane.traffic.isPolling), nowMs);
+        lane.endUnusedOriginal(nowMs);
       }
     }
   }
@@ -264,5 +265,68 @@ class LaneTest {
     there.add(5);
     run(10);
     assertThat(here.received).isZero();
+  }
+
+  private void pollAnAutoDeleteQueue() {
+    kind = Kind.AUTO_DELETE;
+    here.consumers = 1;
+    run(1);
+    lane.traffic.isPolling = true;
+    there.polls = true; // the gets of the bridge
+    run(30);
+    assertThat(lane.traffic.isPolling).isTrue();
+  }
+
+  @Test
+  void aBridgePollsOnlyUntilAClientConsumesInRabbitMq() {
+    pollAnAutoDeleteQueue();
+    there.consumers = 1;
+    run(1);
+    assertThat(lane.traffic.isPolling).isFalse();
+  }
+
+  @Test
+  void aBridgeThatPollsIsNoClientAndEndsAnUnusedOriginal() {
+    pollAnAutoDeleteQueue();
+    here.consumers = 0;
+    lane.onReplaced(false, nowMs);
+    run(9);
+    assertThat(lane.direction()).isEqualTo(Direction.PULL);
+    assertThat(lane.traffic.isPolling).isFalse();
+    run(2);
+    assertThat(lane.direction()).isEqualTo(Direction.REST);
+  }
+
+  @Test
+  void aBacklogLeavesAtOnceIfItsQueueMayBeAboutToExpire() {
+    lane.distrustLease();
+    here.add(1);
+    there.add(5);
+    run(2);
+    assertThat(there.ready).isEqualTo(5);
+    arguments = Map.of("x-expires", 60_000);
+    run(2);
+    assertThat(here.ready).isEqualTo(6);
+  }
+
+  @Test
+  void aBacklogIsPushedOnlyAsFarAsADropHeadQueueHasRoom() {
+    arguments = Map.of("x-max-length", 5_000);
+    here.add(5_000);
+    there.add(5_000);
+    there.consumers = 1;
+    for (int second = 0; second < 25; second++) {
+      run(1);
+      assertThat(there.ready).isLessThanOrEqualTo(5_000);
+    }
+    assertThat(there.consumed).isEqualTo(10_000);
+  }
+
+  @Test
+  void aBridgeStopsPollingWhenItFallsFarBehind() {
+    pollAnAutoDeleteQueue();
+    there.add(50_000);
+    run(1);
+    assertThat(lane.traffic.isPolling).isFalse();
   }
 }

@@ -134,7 +134,7 @@ class ShovelIT {
     String source = protocol.equals("amqp10") ? "'src-address':'/queues/" : "'src-queue':'";
     ours.api.put(
         name,
-        "'src-protocol':'%s','src-uri':'%s',%s%s','src-prefetch-count':1,'dest-uri':'amqp://','dest-queue':'%s'"
+        "'src-protocol':'%s','src-uri':'%s',%s%s','src-prefetch-count':1,'on-invalid':'keep','dest-uri':'amqp://','dest-queue':'%s'"
             .formatted(protocol, theirs.uri, source, name, name));
     ours.api.awaitRunning(name);
     return name;
