@@ -133,8 +133,8 @@ public final class LinkServer implements AutoCloseable {
   void linkOpened(InboundLink link) {
     loggedRejections.clear();
     links.add(link);
-    if (checker.isShutdown()) { // The port closes later, and this link would keep the stopped node
-      // reachable.
+    if (checker.isShutdown()) {
+      // The port closes later, and this link would keep the stopped node reachable.
       link.close();
       return;
     }
