@@ -202,7 +202,8 @@ public final class RabbitMq implements AutoCloseable {
                 // Idle schedulers would spin, and take the processors from other tests.
                 Map.entry(
                     "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS",
-                    "-start_epmd false +sbwt none +sbwtdcpu none +sbwtdio none"),
+                    // A sweep would drop the counts of closed channels before the API has them.
+                    "-start_epmd false +sbwt none +sbwtdcpu none +sbwtdio none -rabbit core_metrics_gc_interval 86400000"),
                 Map.entry("ERL_EPMD_ADDRESS", "127.0.0.1"),
                 Map.entry("ERL_EPMD_PORT", Integer.toString(epmdPort))));
     processes.push(builder.start());
