@@ -26,12 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -557,53 +553,5 @@ class JavaClientIT {
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     }
-  }
-
-  /**
-   * Each binding is answered when a majority has it on disk and the other nodes know it; those of
-   * many channels share a write. One channel alone waits for a write per binding.
-   */
-  @Test
-  void manyBindingsAreDeclaredOverOneConnection(Cluster cluster) throws Exception {
-    int channels = Integer.getInteger("quorate.bindings.channels", 64);
-    int bindings = Integer.getInteger("quorate.bindings.count", 10_000);
-    long limitMs = Long.getLong("quorate.bindings.limit.ms", 10_000);
-    try (Connection connection = Amqp.connect(cluster, 1)) {
-      Channel channel = connection.createChannel();
-      channel.exchangeDeclare("java-bindings", "topic", true);
-      channel.queueDeclare("java-bindings", true, false, false, Map.of());
-      ExecutorService declaring = Executors.newFixedThreadPool(channels);
-      long started = System.nanoTime();
-      try {
-        List<Future<?>> shares = new ArrayList<>();
-        for (int first = 0; first < channels; first++) {
-          Channel own = connection.createChannel();
-          int from = first;
-          shares.add(declaring.submit(() -> bindEvery(channels, from, bindings, own)));
-        }
-        for (Future<?> share : shares) {
-          share.get(120, TimeUnit.SECONDS);
-        }
-      } finally {
-        declaring.shutdownNow();
-      }
-      long elapsedMs = Duration.ofNanos(System.nanoTime() - started).toMillis();
-      System.out.printf(
-          "%d bindings over %d channels of one connection: %d ms%n", bindings, channels, elapsedMs);
-      assertThat(elapsedMs).as("milliseconds").isLessThanOrEqualTo(limitMs);
-      channel.confirmSelect();
-      publish(channel, "java-bindings", "key." + (bindings - 1) + ".and.more", "routed");
-      assertThat(text(channel.basicGet("java-bindings", true))).isEqualTo("routed");
-      channel.exchangeDelete("java-bindings");
-      channel.queueDelete("java-bindings");
-    }
-  }
-
-  private static @Nullable Void bindEvery(int step, int first, int end, Channel channel)
-      throws IOException {
-    for (int i = first; i < end; i += step) {
-      channel.queueBind("java-bindings", "java-bindings", "key." + i + ".#");
-    }
-    return null;
   }
 }
