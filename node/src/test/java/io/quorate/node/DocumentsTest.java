@@ -243,7 +243,7 @@ class DocumentsTest {
         .isEmpty();
   }
 
-  /** NodeTest compares the page of metrics with a node. */
+  /** NodeMetricsTest compares the page of metrics with a node. */
   @Test
   void metricsExist() {
     String page = DOCUMENTS.getOrDefault(Path.of("docs/metrics.md"), "");

@@ -193,11 +193,11 @@ class NodeProcessTest {
       for (int i = 0; i < 600; i++) {
         crowd.add(new Socket("127.0.0.1", Integer.parseInt(ports.get(1 + i % 3))));
       }
-      NodeTest.callApi(Integer.parseInt(ports.get(2)), "PUT", "vhosts/shop", "{}");
+      NodeFixture.callApi(Integer.parseInt(ports.get(2)), "PUT", "vhosts/shop", "{}");
 
       channel.basicPublish("", "events", null, new byte[1]);
 
-      NodeTest.awaitAsserted(
+      NodeFixture.awaitAsserted(
           () -> {
             try (Stream<Path> files = Files.walk(directory.resolve("cluster/streams"))) {
               return assertThat(files).anyMatch(Files::isRegularFile);
@@ -306,7 +306,7 @@ class NodeProcessTest {
     readUntil(node.inputReader(StandardCharsets.UTF_8), " is ready: ", new StringBuilder());
 
     int api = Integer.parseInt(apiPort);
-    NodeTest.callApi(api, "PUT", "users/shop", "{\"password\":\"hunter-1\",\"tags\":\"\"}");
+    NodeFixture.callApi(api, "PUT", "users/shop", "{\"password\":\"hunter-1\",\"tags\":\"\"}");
     Path password = Files.writeString(directory.resolve("password"), "hunter-2");
     StringWriter printed = new StringWriter();
     PrintWriter writer = new PrintWriter(printed);
@@ -323,7 +323,7 @@ class NodeProcessTest {
     assertThatThrownBy(() -> connect(amqpPort, "eve\"\n{", "hunter-3"))
         .isInstanceOf(AuthenticationFailureException.class);
 
-    NodeTest.awaitAsserted(
+    NodeFixture.awaitAsserted(
         () ->
             assertThat(Files.readAllLines(audit))
                 .as("quorate has printed: %s", printed)
@@ -348,7 +348,7 @@ class NodeProcessTest {
   }
 
   private static Connection connect(String port, String user, String password) throws Exception {
-    ConnectionFactory factory = NodeTest.factory(Integer.parseInt(port));
+    ConnectionFactory factory = NodeFixture.factory(Integer.parseInt(port));
     factory.setUsername(user);
     factory.setPassword(password);
     return factory.newConnection();

@@ -145,7 +145,7 @@ class ReleasedInterfacesTest {
         JsonParser.parseString(Files.readString(DOCS.resolve("openapi.json"))).getAsJsonObject();
     add("http", http.get("paths"), lines);
     add("http", http.getAsJsonObject("components").get("schemas"), lines);
-    // NodeTest compares the page with the metrics of a node.
+    // NodeMetricsTest compares the page with the metrics of a node.
     find("`((?:quorate|rabbitmq)_\\w+)`", Files.readString(DOCS.resolve("metrics.md")))
         .forEach(metric -> lines.add("metric " + metric.get(0)));
     addCommands(lines);

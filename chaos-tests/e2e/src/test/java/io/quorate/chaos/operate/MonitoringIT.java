@@ -37,8 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * The alerts and the dashboard, as Prometheus reads them; NodeTest knows their metrics. RabbitMQ's
- * dashboard, with a real Prometheus.
+ * The alerts and the dashboard, as Prometheus reads them; NodeMetricsTest knows their metrics.
+ * RabbitMQ's dashboard, with a real Prometheus.
  */
 @Tag("tools")
 @OnSharedCluster
