@@ -110,8 +110,10 @@ final class Stage implements Closeable {
         readBack(site, Site.STREAM);
         awaitApi(site);
         site.delete();
-        Duration wait = bystander.stop();
+        Bystander.Round round = bystander.stop();
+Duration wait = round.time();
         figures.append(", bystander ").append(wait.toMillis()).append(" ms");
+figures.append(" (node worked ").append(round.work().toMillis()).append(" ms)");
         if (wait.compareTo(MAX_WAIT) > 0) {
           failures.add("the bystander waited " + wait.toMillis() + " ms");
         }
