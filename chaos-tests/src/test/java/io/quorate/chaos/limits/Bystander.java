@@ -15,7 +15,8 @@ final class Bystander implements Closeable {
   /**
    * A confirm, a delivery and a declaration.
    *
-   * @param work the processor time of the node meanwhile, which tells a busy node from a starved one
+   * @param work the processor time of the node meanwhile, which tells a busy node from a starved
+   *     one
    */
   record Round(Duration time, Duration work) {}
 
@@ -36,14 +37,16 @@ final class Bystander implements Closeable {
     try {
       Round longest = new Round(Duration.ZERO, Duration.ZERO);
       for (long round = 1; round == 1 || !isStopping; round++) {
-Duration workBefore = work();
+        Duration workBefore = work();
         long began = System.nanoTime();
         client.publish(1, 100);
         client.receive(round);
         client.ackAll();
         client.declare(Site.QUEUE, Map.of());
         Duration time = Duration.ofNanos(System.nanoTime() - began);
-if (time.compareTo(longest.time()) > 0) { longest = new Round(time, work().minus(workBefore)); }
+        if (time.compareTo(longest.time()) > 0) {
+          longest = new Round(time, work().minus(workBefore));
+        }
         Await.pause(Duration.ofMillis(50));
       }
       longestWait.complete(longest);
@@ -52,7 +55,9 @@ if (time.compareTo(longest.time()) > 0) { longest = new Round(time, work().minus
     }
   }
 
-  private Duration work() { return node.info().totalCpuDuration().orElse(Duration.ZERO); }
+  private Duration work() {
+    return node.info().totalCpuDuration().orElse(Duration.ZERO);
+  }
 
   /** Returns its longest round. */
   Round stop() {

@@ -111,9 +111,9 @@ final class Stage implements Closeable {
         awaitApi(site);
         site.delete();
         Bystander.Round round = bystander.stop();
-Duration wait = round.time();
+        Duration wait = round.time();
         figures.append(", bystander ").append(wait.toMillis()).append(" ms");
-figures.append(" (node worked ").append(round.work().toMillis()).append(" ms)");
+        figures.append(" (node worked ").append(round.work().toMillis()).append(" ms)");
         if (wait.compareTo(MAX_WAIT) > 0) {
           failures.add("the bystander waited " + wait.toMillis() + " ms");
         }

@@ -8,10 +8,13 @@ import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -66,6 +69,20 @@ public final class Backends implements LoginBackends {
     return steps.isEmpty()
         ? attempt.askOne()
         : attempt.askInOrder(steps, completedFuture(Login.REFUSED));
+  }
+
+  @Override
+  public Progress tokenChecks() {
+    return tokens == null ? NONE.tokenChecks() : tokens.checks();
+  }
+
+  @Override
+  public Map<String, Progress> questions() {
+    Map<String, Progress> all = new TreeMap<>();
+    all.putAll(tokens == null ? Map.of() : tokens.questions());
+    all.putAll(directory == null ? Map.of() : directory.questions());
+    all.putAll(http == null ? Map.of() : http.questions());
+    return all;
   }
 
   private final class Attempt {

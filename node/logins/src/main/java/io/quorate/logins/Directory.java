@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -242,5 +243,13 @@ final class Directory {
           subject,
           deadlineNs -> lookup.isTrue(query, variables, boundAs, password, deadlineNs));
     }
+  }
+
+  Map<String, Progress> questions() {
+    return Map.of(
+        "logins through LDAP",
+        logins.progress(),
+        "questions to LDAP about rights",
+        rights.progress());
   }
 }

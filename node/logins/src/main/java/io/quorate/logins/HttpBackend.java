@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -277,5 +278,13 @@ final class HttpBackend {
     return failure instanceof SSLException
         ? "the handshake of TLS failed; see auth-http.ca and auth-http.certificate"
         : "the connection failed";
+  }
+
+  Map<String, Progress> questions() {
+    return Map.of(
+        "logins through the HTTP backend",
+        logins.progress(),
+        "questions to the HTTP backend about rights",
+        rights.progress());
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.logins;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.login.CheckCache;
 import io.quorate.raftqueue.api.login.Turns;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -31,13 +32,13 @@ final class Inquiries<T> {
   private final String problem;
   private final long timeoutNs;
   private final CheckCache<T> cache;
+  private final ServerProgress progress = new ServerProgress();
   private final Turns turns = new Turns("login-backend", MAX_CONNECTIONS);
 
   /** Whether no answer came in all the time of a question. Then one waits, and the others fail. */
   private boolean isStalled;
 
   private long answeredNs = System.nanoTime();
-  private int waiting;
 
   /**
    * @param problem all that a client learns about a failure
@@ -64,10 +65,10 @@ final class Inquiries<T> {
   private CompletableFuture<T> start(String asker, Inquiry<T> inquiry) {
     long askedNs = System.nanoTime();
     synchronized (this) {
-      if (isStalled && waiting > 0) {
+      if (isStalled && progress.isWaiting()) {
         return unavailable();
       }
-      waiting++;
+      progress.onAsked();
     }
     return turns
         .submit(asker, () -> run(inquiry, askedNs + timeoutNs))
@@ -92,7 +93,7 @@ final class Inquiries<T> {
   }
 
   private synchronized void onEnded(long askedNs, boolean isAnswered) {
-    waiting--;
+    progress.onEnded(isAnswered);
     long now = System.nanoTime();
     answeredNs = isAnswered ? now : answeredNs;
     // the timer of the last server may be a little faster than ours
@@ -101,5 +102,9 @@ final class Inquiries<T> {
 
   private CompletableFuture<T> unavailable() {
     return RefusedException.future(RefusedException.Reason.UNAVAILABLE, problem + "; try again");
+  }
+
+  Progress progress() {
+    return progress;
   }
 }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -43,6 +44,7 @@ final class KeyServer {
   private final boolean isDiscovery;
   private final IssuerHttps https;
   private final LongSupplier clock;
+  private final ServerProgress progress = new ServerProgress();
 
   private @Nullable List<JsonWebKey> keys;
   private @Nullable IOException failure;
@@ -91,6 +93,7 @@ final class KeyServer {
       return completedFuture(true);
     }
     if (download.isDone() && now - nextAttemptNs >= 0) {
+      progress.onAsked();
       download =
           CompletableFuture.runAsync(
                   this::refresh, task -> DaemonThreads.of(task, "token-keys").start())
@@ -111,10 +114,14 @@ final class KeyServer {
   }
 
   private void refresh() {
+    boolean isAnswered = false;
     try {
       onDownloaded(download(isDiscovery ? discover() : url));
+      isAnswered = true;
     } catch (IOException e) {
       onFailed(e);
+    } finally {
+      progress.onEnded(isAnswered);
     }
   }
 
@@ -156,5 +163,9 @@ final class KeyServer {
     } catch (JoseException | ClassCastException e) {
       throw new IOException(location + ": expected a JSON Web Key Set, with a list \"keys\"", e);
     }
+  }
+
+  Progress progress() {
+    return progress;
   }
 }

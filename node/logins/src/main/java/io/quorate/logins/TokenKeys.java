@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.api.tls.KeyFile;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Key;
@@ -158,5 +159,9 @@ final class TokenKeys implements VerificationKeyResolver {
               .formatted(setting, file),
           e);
     }
+  }
+
+  Map<String, Progress> questions() {
+    return server == null ? Map.of() : Map.of("requests for the keys of tokens", server.progress());
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.login.Turns;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -190,5 +191,13 @@ final class Tokens {
       case ErrorCodes.MALFORMED_CLAIM -> "one of its claims has the wrong type";
       default -> "it is no well-formed signed JWT";
     };
+  }
+
+  Map<String, Progress> questions() {
+    return keys.questions();
+  }
+
+  Progress checks() {
+    return turns.progress();
   }
 }

@@ -26,6 +26,7 @@ import io.quorate.raftqueue.api.tls.OpenSsl;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -352,6 +353,12 @@ class DirectoryTest {
         client.setSoTimeout(60_000);
         assertThat(client.getInputStream().readAllBytes()).as("until the node closes").isNotEmpty();
       }
+      assertThat(directory.questions().values())
+          .extracting(one -> one.mark(0))
+          .containsOnly(0L, Progress.IDLE);
+      assertThat(directory.questions().values())
+          .extracting(one -> one.mark(60_000))
+          .containsOnly(Progress.IDLE);
       assertThat(directory.login(new LoginRequest("bob", "o-secret", "a"), catalog))
           .as("tries again")
           .isNotDone();

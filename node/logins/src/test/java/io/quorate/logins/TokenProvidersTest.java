@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.tls.OpenSsl;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -381,8 +382,11 @@ class TokenProvidersTest {
         tokens.login(new LoginRequest("", withUnknownKey(), "a"), catalog);
     assertThat(logIn(tokens, token).isToken()).isTrue();
     assertThat(unknown).isNotDone();
+    Progress issuer = tokens.questions().values().iterator().next();
+    assertThat(issuer.mark(0)).isNotEqualTo(Progress.IDLE);
     answers.complete(true);
     assertThat(unknown.join()).isEqualTo(Login.REFUSED);
+    assertThat(issuer.mark(0)).isEqualTo(Progress.IDLE);
   }
 
   @Test

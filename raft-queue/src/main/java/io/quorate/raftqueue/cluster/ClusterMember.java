@@ -377,7 +377,7 @@ public final class ClusterMember implements AutoCloseable {
             usage,
             flowControl,
             new ClusterStreams(clients, streams.reads()::read, haltedReaders::report));
-    this.watched = new WatchedParts(this, broker);
+    this.watched = new WatchedParts(this, broker, logins);
     this.membership =
         new MembershipTask(
             config,

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
+import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.client.Silence;
 import io.quorate.raftqueue.cluster.broker.ClusterBroker;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -40,11 +41,9 @@ final class WatchedParts {
   /** The limit of the watchdog has room for the default of {@code catalog.propagation-timeout}. */
   private static final long USUAL_PROPAGATION_MS = 1_000;
 
-  /** A login can wait for several backends, each for up to a minute. */
-  private static final long BACKENDS_GRACE_MS = 300_000;
-
   private final ClusterMember member;
   private final ClusterBroker broker;
+  private final LoginBackends logins;
   private final long catalogGraceMs;
 
   // Of the periodic task.
@@ -58,9 +57,10 @@ final class WatchedParts {
   /** By link or event loop; of the watchdog's thread. */
   private Map<Object, Progress> probed = Map.of();
 
-  WatchedParts(ClusterMember member, ClusterBroker broker) {
+  WatchedParts(ClusterMember member, ClusterBroker broker, LoginBackends logins) {
     this.member = member;
     this.broker = broker;
+    this.logins = logins;
     this.catalogGraceMs =
         Math.max(
             0,
@@ -82,8 +82,13 @@ final class WatchedParts {
             new Part(Role.STORAGE, null, "reads of streams", member.streams.readProgress()),
             new Part(Role.STORAGE, null, "periodic tasks", periodicTask),
             new Part(Role.LOGINS, null, "checks of passwords", broker.passwordChecks()),
-            new Part(Role.LOGINS, null, "logins", broker.logins(), BACKENDS_GRACE_MS));
+            new Part(Role.LOGINS, null, "checks of tokens", logins.tokenChecks()));
+    List<Part> questions =
+        logins.questions().entrySet().stream()
+            .map(one -> new Part(Role.LOGIN_SERVER, null, one.getKey(), one.getValue()))
+            .toList();
     member.watchdog.watch(() -> threads);
+    member.watchdog.watch(() -> questions);
     member.watchdog.watch(this::loops);
     member.watchdog.watch(this::catalogRequests);
   }

@@ -93,7 +93,6 @@ public final class ClusterBroker implements Broker {
   private final CountedProgress catalogChanges = new CountedProgress();
   private final CountedProgress catalogReads = new CountedProgress();
   private final CountedProgress passwordChecks = new CountedProgress();
-  private final CountedProgress logins = new CountedProgress();
 
   /**
    * @param session of this run of the node
@@ -216,10 +215,6 @@ public final class ClusterBroker implements Broker {
 
   public Progress passwordChecks() {
     return passwordChecks;
-  }
-
-  public Progress logins() {
-    return logins;
   }
 
   @Override
@@ -553,7 +548,7 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public CompletableFuture<Login> authenticate(LoginRequest request) {
-    return logins.count(authenticator.login(request, catalog()));
+    return authenticator.login(request, catalog());
   }
 
   @Override

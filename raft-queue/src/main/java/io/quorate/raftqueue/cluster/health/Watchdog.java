@@ -41,6 +41,8 @@ public final class Watchdog implements Problem.Source {
     STORAGE,
     /** A thread that checks passwords or tokens. */
     LOGINS,
+    /** Questions to a server for logins. All nodes share it, so it fails no check. */
+    LOGIN_SERVER,
     /** A thread of the HTTP API or of the admin API. */
     ADMINISTRATION,
     /** A queue that this node leads. It serves the clients of other nodes no better. */
@@ -137,7 +139,11 @@ public final class Watchdog implements Problem.Source {
     return new Wait(
         mark,
         ms,
-        part.role() == Role.OPERATIONS ? unanswered(part.group(), part.name()) : stuck(part));
+        switch (part.role()) {
+          case OPERATIONS -> unanswered(part.group(), part.name());
+          case LOGIN_SERVER -> silentServer(part);
+          default -> stuck(part);
+        });
   }
 
   /** Takes for how long the leader of each shard has been silent. For one thread at a time. */
@@ -204,6 +210,11 @@ public final class Watchdog implements Problem.Source {
         Role.OPERATIONS, Problem.failure(Problem.Kind.OPERATIONS_UNANSWERED, node, group, text));
   }
 
+  private Stall silentServer(Part part) {
+    String text = "node %d gets no answer to %s".formatted(node, part.name());
+    return new Stall(part.role(), Problem.notice(Problem.Kind.LOGINS_UNANSWERED, node, null, text));
+  }
+
   private Stall stuck(Part part) {
     Thread thread = part.progress().thread();
     String text =
@@ -257,7 +268,7 @@ public final class Watchdog implements Problem.Source {
             && all.stream()
                 .noneMatch(one -> one.role() == Role.STORAGE && one.problem().group() != null);
     return all.stream()
-        .filter(one -> one.role() != Role.BRIDGES)
+        .filter(one -> one.role() != Role.BRIDGES && one.problem().isFailure())
         .filter(
             one ->
                 switch (check) {

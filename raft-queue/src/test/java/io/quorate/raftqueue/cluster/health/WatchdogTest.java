@@ -69,6 +69,17 @@ class WatchdogTest {
   }
 
   @Test
+  void aSilentServerForLoginsIsNamedInTimeAndFailsNoCheck() {
+    watch(Role.LOGIN_SERVER, null, now -> 0);
+    pass(8_800, () -> {});
+    assertThat(watchdog.problems())
+        .containsExactly(
+            Problem.notice(
+                Problem.Kind.LOGINS_UNANSWERED, 1, null, "node 1 gets no answer to a part"));
+    assertThat(failed(false, true)).isEmpty();
+  }
+
+  @Test
   void aPauseOfTheProcessIsNoStall() {
     watch(Role.NETWORK, null, loop);
     pass(1_000, () -> {});

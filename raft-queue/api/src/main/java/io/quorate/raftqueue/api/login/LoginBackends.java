@@ -3,6 +3,8 @@ package io.quorate.raftqueue.api.login;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.LoginRequest;
+import io.quorate.raftqueue.thread.Progress;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -19,4 +21,14 @@ public interface LoginBackends {
    */
   CompletableFuture<Login> login(
       LoginRequest request, Catalog catalog, Supplier<CompletableFuture<Login>> ownCheck);
+
+  /** Of the threads that check tokens. They wait for no other server. */
+  default Progress tokenChecks() {
+    return nowMs -> Progress.IDLE;
+  }
+
+  /** What this node asks other servers, by words that complete "gets no answer to". */
+  default Map<String, Progress> questions() {
+    return Map.of();
+  }
 }

@@ -1,7 +1,9 @@
 package io.quorate.raftqueue.api.login;
 
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.thread.CountedProgress;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.thread.Progress;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -38,6 +40,7 @@ public final class Turns {
 
   private final Executor threads;
   private final int maxRunning;
+  private final CountedProgress progress = new CountedProgress();
 
   /** The waiting checks of each address; the first address is next. */
   private final LinkedHashMap<String, ArrayDeque<Check<?>>> waiting = new LinkedHashMap<>();
@@ -48,6 +51,10 @@ public final class Turns {
   public Turns(String name, int maxRunning) {
     this.threads = DaemonThreads.onDemand(name, maxRunning);
     this.maxRunning = maxRunning;
+  }
+
+  public Progress progress() {
+    return progress;
   }
 
   private static RefusedException busy() {
@@ -94,7 +101,7 @@ public final class Turns {
 
   private void runAll() {
     for (Check<?> check = next(); check != null; check = next()) {
-      check.run();
+      progress.run(check::run);
     }
   }
 
