@@ -57,4 +57,8 @@ final class GroupRegistry {
     }
     return group;
   }
+
+  int size() {
+    return groups.size();
+  }
 }

@@ -120,7 +120,7 @@ public final class RatisNode implements RaftNode {
     }
     StreamNegotiator streams =
         new StreamNegotiator(receiver, RatisProperties.MAX_MESSAGE_BYTES, key, protocols);
-    streams.fitTo(FileHandles.limitOfProcess());
+    streams.fitTo(FileHandles.limitOfProcess(), registry::size);
     if (config.isMigrated()) {
       streams.refuseOldBuilds();
     }

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator;
@@ -85,9 +86,11 @@ public final class StreamNegotiator
     return NodeTls.server(key);
   }
 
-  /** Allows as many {@link UnknownConnections} as suit the handles of this process. */
-  public void fitTo(int fileHandles) {
-    unknown.fitTo(fileHandles);
+  /**
+   * Allows as many {@link UnknownConnections} as suit the handles and the groups of this process.
+   */
+  public void fitTo(int fileHandles, IntSupplier groups) {
+    unknown.fitTo(fileHandles, groups);
   }
 
   /** From now on closes the streams that a leader of release 0.1.0 or earlier opens. */

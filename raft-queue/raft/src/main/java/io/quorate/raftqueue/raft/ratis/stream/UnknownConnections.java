@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis.stream;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 
 /**
@@ -14,8 +15,14 @@ final class UnknownConnections {
 
   private final Set<Channel> channels = new LinkedHashSet<>();
   private int limit = LEAST_LIMIT;
+  private IntSupplier groups = () -> 0;
 
-  synchronized void fitTo(int fileHandles) {
+  /**
+   * The leaders of all groups connect at once when this node returns, and must not push each other
+   * out. The handles for that are part of those for storage.
+   */
+  synchronized void fitTo(int fileHandles, IntSupplier groupCount) {
+    groups = groupCount;
     limit = Math.max(LEAST_LIMIT, Math.min(HIGHEST_LIMIT, fileHandles / 64));
   }
 
@@ -23,7 +30,7 @@ final class UnknownConnections {
     Channel oldest;
     synchronized (this) {
       channels.add(channel);
-      if (channels.size() <= limit) {
+      if (channels.size() <= limit + groups.getAsInt()) {
         return;
       }
       oldest = channels.iterator().next();
