@@ -9,6 +9,9 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterOptions;
+import io.quorate.chaos.cluster.Command;
+import io.quorate.chaos.cluster.Repository;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,13 +27,18 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Three small nodes replicate floods of large messages. It runs only if it is named. */
 class LargeMessagesProof {
   private static final int HEAP_MIB = Integer.getInteger("quorate.large.heap", 256);
   private static final int PUBLISHERS = Integer.getInteger("quorate.large.publishers", 18);
+  private static final boolean HAS_TLS = Boolean.getBoolean("quorate.large.tls");
+  private static final int TLS_PORT = 25_671;
   private static final int QUEUES = 3;
   private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  @TempDir Path directory;
 
   private final byte[] body = new byte[15 << 20];
   private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
@@ -42,6 +50,7 @@ class LargeMessagesProof {
   void nodesStayUpWhileOneFreezesCatchesUpAndRestarts() throws Exception {
     new Random(1).nextBytes(body);
     ClusterOptions options = ClusterOptions.named("large").with("shards", "" + QUEUES);
+    options = HAS_TLS ? withTls(options) : options;
     try (Cluster cluster =
         Cluster.start(options.withJavaOptions(options.javaOptions() + " -Xmx" + HEAP_MIB + "m"))) {
       Channel channel = open(cluster, 1);
@@ -63,6 +72,23 @@ class LargeMessagesProof {
       threads.shutdownNow();
       connections.forEach(connection -> connection.abort(100));
     }
+  }
+
+  /** Encrypts the connections of clients and those between the nodes. */
+  private ClusterOptions withTls(ClusterOptions options) {
+    Repository.prepareDistribution(directory);
+    Command.of(
+            "sh",
+            "-ec",
+            "umask 077; dist/bin/quorate cluster key >cluster; openssl ecparam -name prime256v1 -genkey -out key;"
+                + " openssl req -x509 -key key -subj /CN=node -out crt")
+        .withDirectory(directory)
+        .runSuccessfully();
+    return options
+        .with("cluster.key", directory.resolve("cluster").toString())
+        .with("amqp.tls-port", "" + TLS_PORT)
+        .with("tls.certificate", directory.resolve("crt").toString())
+        .with("tls.key", directory.resolve("key").toString());
   }
 
   private void flood(String phase, Cluster cluster, List<Integer> nodes) throws Exception {
@@ -108,6 +134,10 @@ class LargeMessagesProof {
   private Channel open(Cluster cluster, int node) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(cluster.amqpUri(node));
+    if (HAS_TLS) {
+      factory.useSslProtocol();
+      factory.setPort(TLS_PORT);
+    }
     factory.setAutomaticRecoveryEnabled(false);
     Connection connection = factory.newConnection();
     connections.add(connection);

@@ -47,6 +47,8 @@ class LimitsIT {
           List<String> failures = stage.judge(cell);
           if (!failures.isEmpty()) {
             failed.put(cell.name(), failures);
+          }
+          if (!Stage.areFitAfter(failures)) {
             break; // the next cell gets new nodes
           }
         }

@@ -36,6 +36,8 @@ final class Stage implements Closeable {
   /** The default heap in a container of 512 MiB. */
   static final int HEAP = 256 << 20;
 
+  private static final String LONG_WAIT = "the bystander waited ";
+
   private static final long MAX_MEMORY_MIB = 512;
   private static final Duration MAX_WAIT = Duration.ofSeconds(3);
 
@@ -115,7 +117,7 @@ final class Stage implements Closeable {
         figures.append(", bystander ").append(wait.toMillis()).append(" ms");
         figures.append(" (node worked ").append(round.work().toMillis()).append(" ms)");
         if (wait.compareTo(MAX_WAIT) > 0) {
-          failures.add("the bystander waited " + wait.toMillis() + " ms");
+          failures.add(LONG_WAIT + wait.toMillis() + " ms");
         }
       }
       beside.delete();
@@ -130,13 +132,19 @@ final class Stage implements Closeable {
         (System.nanoTime() - began) / 1e9,
         peakMib,
         figures);
-    if (failures.isEmpty()) {
-      cluster.heal();
-    } else {
+    if (!failures.isEmpty()) {
       System.out.printf("  because %.700s%n", failures);
       cluster.keepLogs("limits-" + cell.name().replace('/', '-'));
     }
+    if (areFitAfter(failures)) {
+      cluster.heal();
+    }
     return failures;
+  }
+
+  /** Whether the nodes can serve the next cell. */
+  static boolean areFitAfter(List<String> failures) {
+    return failures.stream().allMatch(one -> one.startsWith(LONG_WAIT));
   }
 
   /** The calls of clients that were cut may still fill it. */
