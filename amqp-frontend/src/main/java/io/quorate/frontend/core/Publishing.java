@@ -46,11 +46,14 @@ public final class Publishing {
   private final boolean hasCredit;
   private boolean isCounted;
 
-  /** Why the last {@link #route} has returned null, unless that was the catalog. */
+  /** Why the last {@link #route} has returned null, if that was a backend. */
   private @Nullable AnswerPendingException pending;
 
-  /** Whether the last {@link #refresh} has waited for a backend, and so has refreshed nothing. */
-  private boolean hasAskedBackend;
+  /** Whether the last {@link #route} has returned null only because it had no turn. */
+  private boolean lacksTurn;
+
+  /** Whether the last {@link #refresh} has only waited for a backend or for a turn. */
+  private boolean hasOnlyWaited;
 
   /**
    * @param hasCredit whether the protocol holds its publishers back by credit while the broker is
@@ -103,7 +106,8 @@ public final class Publishing {
    */
   public @Nullable List<QueueRef> route(Publication message, boolean isRefreshed) {
     pending = null;
-    if (!isRefreshed && !routing.hasTime()) {
+    lacksTurn = !isRefreshed && !routing.hasTime();
+    if (lacksTurn) {
       return null;
     }
     long beganNanos = context.nanoClock().getAsLong();
@@ -113,7 +117,7 @@ public final class Publishing {
           user.access(),
           user.name(),
           message,
-          isRefreshed && !hasAskedBackend);
+          isRefreshed && !hasOnlyWaited);
     } catch (AnswerPendingException e) {
       pending = e;
       return null;
@@ -126,18 +130,21 @@ public final class Publishing {
     }
   }
 
-  /** Completes when {@link #route} can be certain, and has its turn. */
+  /** Completes when {@link #route} has what it lacked, and has its turn. */
   public CompletableFuture<Boolean> refresh() {
-    hasAskedBackend = pending != null;
-    return pending != null
-        ? endpoint.awaitArrival(pending)
-        : withTurn(broker.refreshCatalog().thenApply(refreshed -> true));
+    boolean hasWaited = hasOnlyWaited;
+    hasOnlyWaited = pending != null || lacksTurn;
+    if (pending != null) {
+      return endpoint.awaitArrival(pending);
+    } else if (lacksTurn) {
+      return withTurn(CompletableFuture.completedFuture(true));
+    }
+    CompletableFuture<Boolean> refreshed = broker.refreshCatalog().thenApply(done -> true);
+    // A close that has waited behind this message must go on waiting.
+    return routing.hasTime() && !hasWaited ? refreshed : withTurn(refreshed);
   }
 
   private CompletableFuture<Boolean> withTurn(CompletableFuture<Boolean> refreshed) {
-    if (routing.hasTime()) {
-      return refreshed;
-    }
     CompletableFuture<Boolean> turn = new CompletableFuture<>();
     CompletableFuture<Boolean> used = new CompletableFuture<>();
     endpoint.awaitRouting(used);

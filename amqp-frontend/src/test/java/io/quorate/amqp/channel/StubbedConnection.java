@@ -33,12 +33,13 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +62,7 @@ final class StubbedConnection {
   int contents;
   private long unsentBytes;
 
-  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final FrameDecoder decoder = FrameDecoder.forClient(FRAME_MAX);
   private final Connection connection;
 
@@ -130,7 +131,8 @@ final class StubbedConnection {
       java.lang.reflect.Method method, @Nullable Object @Nullable [] arguments) {
     switch (method.getName()) {
       case "execute" -> tasks.add((Runnable) arguments[0]);
-      case "schedule" -> scheduled.add(new Scheduled((long) arguments[0], (Runnable) arguments[1]));
+      case "schedule", "scheduleBeyondClose" ->
+          scheduled.add(new Scheduled((long) arguments[0], (Runnable) arguments[1]));
       case "setReading" -> reading = (boolean) arguments[0];
       case "writeMethod" -> written.add((Method) arguments[1]);
       case "writeContent" -> contents++;
