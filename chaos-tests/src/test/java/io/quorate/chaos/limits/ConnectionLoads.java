@@ -167,7 +167,15 @@ final class ConnectionLoads {
     AtomicInteger users = new AtomicInteger();
     cell.expectRefusals();
     cell.publishOneEach();
-    cell.atOnce(client -> cell.connect(cell.site().as("user" + users.incrementAndGet())).logIn());
+    cell.atOnce(
+        client -> {
+          try {
+            cell.connect(cell.site().as("user" + users.incrementAndGet())).logIn();
+          } catch (EOFException e) {
+            // AMQP 0-9-1 has no error for a login that could not be checked.
+            throw cell.protocol.equals(AMQP_091) ? new Refusal(e) : e;
+          }
+        });
   }
 
   private static void webSocketFrames(Cell<MessagingClient> cell) {
