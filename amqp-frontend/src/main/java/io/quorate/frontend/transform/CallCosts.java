@@ -1,5 +1,7 @@
 package io.quorate.frontend.transform;
 
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
 import dev.cel.common.CelAbstractSyntaxTree;
 import dev.cel.common.ast.CelExpr;
 import dev.cel.runtime.CelEvaluationListener;
@@ -27,10 +29,14 @@ final class CallCosts {
   /** The units for compiling a regular expression, for each of its instructions. */
   private static final int COMPILATION = 4;
 
+  /** A search with no more steps in the worst case is not worth counting. */
+  private static final int SHORT_SEARCH = 50_000;
+
   /** A search in a text, which costs up to the product of both lengths. */
   private record Search(long textId, boolean isRegex, @Nullable String constant) {}
 
   private final Set<Long> operands = new HashSet<>();
+  private final Set<Long> searched = new HashSet<>();
 
   /** By the id of the operand that is computed last. CEL does not report a constant pattern. */
   private final Map<Long, Search> searches = new HashMap<>();
@@ -75,6 +81,7 @@ final class CallCosts {
         requireAffordable(constant);
       }
       long textId = all.get(0).id();
+      searched.add(textId);
       searches.put(constant == null ? sought.id() : textId, new Search(textId, isRegex, constant));
     }
   }
@@ -89,7 +96,7 @@ final class CallCosts {
   /** Counts one evaluation, and stops it at the bound. */
   final class Meter implements CelEvaluationListener {
     private final Work work;
-    private final Map<Long, Long> sizes = new HashMap<>();
+    private final Map<Long, String> texts = new HashMap<>();
     private @Nullable String problem;
 
     Meter(Work work) {
@@ -111,20 +118,32 @@ final class CallCosts {
     }
 
     private void count(long id, Object value) throws Transformation.FailedException {
-      long size = Expression.size(value, work.left());
-      work.add(size);
-      sizes.put(id, size);
+      work.add(Expression.size(value, work.left()));
+      if (searched.contains(id) && value instanceof String text) {
+        texts.put(id, text);
+      }
       Search search = searches.get(id);
       if (search != null && value instanceof String last) {
         String sought = Objects.requireNonNullElse(search.constant(), last);
-        long length = sizes.getOrDefault(search.textId(), 0L);
+        String text = texts.getOrDefault(search.textId(), "");
+        long length = text.length();
         if (search.isRegex()) {
           requireAffordable(sought);
-          // Only a part of the instructions is in use at a time.
-          work.add(Re2Cost.instructions(sought) * (COMPILATION + length / 4));
+          long instructions = Re2Cost.instructions(sought);
+          work.add(instructions * COMPILATION);
+          work.add(
+              instructions * length <= SHORT_SEARCH ? instructions * length : steps(sought, text));
         } else {
           work.add(Math.max(0, length - sought.length()) * sought.length() / COMPARED_AT_ONCE);
         }
+      }
+    }
+
+    private long steps(String regex, String text) {
+      try {
+        return SearchSteps.count(Pattern.compile(regex), text, work.left());
+      } catch (PatternSyntaxException e) {
+        return 0; // CEL reports it
       }
     }
 

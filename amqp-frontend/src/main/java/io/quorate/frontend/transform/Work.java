@@ -5,7 +5,7 @@ package io.quorate.frontend.transform;
  * thread-safe.
  */
 final class Work {
-  /** Generous, because costs are those of the worst case and a failure delivers the original. */
+  /** Generous, because a failure delivers the original. */
   private static final long UNITS_OF_A_MESSAGE = 20_000_000;
 
   private static final long UNITS_OF_A_BYTE = 100;

@@ -233,23 +233,27 @@ class TransformationTest {
 
   private static Content applyToLarge(String steps) throws FailedException {
     String body =
-        "{\"a\":\"%s\",\"b\":\"%sb\",\"r\":\"((a{1000}){1000}){1000}\",\"l\":[%s{}]}"
-            .formatted("a".repeat(200_000), "a".repeat(20_000), "{},".repeat(8_000));
+        "{\"a\":\"%s\",\"b\":\"%sb\",\"c\":\"%s\",\"r\":\"((a{1000}){1000}){1000}\",\"l\":[%s{}]}"
+            .formatted(
+                "a".repeat(200_000), "a".repeat(20_000), "c".repeat(3_300), "{},".repeat(8_000));
     return Transformation.parse(steps).apply(message(body), 512 << 10);
   }
 
   @Test
-  void workBeyondAMultipleOfTheMessageFailsBeforeItIsDone() {
+  void workBeyondAMultipleOfTheMessageFailsBeforeItIsDone() throws FailedException {
+    // This uses up most of the allowance in no time, so a search after it has little to count.
+    String costly = "set headers.y = body.a.contains(body.c);";
+    assertThat(applyToLarge(costly).headers()).containsEntry("y", false);
     for (String steps :
         List.of(
             "set headers.x = body.a.contains(body.b)",
             "set headers.x = body.a.contains(body.b) || true",
             "set headers.x = (true ? body.a : '').contains(true ? body['b'] : '')",
             "set headers.x = [body.a][0].contains({'k': body.b}.k)",
-            "set headers.x = body.a.matches('a{990}b')",
-            "set headers.x = (true ? body.a : '').matches('a{990}b')",
-            "set headers.x = body.a.matches('a{990}b') ? 1 : 2",
-            "set headers.x = matches(body.a, 'a{990}' + 'b')",
+            "set headers.x = body.a.matches('.{300}b')",
+            costly + "set headers.x = (true ? body.a : '').matches('a{990}b')",
+            costly + "set headers.x = body.a.matches('a{990}b') ? 1 : 2",
+            costly + "set headers.x = matches(body.a, 'a{990}' + 'b')",
             "set headers.x = size(" + "body.a+".repeat(40) + "'')",
             "set headers.x = size(" + "body.l+".repeat(40) + "[])",
             "set headers.x = size(" + "bytes(body.a)+".repeat(30) + "b'')",
@@ -277,7 +281,7 @@ class TransformationTest {
         Transformation.parse(
             "remove body.card;"
                 + "set headers.m = body.text.matches('[a-z0-9.]{1,64}@[a-z0-9.]{1,64}');"
-                    .repeat(2));
+                    .repeat(4));
     for (int words : new int[] {1, 400, 50_000}) {
       String body = "{\"card\":1,\"text\":\"%sa@b.c\"}".formatted("word ".repeat(words));
       assertThat(steps.apply(message(body), 256 << 10).headers()).containsEntry("m", true);

@@ -119,7 +119,7 @@ final class WorkLoads {
   private static void transformation(Cell<MessagingClient> cell) throws IOException {
     int instructions = 1_000;
     int messages = 3;
-    String text = "a".repeat(cell.row.figure(0) / instructions * 4);
+    String text = "a".repeat(cell.row.figure(0) / instructions);
     putPolicy(cell, ".", "'transform':'set headers.text = headers.text.matches(headers.regex)'");
     Amqp091Client feeder = MessageLoads.subscribeAll(cell);
     feeder.useProperties(
