@@ -4,6 +4,7 @@ import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.logins.TokenSettings;
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.node.config.rabbitmq.Translation;
+import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -210,11 +211,14 @@ public final class Configuration {
       if (directory == null || directory.text.isEmpty()) {
         return;
       }
+      Value data = values.get(NodeSettings.DATA_DIR);
+      Path dataDirectory = Path.of(data == null ? NodeSettings.DATA_DIR.defaultText() : data.text);
       Translation translation =
           RabbitMqConfiguration.read(
               Path.of(directory.text),
               environment,
-              name -> values.containsKey(Settings.named(name)));
+              name -> values.containsKey(Settings.named(name)),
+              DataDirectory.isUpgraded(dataDirectory));
       translation.values().forEach(this::addTranslated);
       warnings.addAll(translation.warnings());
       problems.addAll(translation.problems(this::isInEffect));

@@ -38,6 +38,9 @@ public final class DataDirectory implements AutoCloseable {
   private static final String NODE = "node.id";
   private static final String ID = "directory.id";
 
+  /** Releases before 0.3.0 did not write it, and it is never added later. */
+  private static final String FORMAT = "directory.format";
+
   private final Path directory;
   private final FileChannel lockChannel;
   private final Properties identity;
@@ -84,6 +87,16 @@ public final class DataDirectory implements AutoCloseable {
       if (!opened && channel != null) {
         closeQuietly(channel);
       }
+    }
+  }
+
+  /** Whether a release before 0.3.0 has made the directory. Takes no lock. */
+  public static boolean isUpgraded(Path directory) {
+    Path file = directory.resolve(IDENTITY_FILE);
+    try {
+      return Files.readAllLines(file).stream().noneMatch(line -> line.startsWith(FORMAT + "="));
+    } catch (IOException e) { // open() reports a file that it cannot read
+      return Files.exists(file);
     }
   }
 
@@ -153,6 +166,7 @@ public final class DataDirectory implements AutoCloseable {
     Properties identity = new Properties();
     if (!Files.exists(file)) {
       identity.setProperty(CLUSTER, cluster);
+      identity.setProperty(FORMAT, "3");
       identity.setProperty(ID, UUID.randomUUID().toString());
       write(file, identity);
       return identity;

@@ -3,9 +3,11 @@ package io.quorate.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.quorate.node.lifecycle.DataDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -29,6 +31,10 @@ class RabbitMqLoginsTest {
   @TempDir Path directory;
 
   private Configuration load(String lines) throws Exception {
+    return load(lines, Map.of());
+  }
+
+  private Configuration load(String lines, Map<String, String> environment) throws Exception {
     Files.writeString(
         directory.resolve("rabbitmq.conf"),
         lines
@@ -38,7 +44,10 @@ class RabbitMqLoginsTest {
             .replace("SIGN_ON", SIGN_ON)
             .replace("DIRECTORY", DIRECTORY)
             .replace(';', '\n'));
-    return Configuration.load(null, Map.of(), Map.of("rabbitmq.dir", directory.toString()));
+    return Configuration.load(
+        null,
+        environment,
+        Map.of("rabbitmq.dir", directory.toString(), "data.dir", directory.toString()));
   }
 
   @ParameterizedTest
@@ -186,7 +195,7 @@ class RabbitMqLoginsTest {
           DIRECTORY;auth_ldap.ssl_options.crl_check = true|crl_check cannot be ignored
           DIRECTORY;auth_ldap.ssl_options.password = a|auth_ldap.ssl_options.password cannot be ignored
           auth_backends.1 = http;auth_http.other = a|auth_http.other cannot be ignored
-          auth_backends.1 = http;auth_backends.2 = internal;auth_http.other = a|auth_http.other cannot be ignored
+          auth_backends.1 = http;auth_backends.2 = internal;http_dispatch.auth_backends.1 = http;auth_http.other = a|auth_http.other cannot be ignored
           http_dispatch.auth_backends.1 = http;auth_http.other = a|auth_http.other cannot be ignored
           """)
   void aKeyThatCannotBeFollowedEndsTheStart(String lines, String expected) {
@@ -303,11 +312,68 @@ class RabbitMqLoginsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"ssl_options.password", "ssl_options.crl_check", "other"})
-  void aLastHttpBackendThatCannotBeFollowedIsLeftOut(String key) throws Exception {
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          auth_backends.2 = internal|auth_backends.1 = http|http,internal
+          OAUTH|auth_backends.2 = cache|oauth2,internal
+          OAUTH|http_dispatch.auth_backends.1 = internal|oauth2
+          heartbeat = 9|http_dispatch.auth_backends.1 = http|internal
+          DIRECTORY;auth_backends.2 = internal;auth_ldap.queries.tags = []|auth_backends.3 = http|ldap+internal,internal,http
+          DIRECTORY|auth_backends.2.authn = internal;auth_backends.2.authz = ldap|ldap+internal,internal+ldap
+          """)
+  void anUpgradedNodeAsksNoFurtherBackendUntilItIsTold(String followed, String ignored, String all)
+      throws Exception {
+    String whole = followed + ";" + ignored;
+    List<String> before = load(followed).describe();
+    DataDirectory.open(directory, "a", 1).close();
+    Configuration fresh = load(whole);
+    assertThat(fresh.describe()).isNotEqualTo(before);
+
+    makeDirectoryOfEarlierRelease();
+    Configuration upgraded = load(whole + ";auth_http.other = a");
+    assertThat(upgraded.describe()).isEqualTo(before);
+    assertThat(upgraded.warnings()).anyMatch(line -> line.endsWith("set auth.backends = " + all));
+
+    Configuration told = load(whole, Map.of("QUORATE_AUTH_BACKENDS", all));
+    for (String name :
+        List.of(
+            "auth.admin-backends", "auth-http.user-url", "oauth.required", "ldap.tag-queries")) {
+      assertThat((Object) told.get(Settings.named(name)))
+          .isEqualTo(fresh.get(Settings.named(name)));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "auth_backends.1 = http",
+    "auth_backends.1 = ldap;auth_backends.2 = http;auth_ldap.servers.1 = a"
+  })
+  void anUpgradedNodeFollowsAListThatEndedItsStartBefore(String lines) throws Exception {
+    List<String> fresh = load(lines).describe();
+    makeDirectoryOfEarlierRelease();
+    assertThat(load(lines).describe()).isEqualTo(fresh);
+  }
+
+  /**
+   * A start of this release, which writes the file again, must not make the directory a new one.
+   */
+  private void makeDirectoryOfEarlierRelease() throws Exception {
+    Files.writeString(directory.resolve("node.properties"), "cluster.name=a\ndirectory.id=b\n");
+    try (DataDirectory data = DataDirectory.open(directory, "a", 1)) {
+      data.setNode(1);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3,ssl_options.password", "3,ssl_options.crl_check", "3,other", "1,other"})
+  void anHttpBackendThatCannotBeFollowedIsLeftOut(int place, String key) throws Exception {
     Configuration loaded =
-        load("auth_backends.1 = internal;auth_backends.2 = http;auth_http." + key + " = true");
-    assertThat((Object) loaded.get(Settings.named("auth.backends"))).hasToString("[internal]");
+        load(
+            "auth_backends.2 = internal;auth_backends.%d = http;auth_http.%s = true"
+                .formatted(place, key));
+    assertThat((Object) loaded.get(Settings.named("auth.backends"))).hasToString("[]");
     assertThat((Object) loaded.get(Settings.named("auth-http.user-url"))).hasToString("");
     assertThat(loaded.warnings())
         .anyMatch(line -> line.contains("is left out") && line.contains(key));

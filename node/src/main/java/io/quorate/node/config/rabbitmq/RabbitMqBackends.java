@@ -36,15 +36,14 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
   static RabbitMqBackends translate(Translation to) {
     List<Backend> forClients = read(to, "auth_backends");
     List<Backend> forAdmins = read(to, "http_dispatch.auth_backends");
+    if (keepsFormerBackends(to, forClients, forAdmins)) {
+      forClients = findFormer(to, forClients);
+      forAdmins = List.of();
+    }
     if (forClients.isEmpty() && forAdmins.isEmpty()) {
       return new RabbitMqBackends(true, false, false);
     } else if (forClients.isEmpty()) {
       forClients = List.of(new Backend(forAdmins.get(0).entry(), INTERNAL, INTERNAL));
-    }
-    boolean dropsHttp = dropsHttp(to, forClients, forAdmins);
-    if (dropsHttp) {
-      forClients = beforeHttp(forClients);
-      forAdmins = beforeHttp(forAdmins);
     }
     List<Backend> all = Stream.concat(forClients.stream(), forAdmins.stream()).toList();
     Optional<Entry> http = find(all, name -> name.contains(HTTP));
@@ -52,7 +51,6 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
     // The other lists work as in release 0.2.0, so that an upgrade gives no user a second password.
     boolean isOrdered =
         http.isPresent()
-            || dropsHttp
             || !forAdmins.isEmpty()
             || to.isSet("auth.backends")
             || (hasDirectoryRights && !to.isSet("ldap.roles"))
@@ -94,35 +92,49 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
         hasOnlyTokens(forAdmins.isEmpty() ? forClients : forAdmins));
   }
 
-  /** Whether the node starts without an HTTP backend whose keys it cannot follow. Warns if so. */
-  private static boolean dropsHttp(
+  /**
+   * Whether the node asks only the backends that release 0.2.0 took from these lists, so that an
+   * upgrade neither gives rights nor ends the start. Warns about the others if so.
+   */
+  private static boolean keepsFormerBackends(
       Translation to, List<Backend> forClients, List<Backend> forAdmins) {
-    Optional<Entry> http =
-        find(
-            Stream.concat(forClients.stream(), forAdmins.stream()).toList(),
-            name -> name.contains(HTTP));
-    if (http.isEmpty()
-        || to.isSet("auth.backends")
-        || to.isSet("auth.admin-backends")
-        || !canSpareHttp(forClients)
-        || !canSpareHttp(forAdmins)) {
+    List<Backend> former = findFormer(to, forClients);
+    boolean hasStarted =
+        (forClients.isEmpty() || !former.isEmpty())
+            && (find(former, LDAP::equals).isEmpty() || to.isSet("ldap.roles"));
+    if (!hasStarted || to.isSet("auth.backends") || to.isSet("auth.admin-backends")) {
       return false;
     }
-    List<String> problems = to.tryOut(trial -> RabbitMqHttp.translate(trial, http.get()));
-    problems.forEach(
-        problem -> to.warn(http.get(), "is left out, and its users cannot log in: " + problem));
-    return !problems.isEmpty();
+    List<String> reasons = List.of();
+    Optional<Entry> http = find(forClients, name -> name.contains(HTTP));
+    if (to.isUpgraded()) {
+      reasons =
+          List.of(
+              "an upgrade must give nobody rights. To follow the whole file, as a node with a new data.dir does, set auth.backends = "
+                  + (forClients.isEmpty() ? INTERNAL : names(forClients)));
+    } else if (http.isPresent() && forAdmins.isEmpty()) {
+      // RabbitMQ admits the same users while the service is down.
+      reasons = to.tryOut(trial -> RabbitMqHttp.translate(trial, http.get()));
+    }
+    for (String reason : reasons) {
+      Stream.concat(forClients.stream(), forAdmins.stream())
+          .filter(one -> !former.contains(one))
+          .forEach(one -> to.warn(one.entry(), "is left out: " + reason));
+    }
+    return !reasons.isEmpty();
   }
 
-  /** A later backend could give a user more rights than the service, which would have decided. */
-  private static boolean canSpareHttp(List<Backend> backends) {
-    int kept = beforeHttp(backends).size();
-    return backends.isEmpty()
-        || (kept > 0 && backends.stream().skip(kept).allMatch(one -> one.name().contains(HTTP)));
+  private static List<Backend> findFormer(Translation to, List<Backend> backends) {
+    return backends.stream()
+        .filter(one -> formerName(to, one).matches("internal|oauth2|ldap|ldap\\+internal"))
+        .toList();
   }
 
-  private static List<Backend> beforeHttp(List<Backend> backends) {
-    return backends.stream().takeWhile(one -> !one.name().contains(HTTP)).toList();
+  /** Release 0.2.0 knew neither the default of the cache nor a pair within a pair. */
+  private static String formerName(Translation to, Backend backend) {
+    return backend.written().contains("cache")
+        ? backend.written().replace("cache", findName(to, "auth_cache.cached_backend"))
+        : backend.written();
   }
 
   private static boolean hasOnlyTokens(List<Backend> backends) {

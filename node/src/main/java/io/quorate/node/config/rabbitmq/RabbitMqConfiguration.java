@@ -52,7 +52,20 @@ public final class RabbitMqConfiguration {
    */
   public static Translation read(
       Path directory, Map<String, String> environment, Predicate<String> isSet) {
-    Translation to = new Translation(isSet);
+    return read(directory, environment, isSet, false);
+  }
+
+  /**
+   * As {@link #read(Path, Map, Predicate)}.
+   *
+   * @param isUpgraded whether the node has run a release before 0.3.0
+   */
+  public static Translation read(
+      Path directory,
+      Map<String, String> environment,
+      Predicate<String> isSet,
+      boolean isUpgraded) {
+    Translation to = new Translation(isSet, isUpgraded);
     RabbitMqFiles.read(directory, environment, to);
     RabbitMqConfiguration configuration = new RabbitMqConfiguration(to);
     configuration.translate(environment.containsKey(IN_CONTAINER));
@@ -62,7 +75,7 @@ public final class RabbitMqConfiguration {
 
   /** The settings that take the place of one line of rabbitmq.conf; empty if there are none. */
   public static List<String> settingsFor(String key, String value) {
-    Translation to = new Translation(setting -> false);
+    Translation to = new Translation(setting -> false, false);
     to.add(new Entry("listeners.ssl.default", "5671", "")); // else TLS keys have no effect
     to.add(new Entry(key, value, key));
     new RabbitMqConfiguration(to).translate(false);

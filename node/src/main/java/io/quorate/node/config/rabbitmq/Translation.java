@@ -24,6 +24,7 @@ public final class Translation {
   public record Value(String setting, String text, String source) {}
 
   private final Predicate<String> isSet;
+  private final boolean isUpgraded;
   private final Map<String, Entry> entries = new LinkedHashMap<>();
   private final Set<String> taken = new HashSet<>();
   private final Map<String, Value> values = new LinkedHashMap<>();
@@ -36,8 +37,9 @@ public final class Translation {
   /**
    * @param isSet whether the operator has set the setting of this name
    */
-  Translation(Predicate<String> isSet) {
+  Translation(Predicate<String> isSet, boolean isUpgraded) {
     this.isSet = isSet;
+    this.isUpgraded = isUpgraded;
   }
 
   public List<Value> values() {
@@ -67,7 +69,7 @@ public final class Translation {
 
   /** The problems that a rule would find. Changes nothing. */
   List<String> tryOut(Consumer<Translation> rule) {
-    Translation trial = new Translation(isSet);
+    Translation trial = new Translation(isSet, isUpgraded);
     trial.entries.putAll(entries);
     trial.taken.addAll(taken);
     trial.values.putAll(values);
@@ -130,6 +132,11 @@ public final class Translation {
   /** Whether the operator has set this setting by its own name. */
   boolean isSet(String setting) {
     return isSet.test(setting);
+  }
+
+  /** Whether the node has run a release before 0.3.0. */
+  boolean isUpgraded() {
+    return isUpgraded;
   }
 
   /** Whether the operator or an earlier rule has set this setting. */
