@@ -294,12 +294,11 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
   // ---- login
 
   private void onLogin(ClientLogin.Result result) {
-    int outcome =
-        switch (result) {
-          case ACCEPTED -> Sasl.OK;
-          case REFUSED, MALFORMED -> Sasl.REFUSED;
-          case UNAVAILABLE -> Sasl.TRY_AGAIN;
-        };
+    if (result == ClientLogin.Result.UNAVAILABLE) {
+      endpoint.drop(); // Proton takes even the outcome sys-temp as final, and never reconnects
+      return;
+    }
+    int outcome = result == ClientLogin.Result.ACCEPTED ? Sasl.OK : Sasl.REFUSED;
     writeSasl(out -> Sasl.writeOutcome(out, outcome));
     if (result == ClientLogin.Result.ACCEPTED) {
       handshake = Handshake.LOGGED_IN;

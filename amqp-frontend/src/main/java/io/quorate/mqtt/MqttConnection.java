@@ -458,7 +458,7 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     endpoint.close(
         text,
         () -> {
-          if (!endpoint.isOpen() && reason == ReasonCode.SERVER_SHUTTING_DOWN) {
+          if (!endpoint.isOpen() && isSentAway) {
             return false; // MQTT.js takes a refusal in CONNACK as final, and tries no other node
           }
           WireWriter out = socket.writer(PacketWriter.OVERHEAD);

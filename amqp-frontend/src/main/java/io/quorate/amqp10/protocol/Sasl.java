@@ -18,9 +18,6 @@ public final class Sasl {
   /** The login is refused. */
   public static final int REFUSED = 1;
 
-  /** The login could not be checked; the client may try again. */
-  public static final int TRY_AGAIN = 4;
-
   /** The client's choice of a mechanism, with its first response. */
   public record Init(String mechanism, byte[] response) {}
 

@@ -308,7 +308,7 @@ class DroppedMessagesTest {
     try (FrontendServer server = broker.serverWith(DroppedMessagesTest::rejectingPublishes);
         RawMqttClient client = new RawMqttClient(server.port(), true)) {
       assertThat(client.connectWithWill(name, "guest", name, false, 0))
-          .startsWith("CONNACK 0089"); // server busy
+          .isNull(); // no CONNACK, so the client tries again
     }
     awaitDropped(Map.of());
   }
