@@ -90,14 +90,23 @@ const applications = {
   },
 };
 
-async function run([name, start]) {
-  const log = (error) => console.log(`${name}: ${error}`);
-  const send = await start(`restart-${name}`, (word) => fs.writeFileSync(`${directory}/${name}.${word}`, ''), log);
+async function repeat(send, log) {
   for (let word; (word = fs.readFileSync(`${directory}/word`, 'utf8')) !== 'end'; await pause()) {
     Promise.resolve(word).then(send).catch(log);
   }
 }
 
+// Loading a library blocks the process, which must not use up the time that another one has for its first login.
+async function main() {
+  const running = [];
+  for (const [name, start] of Object.entries(applications)) {
+    const log = (error) => console.log(`${name}: ${error}`);
+    const send = await start(`restart-${name}`, (word) => fs.writeFileSync(`${directory}/${name}.${word}`, ''), log);
+    running.push(repeat(send, log));
+  }
+  await Promise.all(running);
+}
+
 // Some libraries reject promises of their own when a socket closes under a write.
 process.on('unhandledRejection', (error) => console.log(`unhandled: ${error}`));
-Promise.all(Object.entries(applications).map(run)).then(() => process.exit(0), (error) => { console.error(error); process.exit(1); });
+main().then(() => process.exit(0), (error) => { console.error(error); process.exit(1); });

@@ -84,8 +84,8 @@ class RollingRestartProof {
         }
         try {
           say("started");
+          startJava(java);
           startScripts(cluster);
-          java.byName().forEach((name, one) -> running.add(threads.submit(() -> run(name, one))));
           disturb(cluster);
         } finally {
           say(END);
@@ -159,9 +159,17 @@ class RollingRestartProof {
     }
   }
 
-  private boolean run(String name, JavaApplications.Application application) throws Exception {
-    JavaApplications.Sender sender =
-        application.start(PREFIX + name, heard -> onHeard(name, heard));
+  /** One after the other, since a library gives up if its first login is slow. */
+  private void startJava(JavaApplications java) throws Exception {
+    for (var one : java.byName().entrySet()) {
+      String name = one.getKey();
+      JavaApplications.Sender sender =
+          one.getValue().start(PREFIX + name, heard -> onHeard(name, heard));
+      running.add(threads.submit(() -> run(name, sender)));
+    }
+  }
+
+  private boolean run(String name, JavaApplications.Sender sender) throws Exception {
     for (String next = word; !next.equals(END); next = word) {
       try {
         sender.send(next);
