@@ -130,7 +130,7 @@ public final class Amqp10Message implements Publication {
   }
 
   /** Whether octets are the sections of a body, and nothing else. */
-  static boolean isBody(ByteString octets) {
+  public static boolean isBody(ByteString octets) {
     try {
       ValueReader in = reader(octets);
       int section = Section.begin(in);

@@ -38,7 +38,9 @@ enum Protocol {
   Protocol forMessage(Message message, BasicProperties properties) {
     boolean isEncoded = "amqp-1.0".equals(properties.type());
     if (this == BASIC_SO_FAR && isEncoded) {
-      return AMQP_1_0_SO_FAR;
+      // A client may have copied the type to a body of its own. RabbitMQ ends each session of
+      // AMQP 1.0 that reads such a message.
+      return Amqp10Message.isBody(message.getBody()) ? AMQP_1_0_SO_FAR : this;
     }
     return this == AMQP_1_0_SO_FAR && !isEncoded && mayBeConverted(message) ? BASIC : this;
   }
