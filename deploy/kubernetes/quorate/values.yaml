@@ -53,3 +53,52 @@ resources:
 
 # Settings of all nodes, see docs/configuration.md: {amqp.heartbeat: 30s}
 settings: {}
+# Settings whose values are in Secrets: {default.password: {name: first-user, key: password}}
+secretSettings: {}
+# More variables, as in a pod's manifest: [{name: QUORATE_HEAP, value: 2g}]
+extraEnv: []
+
+# Where the pods run, as in a pod's manifest.
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+# Empty: the pods must spread evenly over machines, and should over zones.
+topologySpreadConstraints: []
+
+# For all objects of the chart. The pods get these labels too.
+labels: {}
+annotations: {}
+# For the pods alone.
+podLabels: {}
+podAnnotations: {}
+
+# The service for clients. Its type is ClusterIP, NodePort or LoadBalancer.
+service:
+  type: ClusterIP
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+# The account of the pods. It needs no rights, since nodes do not call Kubernetes. Without a name, a created account has that of the release.
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+
+# An Ingress for the web console and the HTTP API. With the tlsSecret above, tell your controller by an annotation that the nodes speak HTTPS.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  tlsSecret: ""
+  annotations: {}
+
+# For the Prometheus Operator, with the labels by which your Prometheus selects such objects.
+serviceMonitor:
+  enabled: false
+  interval: ""
+  labels: {}
+# The alerts cover all clusters that a Prometheus watches, so enable them in one release only.
+prometheusRule:
+  enabled: false
+  labels: {}

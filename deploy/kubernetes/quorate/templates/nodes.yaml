@@ -11,9 +11,21 @@
 {{- fail "restore: a backup founds a cluster of one node, which the others join: expected founders=1" }}
 {{- end }}
 {{- $set := list "node.id" "cluster.name" "cluster.nodes" "cluster.join" "cluster.address" "node.zone" "cluster.key" "cluster.insecure" "data.dir" "bind.host" "amqp.host" "raft.port" "amqp.port" "amqp.tls-port" "admin.port" "http.port" "http.tls" "tls.certificate" "tls.key" "definitions.file" }}
-{{- range $setting, $value := .Values.settings }}
+{{- range $setting, $secret := .Values.secretSettings }}
+{{- if hasKey ($.Values.settings | default dict) $setting }}
+{{- fail (printf "secretSettings: %s is in settings too: expected it in one of both" $setting) }}
+{{- end }}
+{{- end }}
+{{- range $setting := keys (.Values.settings | default dict) (.Values.secretSettings | default dict) }}
 {{- if has $setting $set }}
 {{- fail (printf "settings: %s is set by the chart: expected another setting" $setting) }}
+{{- end }}
+{{- end }}
+{{- range $setting := append $set "config" }}
+{{- range $.Values.extraEnv }}
+{{- if eq .name (include "quorate.variable" $setting) }}
+{{- fail (printf "extraEnv: %s is set by the chart: expected another variable" .name) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- $nodes := list }}
@@ -28,6 +40,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-nodes
+  {{- include "quorate.metadata" (list . dict) }}
 data:
   {{- range $pod := until (int .Values.replicas) }}
   {{ $name }}-{{ $pod }}.conf: |
@@ -51,14 +64,26 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-key
+  {{- include "quorate.metadata" (list . dict) }}
 stringData:
   cluster.pem: {{ .Values.clusterKey | quote }}
+{{- end }}
+{{- $account := (.Values.serviceAccount).name }}
+{{- if (.Values.serviceAccount).create }}
+{{- $account = $account | default $name }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ quote $account }}
+  {{- include "quorate.metadata" (list . .Values.serviceAccount) }}
 {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "quorate.metadata" (list . dict) }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-nodes
@@ -70,17 +95,21 @@ spec:
     matchLabels: {{ toJson $pods }}
   template:
     metadata:
-      labels: {{ toJson $pods }}
+      labels: {{ merge dict $pods (.Values.podLabels | default dict) (.Values.labels | default dict) | toJson }}
       annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "15692"
+        {{- merge dict (.Values.podAnnotations | default dict) (dict "prometheus.io/scrape" "true" "prometheus.io/port" "15692") | toYaml | nindent 8 }}
         {{- with .Values.clusterKey }}
         # A node reads its key at the start.
         quorate/cluster-key: {{ sha256sum . | quote }}
         {{- end }}
     spec:
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
+      {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+      {{- with index $.Values $field }}
+      {{ $field }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
+      {{- with $account }}
+      serviceAccountName: {{ quote . }}
       {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -97,6 +126,9 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
@@ -108,6 +140,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{ toJson $pods }}
+        {{- end }}
       containers:
         - name: quorate
           image: {{ $image | quote }}
@@ -144,8 +177,16 @@ spec:
               value: /etc/quorate/definitions/definitions.json
             {{- end }}
             {{- range $setting, $value := .Values.settings }}
-            - name: QUORATE_{{ $setting | upper | replace "." "_" | replace "-" "_" }}
+            - name: {{ include "quorate.variable" $setting }}
               value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+            {{- end }}
+            {{- range $setting, $secret := .Values.secretSettings }}
+            - name: {{ include "quorate.variable" $setting }}
+              valueFrom:
+                secretKeyRef: {{ toJson $secret }}
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
             - {name: amqp, containerPort: 5672}
@@ -238,6 +279,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
+  {{- include "quorate.metadata" (list . dict) }}
 spec:
   maxUnavailable: 1
   selector:

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-nodes
+  {{- include "quorate.metadata" (list . dict) }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -17,7 +18,12 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
+  {{- include "quorate.metadata" (list . .Values.service) }}
 spec:
+  type: {{ (.Values.service).type | default "ClusterIP" }}
+  {{- with (.Values.service).loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   selector: {{ toJson $pods }}
   ports:
     - {name: amqp, port: 5672, targetPort: amqp}
@@ -37,6 +43,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-admin
+  {{- include "quorate.metadata" (list . dict) }}
 spec:
   publishNotReadyAddresses: true
   selector: {{ toJson $pods }}

@@ -6,9 +6,11 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.kubernetes.client.openapi.JSON;
 import io.kubernetes.client.openapi.models.V1ConfigMap;
+import io.kubernetes.client.openapi.models.V1Ingress;
 import io.kubernetes.client.openapi.models.V1PodDisruptionBudget;
 import io.kubernetes.client.openapi.models.V1Secret;
 import io.kubernetes.client.openapi.models.V1Service;
+import io.kubernetes.client.openapi.models.V1ServiceAccount;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.ClusterDirectory;
@@ -50,13 +52,31 @@ class KubernetesIT {
           + "extraVolumes[0].persistentVolumeClaim.claimName=backup,"
           + "extraVolumeMounts[0].name=backup,extraVolumeMounts[0].mountPath=/backup";
 
+  private static final String PLATFORM =
+      "nodeSelector.disk=ssd,tolerations[0].key=broker,priorityClassName=high,"
+          + "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey=rack,"
+          + "labels.team=shop,annotations.owner=alice,podLabels.tier=data,podAnnotations.mesh=no,"
+          + "service.type=LoadBalancer,service.loadBalancerSourceRanges={10.0.0.0/8},"
+          + "serviceAccount.create=true,ingress.enabled=true,ingress.host=mq.example,"
+          + "ingress.tlsSecret=web,extraEnv[0].name=QUORATE_HEAP,extraEnv[0].value=2g,"
+          + "secretSettings.default\\.password.name=user,secretSettings.default\\.password.key=word";
+
   private static final Map<String, Class<?>> SCHEMAS =
       Map.of(
-          "ConfigMap", V1ConfigMap.class,
-          "PodDisruptionBudget", V1PodDisruptionBudget.class,
-          "Secret", V1Secret.class,
-          "Service", V1Service.class,
-          "StatefulSet", V1StatefulSet.class);
+          "ConfigMap",
+          V1ConfigMap.class,
+          "PodDisruptionBudget",
+          V1PodDisruptionBudget.class,
+          "Ingress",
+          V1Ingress.class,
+          "ServiceAccount",
+          V1ServiceAccount.class,
+          "Secret",
+          V1Secret.class,
+          "Service",
+          V1Service.class,
+          "StatefulSet",
+          V1StatefulSet.class);
 
   @BeforeAll
   static void findHelm() {
@@ -71,6 +91,7 @@ class KubernetesIT {
         REQUIRED,
         "image=quorate:test,clusterKey=pem,tlsSecret=tls,definitionsSecret=definitions,storage.className=fast,storage.size=1Ti",
         REQUIRED + "," + RESTORE,
+        REQUIRED + "," + PLATFORM,
         REQUIRED + ",replicas=1,founders=1,imagePullSecrets[0].name=registry",
         REQUIRED + ",replicas=5,lostVolumes={1},settings.amqp\\.max-connections=1000000",
       })
@@ -140,6 +161,57 @@ class KubernetesIT {
   }
 
   @Test
+  void theValuesOfAPlatformReachTheirObjects() {
+    Map<String, JsonObject> manifests = render(REQUIRED + "," + PLATFORM);
+    assertThat(manifests).containsKeys("Ingress/quorate", "ServiceAccount/quorate");
+    assertThat(manifests.values())
+        .allSatisfy(one -> assertThat(plain(one.get("metadata"))).contains("team:shop", "alice"));
+    assertThat(plain(podTemplate(manifests)))
+        .contains("nodeSelector:{disk:ssd}", "tolerations:[{key:broker}]", "topologyKey:rack")
+        .contains("priorityClassName:high", "serviceAccountName:quorate", "tier:data", "mesh:no")
+        .contains("QUORATE_DEFAULT_PASSWORD,valueFrom:{secretKeyRef:{key:word,name:user}}");
+    assertThat(manifests.keySet())
+        .filteredOn(name -> plain(manifests.get(name)).contains("type:LoadBalancer"))
+        .containsExactly("Service/quorate");
+  }
+
+  @Test
+  void labelsLeaveAloneWhatKubernetesRefusesToChange() {
+    JsonObject before = render(REQUIRED).get("StatefulSet/quorate").getAsJsonObject("spec");
+    JsonObject after =
+        render(REQUIRED + "," + PLATFORM).get("StatefulSet/quorate").getAsJsonObject("spec");
+    before.remove("template");
+    after.remove("template");
+    assertThat(after).isEqualTo(before);
+  }
+
+  /** An upgrade with --reuse-values has only the values of the installed chart. */
+  @Test
+  void laterValuesMayBeMissing() {
+    String missing =
+        ",service=null,serviceAccount=null,ingress=null,serviceMonitor=null,prometheusRule=null,"
+            + "labels=null,annotations=null,podLabels=null,podAnnotations=null,secretSettings=null";
+    assertThat(render(REQUIRED + missing)).isEqualTo(render(REQUIRED));
+  }
+
+  @Test
+  void prometheusGetsAllAlertsAndAJobForEachCluster() throws IOException {
+    Map<String, JsonObject> manifests =
+        render(REQUIRED + ",serviceMonitor.enabled=true,prometheusRule.enabled=true");
+    Object alerts =
+        new Yaml()
+            .load(Files.readString(Repository.root().resolve("deploy/monitoring/alerts.yaml")));
+    assertThat(manifests.get("PrometheusRule/quorate").get("spec"))
+        .isEqualTo(JSON.getGson().toJsonTree(alerts));
+    assertThat(plain(manifests.get("ServiceMonitor/quorate")))
+        .containsPattern("port:http.*targetLabel:job,replacement:[^/]+/quorate");
+  }
+
+  private static String plain(JsonElement element) {
+    return element.toString().replace("\"", "");
+  }
+
+  @Test
   void growthRestartsNoPod() {
     JsonElement before = podTemplate(render(REQUIRED));
     assertThat(podTemplate(render(REQUIRED + ",replicas=5"))).isEqualTo(before);
@@ -156,6 +228,9 @@ class KubernetesIT {
         "image=a,clusterKeySecret=key,clusterKey=pem|clusterKey, clusterKeySecret: expected one",
         REQUIRED + ",replicas=1|a majority of its 3 founders: expected founders=1",
         REQUIRED + ",restore=/backup|which the others join: expected founders=1",
+        REQUIRED + ",ingress.enabled=true|ingress.host: expected",
+        REQUIRED + ",extraEnv[0].name=QUORATE_DATA_DIR|QUORATE_DATA_DIR is set by the chart",
+        REQUIRED + "," + PLATFORM + ",settings.default\\.password=a|is in settings too",
         REQUIRED + ",nodes=5|'nodes' not allowed",
         REQUIRED + ",replicas=many|got string, want integer",
         REQUIRED + ",settings.node\\.id=5|node.id is set by the chart",
