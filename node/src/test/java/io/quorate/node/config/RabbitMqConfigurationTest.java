@@ -119,7 +119,7 @@ class RabbitMqConfigurationTest {
         "rabbitmq.conf|auth_backends.1 = ldap|line 1: auth_backends.1 cannot be ignored",
         "rabbitmq.conf|default_permissions.write = ^a|default_permissions.write cannot be ignored",
         "rabbitmq.conf|management.tcp.ip = 127.0.0.1|management.tcp.ip cannot be ignored",
-        "rabbitmq.conf|cluster_formation.peer_discovery_backend = k8s|each node would be alone",
+        "rabbitmq.conf|cluster_formation.peer_discovery_backend = dns|each node would be alone",
         "rabbitmq.conf|default_pass = encrypted:abc|expected the password as plain text",
         "advanced.config|[{rabbit, [{default_pass, {encrypted, <<\"a\">>}}]}].|as plain text",
         "enabled_plugins|[rabbitmq_trust_store].|it demands certificates",

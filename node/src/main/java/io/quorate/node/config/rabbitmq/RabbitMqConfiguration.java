@@ -69,7 +69,7 @@ public final class RabbitMqConfiguration {
     RabbitMqFiles.read(directory, environment, to);
     RabbitMqConfiguration configuration = new RabbitMqConfiguration(to);
     configuration.translate(environment.containsKey(IN_CONTAINER));
-    configuration.translateCluster(environment);
+    new RabbitMqCluster(to, environment).translate();
     return to;
   }
 
@@ -385,40 +385,5 @@ public final class RabbitMqConfiguration {
                   one, "has no effect beside definitions.file: set definitions.reload = changed"));
     }
     return file.isEmpty();
-  }
-
-  /** Without this, the services of one cluster would each keep their own messages. */
-  private void translateCluster(Map<String, String> environment) {
-    List<Entry> nodes = to.takeAll("cluster_formation.classic_config.nodes");
-    Optional<Entry> backend = to.take("cluster_formation.peer_discovery_backend");
-    if (to.isSet("cluster.nodes") || to.isSet("cluster.join")) {
-      return;
-    }
-    backend
-        .filter(one -> !one.value().endsWith("classic_config"))
-        .ifPresent(one -> to.refuse(one, "each node would be alone. Set cluster.nodes"));
-    List<String> hosts = nodes.stream().map(node -> hostOf(node.value())).sorted().toList();
-    if (hosts.size() < 2) {
-      nodes.forEach(
-          only -> to.warn(only, "has no effect here: a cluster needs all its nodes in this list"));
-      return;
-    }
-    String name = environment.getOrDefault("RABBITMQ_NODENAME", "");
-    String host = name.contains("@") ? hostOf(name) : environment.getOrDefault("HOSTNAME", "");
-    if (!hosts.contains(host)) {
-      to.refuse(nodes.get(0), "the nodes lack this host, '" + host + "'. Set cluster.nodes");
-      return;
-    }
-    to.set("node.id", Integer.toString(hosts.indexOf(host) + 1), nodes.get(0));
-    to.set(
-        "cluster.nodes",
-        hosts.stream()
-            .map(one -> (hosts.indexOf(one) + 1) + "@" + one + ":6671")
-            .collect(Collectors.joining(",")),
-        nodes.get(0));
-  }
-
-  private static String hostOf(String nodeName) {
-    return nodeName.substring(nodeName.indexOf('@') + 1);
   }
 }
