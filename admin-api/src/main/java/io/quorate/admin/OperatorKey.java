@@ -1,6 +1,7 @@
 package io.quorate.admin;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.api.system.Platform;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,10 +52,15 @@ public final class OperatorKey {
     if (!Files.exists(file) || Files.size(file) == 0) {
       byte[] random = new byte[BYTES];
       new SecureRandom().nextBytes(random);
-      DurableFiles.write(
-          file,
-          HexFormat.of().formatHex(random) + "\n",
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      String text = HexFormat.of().formatHex(random) + "\n";
+      if (Platform.isPosix(file)) {
+        DurableFiles.write(
+            file,
+            text,
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      } else {
+        DurableFiles.write(file, text); // it inherits the rights of its directory
+      }
     }
     return read(file);
   }

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -146,7 +147,7 @@ public final class QuorateBroker implements AutoCloseable {
       throws ConfigurationException, IOException {
     String members =
         IntStream.range(0, nodes)
-            .mapToObj(i -> "%d@127.0.0.1:%d".formatted(i + 1, FreePort.reserve()))
+            .mapToObj(i -> String.format(Locale.ROOT, "%d@127.0.0.1:%d", i + 1, FreePort.reserve()))
             .collect(Collectors.joining(","));
     List<Configuration> all = new ArrayList<>();
     for (int id = 1; id <= nodes; id++) {

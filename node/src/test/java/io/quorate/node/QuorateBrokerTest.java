@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.logging.Handler;
@@ -47,6 +48,19 @@ class QuorateBrokerTest {
       channel.queueDeclare("orders", true, false, false, null);
       assertThat(queues(first, "guest", "guest")).containsExactly("orders");
       assertThat(queues(second, "shop", "p@ss/1+%")).isEmpty();
+    }
+  }
+
+  @Test
+  void startsWhereNumbersHaveOtherDigits() throws Exception {
+    Locale usual = Locale.getDefault(Locale.Category.FORMAT);
+    Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));
+    try (QuorateBroker broker = QuorateBroker.start();
+        Connection connection = connect(broker)) {
+      connection.createChannel().queueDeclare("orders", true, false, false, null);
+      assertThat(queues(broker, "guest", "guest")).containsExactly("orders");
+    } finally {
+      Locale.setDefault(Locale.Category.FORMAT, usual);
     }
   }
 

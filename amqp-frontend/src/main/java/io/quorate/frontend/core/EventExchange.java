@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
@@ -94,7 +95,7 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
 
   /** Stands for a connection or a channel in all its events, as the id of RabbitMQ's process. */
   String newPid() {
-    return "<%s.%d.%d.0>".formatted(node, startSeconds, lastId.incrementAndGet());
+    return String.format(Locale.ROOT, "<%s.%d.%d.0>", node, startSeconds, lastId.incrementAndGet());
   }
 
   /** Without a binding no event is built. */

@@ -1,6 +1,7 @@
 package io.quorate.node.lifecycle;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.api.system.Platform;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.io.IOException;
 import java.io.StringReader;
@@ -79,10 +80,6 @@ public final class DataDirectory implements AutoCloseable {
       throw new StartException(
           ExitCode.DATA_DIRECTORY,
           "data.dir %s cannot be used: %s".formatted(directory, StartFailures.describe(e)));
-    } catch (UnsupportedOperationException e) {
-      throw new StartException(
-          ExitCode.DATA_DIRECTORY,
-          "data.dir %s cannot be used: expected a POSIX file system".formatted(directory));
     } finally {
       if (!opened && channel != null) {
         closeQuietly(channel);
@@ -102,6 +99,13 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Other users of the machine must not read messages and password hashes. */
   private static void protect(Path directory) throws IOException {
+    if (!Platform.isPosix(directory)) {
+      LOG.warn(
+          "data.dir {} is not on a POSIX file system: use this node only for tests, since a loss"
+              + " of power can lose confirmed messages",
+          directory);
+      return;
+    }
     Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(directory);
     if (permissions.removeAll(PosixFilePermissions.fromString("------rwx"))) {
       try {

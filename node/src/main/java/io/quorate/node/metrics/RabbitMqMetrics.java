@@ -17,6 +17,7 @@ import io.quorate.raftqueue.api.Release;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -315,7 +316,8 @@ public final class RabbitMqMetrics {
     int exponent = (int) Math.log10(value);
     return exponent < 6
         ? Double.toString(value)
-        : "%se+%02d".formatted(shortest(value / Math.pow(10, exponent)), exponent);
+        : String.format(
+            Locale.ROOT, "%se+%02d", shortest(value / Math.pow(10, exponent)), exponent);
   }
 
   private static String shortest(double mantissa) {

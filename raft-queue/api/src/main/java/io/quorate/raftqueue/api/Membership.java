@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -93,7 +94,7 @@ public record Membership(
 
     /** As clients and tools of RabbitMQ see it. */
     public String name() {
-      return "quorate-%d@%s".formatted(id, host);
+      return String.format(Locale.ROOT, "quorate-%d@%s", id, host);
     }
 
     /** Whether it should have replicas. */

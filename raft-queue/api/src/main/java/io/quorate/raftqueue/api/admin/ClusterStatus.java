@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.Release;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -186,7 +187,7 @@ public interface ClusterStatus {
     }
 
     public static String name(int id, String host) {
-      return "quorate-%d@%s".formatted(id, host);
+      return String.format(Locale.ROOT, "quorate-%d@%s", id, host);
     }
   }
 

@@ -74,6 +74,9 @@ public final class DurableFiles {
 
   /** Makes the creation, renaming and deletion of files in a directory durable. */
   public static void forceDirectory(Path directory) throws IOException {
+    if (!Platform.isPosix(directory)) {
+      return; // Java cannot open a directory on Windows
+    }
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.link.route;
 
+import io.quorate.raftqueue.api.system.Platform;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -75,7 +76,9 @@ public final class NodeTls {
 
   private static SslContext build(SslContextBuilder builder, ClusterKey key) {
     boolean isNative =
-        key.certificates().stream().allMatch(NodeTls::isUsual) && OpenSsl.isAvailable();
+        key.certificates().stream().allMatch(NodeTls::isUsual)
+            && !Platform.isMusl()
+            && OpenSsl.isAvailable();
     try {
       return GrpcSslContexts.configure(
               builder.trustManager(key.trustManager()),

@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -136,7 +137,9 @@ final class PageDirectory {
     DiskPageFile file = current;
     if (file == null) {
       Files.createDirectories(directory);
-      file = DiskPageFile.create(directory.resolve("%08d.page".formatted(++lastNumber)), force);
+      file =
+          DiskPageFile.create(
+              directory.resolve(String.format(Locale.ROOT, "%08d.page", ++lastNumber)), force);
       current = file;
       openFiles.add(file);
       if (openFiles.size() > maxOpenFiles) {

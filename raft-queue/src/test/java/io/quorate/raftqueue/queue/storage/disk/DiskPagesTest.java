@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -631,6 +632,20 @@ class DiskPagesTest {
     assertThat(state.queue(1).messages().get(257)).isNull();
     assertThat(state.queue(1).messages().get(2_000)).isNotNull();
     assertThat(state.queue(2).messages().get(5)).isNotNull();
+  }
+
+  @Test
+  void namesDoNotDependOnTheLocale() throws IOException {
+    Locale usual = Locale.getDefault(Locale.Category.FORMAT);
+    Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));
+    try {
+      pageIntoFiles(1);
+    } finally {
+      Locale.setDefault(Locale.Category.FORMAT, usual);
+    }
+    assertThat(files(pages))
+        .isNotEmpty()
+        .allMatch(file -> file.toString().matches(".*/[0-9]+\\.page"));
   }
 
   private void pageIntoFiles(int count) {

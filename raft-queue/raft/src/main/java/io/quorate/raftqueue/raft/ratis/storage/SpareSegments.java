@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.api.system.Platform;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +76,9 @@ public final class SpareSegments {
   public static void use(@Nullable Path spare, Path segment) throws IOException {
     if (spare != null) {
       Files.move(spare, segment, StandardCopyOption.ATOMIC_MOVE);
+    }
+    if (!Platform.isPosix(segment)) {
+      return; // only the count of its links tells that a segment was purged
     }
     Path directory = directory(logDirectory(segment));
     try {
