@@ -164,13 +164,11 @@ public final class AdminLogin {
     if (user != null) {
       return CompletableFuture.completedFuture(user);
     }
-    return !name.isEmpty() && !hasUsers.getAsBoolean()
-        ? refuseForNow(client, call)
-        : refuse(
-            client,
-            call,
-            NO_CREDENTIALS
-                + "; a client that cannot log in needs the setting admin.anonymous-user");
+    return refuseUnknown(
+        client,
+        call,
+        NO_CREDENTIALS + "; a client that cannot log in needs the setting admin.anonymous-user",
+        name.isEmpty() || hasUsers.getAsBoolean());
   }
 
   /**
@@ -185,9 +183,8 @@ public final class AdminLogin {
       if (user != null) {
         return CompletableFuture.completedFuture(user);
       }
-      return hasAllUsers
-          ? refuse(client, call, "no user for the certificate of '%s'".formatted(client.name()))
-          : refuseForNow(client, call);
+      String reason = "no user for the certificate of '%s'".formatted(client.name());
+      return refuseUnknown(client, call, reason, hasAllUsers);
     }
     return broker
         .authenticate(
@@ -208,16 +205,23 @@ public final class AdminLogin {
                   login[0].isEmpty() && Login.isToken(login[1])
                       ? "invalid token: the log of the node has the cause"
                       : "invalid user or password: " + login[0];
-              return hasAllUsers ? refuse(client, call, reason) : refuseForNow(client, call);
+              return refuseUnknown(client, call, reason, hasAllUsers);
             });
   }
 
-  /** Programs give up after a wrong password, and this one may be right. */
-  private static <T> CompletableFuture<T> refuseForNow(Client client, String call) {
-    String reason =
+  /**
+   * Refuses a login that matches no user: for good (401) if that is certain, and otherwise for now
+   * (503). Programs give up after a wrong password, and a starting node may lack the right one.
+   */
+  private static <T> CompletableFuture<T> refuseUnknown(
+      Client client, String call, String reason, boolean isCertain) {
+    if (isCertain) {
+      return refuse(client, call, reason);
+    }
+    String doubt =
         "cannot check the login: the node is starting, and may lack the latest users; try again";
-    audit(client, call, reason);
-    return RefusedException.future(RefusedException.Reason.UNAVAILABLE, reason);
+    audit(client, call, doubt);
+    return RefusedException.future(RefusedException.Reason.UNAVAILABLE, doubt);
   }
 
   /** Whether a user may log in from this machine only, and the client is on another. */
