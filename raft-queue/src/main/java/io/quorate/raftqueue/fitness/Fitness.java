@@ -77,17 +77,9 @@ public final class Fitness {
   /**
    * Takes the measures of one tick.
    *
+   * @param plannedMs the longest time since the last tick that is no delay
    * @param minTimeoutMs the minimum election timeout. The limit follows it, so that a cluster which
    *     is set up for slow machines is judged by that pace
-   */
-  public void observe(long timeMs, Signs signs, long minTimeoutMs) {
-    observe(timeMs, TICK_MS, signs, minTimeoutMs);
-  }
-
-  /**
-   * The same for ticks of another length.
-   *
-   * @param plannedMs the longest time since the last tick that is no delay
    */
   public void observe(long timeMs, long plannedMs, Signs signs, long minTimeoutMs) {
     long lateMs = timeMs - nowMs - plannedMs;

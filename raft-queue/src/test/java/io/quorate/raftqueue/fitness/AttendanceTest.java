@@ -80,6 +80,7 @@ class AttendanceTest {
       if (now == frozenUntil || (now + phase) % Fitness.TICK_MS == 0) {
         fitness.observe(
             now,
+            Fitness.TICK_MS,
             new Fitness.Signs(diskMs, leads ? loopMs : 0, loopMs, hasAlarm, isSaturated, true),
             minTimeoutMs);
         List<Integer> voters = nodes.stream().map(node -> node.id).toList();

@@ -29,7 +29,7 @@ class SteadinessTest {
   void beginsAnewAfterAPauseThatIsTooShortForAGap() {
     Fitness fitness = new Fitness(0);
     for (long nowMs : List.of(100, 550, 650)) {
-      fitness.observe(nowMs, new Fitness.Signs(0, 0, 0, false, false, true), 200);
+      fitness.observe(nowMs, Fitness.TICK_MS, new Fitness.Signs(0, 0, 0, false, false, true), 200);
     }
     FitnessReport report = new Attendance(1, fitness).decide(List.of(), Map.of());
     Ping ping = Ping.newBuilder().setFitness(report.toMessage()).build();

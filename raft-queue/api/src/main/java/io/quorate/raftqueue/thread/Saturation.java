@@ -45,11 +45,7 @@ public final class Saturation {
   /**
    * @param load CPU load, 0 to 1; negative if unknown
    */
-  Saturation(LongSupplier nanoTime, DoubleSupplier load) {
-    this(nanoTime, load, () -> false);
-  }
-
-  private Saturation(LongSupplier nanoTime, DoubleSupplier load, BooleanSupplier isIdle) {
+  Saturation(LongSupplier nanoTime, DoubleSupplier load, BooleanSupplier isIdle) {
     this.isIdle = isIdle;
     this.nanoTime = nanoTime;
     this.load = load;

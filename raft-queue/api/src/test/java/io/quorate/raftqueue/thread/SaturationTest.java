@@ -8,7 +8,7 @@ class SaturationTest {
 
   private long now;
   private double load;
-  private final Saturation saturation = new Saturation(() -> now, () -> load);
+  private final Saturation saturation = new Saturation(() -> now, () -> load, () -> false);
 
   private long share(int seconds) {
     for (int i = 0; i < 4 * seconds; i++) {

@@ -149,6 +149,7 @@ final class Node {
     }
     fitness.observe(
         nowMs,
+        Fitness.TICK_MS,
         new Fitness.Signs(
             Math.max(0, nowMs - probedMs), loopMs, loopMs, host.isLowOnDisk(), false, true),
         LeaseParts.MIN_MS);
