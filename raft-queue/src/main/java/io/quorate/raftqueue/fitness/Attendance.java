@@ -73,16 +73,19 @@ public final class Attendance {
     }
   }
 
+  /** How often a group has got its replica back, and until when it keeps it this time. */
+  private record Recall(int count, long untilMs) {
+    static final Recall NONE = new Recall(0, Long.MIN_VALUE);
+  }
+
   private final int node;
   private final Fitness fitness;
 
   /** The groups that are sat out, with the last time at which another node led them. */
   private final Map<Integer, Long> satOut = new HashMap<>();
 
-  private final Map<Integer, Long> neededUntil = new HashMap<>();
-
-  /** The groups that have got their replica back during this ailment, with the number of times. */
-  private final Map<Integer, Integer> returns = new HashMap<>();
+  /** The groups that have got their replica back. The count is of the present ailment. */
+  private final Map<Integer, Recall> recalls = new HashMap<>();
 
   /** The last time at which this node did not sit out, or only for lack of room. */
   private long servedMs;
@@ -105,14 +108,15 @@ public final class Attendance {
    */
   public FitnessReport decide(List<Group> groups, Map<Integer, Heard> others) {
     long nowMs = fitness.nowMs();
-    neededUntil.values().removeIf(endMs -> endMs <= nowMs);
     List<Integer> ids = groups.stream().map(Group::id).toList();
     satOut.keySet().retainAll(ids);
-    returns.keySet().retainAll(ids);
+    recalls.replaceAll((id, recall) -> ids.contains(id) ? recall : new Recall(0, recall.untilMs()));
+    recalls.values().removeIf(recall -> recall.count() == 0 && recall.untilMs() <= nowMs);
     for (Group group : groups) {
-      if (group.leader() != null && returns.getOrDefault(group.id(), 0) == 1) {
-        neededUntil.computeIfPresent(
-            group.id(), (id, endMs) -> Math.min(endMs, nowMs + fitness.limitMs()));
+      Recall recall = recallOf(group);
+      if (group.leader() != null && recall.count() == 1) {
+        recalls.put(
+            group.id(), new Recall(1, Math.min(recall.untilMs(), nowMs + fitness.limitMs())));
       }
       Long ledMs = satOut.remove(group.id());
       if (ledMs == null ? canLeave(group, others) : canStayOut(group, others)) {
@@ -122,8 +126,7 @@ public final class Attendance {
           satOut.put(group.id(), lastLedMs);
         } else {
           // Fit nodes may still be unable to elect: one has lost its log, or they are cut apart.
-          neededUntil.put(group.id(), nowMs + NEEDED_MS);
-          returns.merge(group.id(), 1, Integer::sum);
+          recalls.put(group.id(), new Recall(recall.count() + 1, nowMs + NEEDED_MS));
         }
       }
     }
@@ -153,8 +156,12 @@ public final class Attendance {
     return isTurningClientsAway() && fitness.diskWaitMs() >= DISK_LOST_MS;
   }
 
+  private Recall recallOf(Group group) {
+    return recalls.getOrDefault(group.id(), Recall.NONE);
+  }
+
   private boolean canLeave(Group group, Map<Integer, Heard> others) {
-    return !neededUntil.containsKey(group.id())
+    return recallOf(group).untilMs() <= fitness.nowMs()
         && fitness.acuteSince().entrySet().stream()
             .filter(acute -> isReason(acute.getKey(), group))
             // A node that is low on disk can still help to elect.
