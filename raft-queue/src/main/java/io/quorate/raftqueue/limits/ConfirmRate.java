@@ -39,7 +39,7 @@ final class ConfirmRate {
   private long confirmedBeforeWindow;
   private long costOfLastWindow;
   private boolean isShortened;
-  private long leastCost = LEAST_COST;
+  private boolean wasLastWindowShortened;
 
   ConfirmRate(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -50,7 +50,7 @@ final class ConfirmRate {
     if (timed == 0) {
       timed = sent + cost;
       timedSinceNanos = nanoClock.getAsLong();
-      isTimedBehindLittle = inFlight() <= Math.min(leastCost, least());
+      isTimedBehindLittle = inFlight() <= leastCost(isShortened || wasLastWindowShortened);
       endWindowIfDue(timedSinceNanos);
     }
     sent += cost;
@@ -68,8 +68,8 @@ final class ConfirmRate {
     }
   }
 
-  private long least() {
-    return isShortened ? LEAST_SHORT_COST : LEAST_COST;
+  private static long leastCost(boolean isShort) {
+    return isShort ? LEAST_SHORT_COST : LEAST_COST;
   }
 
   private void endWindowIfDue(long now) {
@@ -77,7 +77,7 @@ final class ConfirmRate {
     long elapsed = now - windowStartNanos;
     if (elapsed >= window) {
       long time = isShortened ? Math.min(window, SHORT_QUEUEING_NANOS + roundTripNanos) : window;
-      leastCost = least();
+      wasLastWindowShortened = isShortened;
       isShortened = false;
       costOfLastWindow = (long) ((double) (confirmed - confirmedBeforeWindow) * time / elapsed);
       confirmedBeforeWindow = confirmed;
@@ -94,7 +94,7 @@ final class ConfirmRate {
   }
 
   long costInShortTime() {
-    return Math.max(leastCost, costOfLastWindow);
+    return Math.max(leastCost(wasLastWindowShortened), costOfLastWindow);
   }
 
   long inFlight() {
