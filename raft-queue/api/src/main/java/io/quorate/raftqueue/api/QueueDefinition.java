@@ -42,6 +42,15 @@ public record QueueDefinition(
     return name.startsWith(InternalQueues.MQTT_CLIENT);
   }
 
+  /**
+   * Whether its consumer decides if a message that was delivered before has expired. A client of
+   * MQTT may hold the packet id of a message that its session has sent, and would take a later
+   * message with that id for a duplicate (MQTT-4.3.3-7).
+   */
+  public boolean leavesExpiryToConsumer() {
+    return RetainedExchange.isSession(this);
+  }
+
   /** Whether the broker keeps its own state in it: see {@link InternalQueues}. */
   public boolean isInternal() {
     return InternalQueues.includes(name, arguments);

@@ -6,7 +6,6 @@ import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
@@ -156,16 +155,12 @@ final class Expiry {
         && !isOwed(deliveryCount);
   }
 
-  /**
-   * A client of MQTT may hold the packet id of a message that its session has sent, and would take
-   * a later message with that id for a duplicate (MQTT-4.3.3-7). So the session decides whether
-   * such a message has expired, unless its queue has a time to live or dead letters.
-   */
+  /** Whether the consumer gets an expired message again. The settings of the queue go first. */
   private boolean isOwed(int deliveryCount) {
     return deliveryCount > 0
         && queue.settings().messageTtl() == QueueSettings.UNLIMITED
         && queue.settings().deadLetterExchange() == null
-        && RetainedExchange.isSession(queue.definition());
+        && queue.definition().leavesExpiryToConsumer();
   }
 
   /** What has expired while the queue could not deliver still goes to a waiting consumer. */
