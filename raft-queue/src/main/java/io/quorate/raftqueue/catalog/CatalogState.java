@@ -235,7 +235,7 @@ final class CatalogState {
   private @Nullable QueueDefinition transitQueueOf(QueueDefinition source) {
     QueueDefinition transit =
         membership.level() >= Release.LEVEL_2 && source.ref().replicated()
-            ? TransitQueue.of(source, queues.transitQueues())
+            ? TransitQueue.of(source, queues.transitQueuesOf(source))
             : null;
     return transit != null && transit.ref().replicated() ? transit : null;
   }

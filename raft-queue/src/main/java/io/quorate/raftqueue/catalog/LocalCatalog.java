@@ -407,6 +407,11 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
+  public @Nullable String obstacleToMove(QueueDefinition queue) {
+    return QueueMove.obstacle(queue, read(s -> s.queues().transitQueuesOf(queue)));
+  }
+
+  @Override
   public List<QueueMove> moves() {
     return read(s -> s.moves().underWay());
   }

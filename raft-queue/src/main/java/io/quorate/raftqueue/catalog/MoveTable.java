@@ -64,7 +64,7 @@ final class MoveTable {
     QueueDefinition queue = destination.definition();
     QueueMove known = underWay.get(change.id());
     if (change instanceof MoveQueue start) {
-      String obstacle = QueueMove.bridgeObstacle(queue, state.queues().transitQueues());
+      String obstacle = QueueMove.bridgeObstacle(queue, state.queues().transitQueuesOf(queue));
       return obstacle == null
           ? start(start, queue, index, state.membership())
           : refuse(queue, "cannot move: " + obstacle);

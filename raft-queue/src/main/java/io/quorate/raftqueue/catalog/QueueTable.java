@@ -33,6 +33,10 @@ final class QueueTable {
     }
   }
 
+  private record Source(String vhost, String name) {}
+
+  private record Transit(Source source, QueueDestination queue) {}
+
   /** Ids only rise: the order of insertion is the order of ids. */
   private final Map<Long, QueueDestination> byId = new LinkedHashMap<>();
 
@@ -44,7 +48,8 @@ final class QueueTable {
   /** By shard, without claims. */
   private final Map<Integer, Integer> counts = new HashMap<>();
 
-  private final Map<Long, QueueDestination> transit = new LinkedHashMap<>();
+  private final Map<Long, Transit> transits = new LinkedHashMap<>();
+  private final Map<Source, Set<QueueDestination>> transitsBySource = new HashMap<>();
 
   @Nullable QueueDestination get(long id) {
     return byId.get(id);
@@ -61,8 +66,11 @@ final class QueueTable {
     if (byId.put(id, queue) != null) {
       throw new IllegalStateException("queue id " + definition.ref().id() + " was assigned twice");
     }
-    if (TransitQueue.source(definition.arguments()) != null) {
-      transit.put(definition.ref().id(), queue);
+    String sourceName = TransitQueue.source(definition.arguments());
+    if (sourceName != null) {
+      Source source = new Source(definition.vhost(), sourceName);
+      transits.put(id, new Transit(source, queue));
+      transitsBySource.computeIfAbsent(source, key -> new LinkedHashSet<>(2)).add(queue);
     }
     if (definition.owner() != null) {
       byOwner.computeIfAbsent(definition.owner(), key -> new LinkedHashSet<>(2)).add(queue);
@@ -98,7 +106,10 @@ final class QueueTable {
   void remove(QueueDestination queue) {
     QueueDefinition definition = queue.definition();
     byId.remove(definition.ref().id());
-    transit.remove(definition.ref().id());
+    Transit transit = transits.remove(definition.ref().id());
+    if (transit != null) {
+      removeFrom(transitsBySource, transit.source(), transit.queue());
+    }
     if (definition.owner() != null) {
       removeFrom(byOwner, definition.owner(), queue);
     }
@@ -152,9 +163,13 @@ final class QueueTable {
   }
 
   List<QueueDefinition> transitQueues() {
-    return transit.isEmpty()
-        ? List.of()
-        : transit.values().stream().map(QueueDestination::definition).toList();
+    return transits.values().stream().map(transit -> transit.queue().definition()).toList();
+  }
+
+  /** The transit queues that were declared for a queue of this name, in order of id. */
+  List<QueueDefinition> transitQueuesOf(QueueDefinition source) {
+    Set<QueueDestination> found = transitsBySource.get(new Source(source.vhost(), source.name()));
+    return found == null ? List.of() : found.stream().map(QueueDestination::definition).toList();
   }
 
   /** A copy, so that the caller can remove queues while it iterates. */

@@ -122,7 +122,7 @@ final class Validity {
     if (queue == null) {
       return Refusals.precondition("this node does not know queue " + id + "; try again");
     }
-    String obstacle = QueueMove.obstacle(queue, state.queues().transitQueues());
+    String obstacle = QueueMove.obstacle(queue, state.queues().transitQueuesOf(queue));
     return obstacle == null
         ? null
         : Refusals.precondition(
