@@ -2,7 +2,6 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +11,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.MemoizedSupplier;
 import org.apache.ratis.util.function.CheckedConsumer;
 
 /** Starts the replicas of a node side by side: each restores its snapshot and reads its log. */
@@ -35,14 +33,8 @@ final class GroupStarter {
    * only the groups that it finds itself, which get no members if their log is empty. It starts all
    * others on one thread, and has no setting for that.
    */
-  static void prepare(RaftServer server) {
-    try {
-      Field executor = server.getClass().getDeclaredField("implExecutor");
-      executor.setAccessible(true);
-      executor.set(server, MemoizedSupplier.valueOf(() -> newPool("raft-groups")));
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("unknown version of Ratis: expected its implExecutor", e);
-    }
+  static void prepare(RaftServer server) throws IOException {
+    RatisInternals.setGroupExecutor(server, () -> newPool("raft-groups"));
   }
 
   private static ExecutorService newPool(String name) {

@@ -21,14 +21,22 @@ import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.apache.ratis.util.AutoCloseableLock;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.JvmPauseMonitor;
+import org.apache.ratis.util.MemoizedSupplier;
 
 /**
- * All access to private members of Ratis 3.3 (decision 0058). Each replica passes here when it
+ * All access to private members of Ratis 3.3 (decision 0058), except that of {@code
+ * CachedSegments}, which needs classes that are not public. Each replica passes here when it
  * starts, so a version of Ratis without a field that replication needs stops the start.
  */
 final class RatisInternals {
 
   private RatisInternals() {}
+
+  /** Replaces the executor on which a server adds groups, before it has any. */
+  static void setGroupExecutor(RaftServer server, Supplier<ExecutorService> executor)
+      throws IOException {
+    replace(server, "implExecutor", Object.class, old -> MemoizedSupplier.valueOf(executor));
+  }
 
   /** Makes a division read its timeouts from another object, before it starts. */
   static void setTimeouts(RaftServer.Division division, DivisionProperties timeouts)
