@@ -15,6 +15,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.quorate.amqp.protocol.MethodCodec;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.system.TextFile;
@@ -72,7 +73,7 @@ class ModuleDirectionTest {
               resideInAnyPackage(BRIDGES).and(resideOutsideOfPackages(BRIDGE_CONNECTIONS)))
           .because("the core of bridges uses them");
 
-  /** The generated methods of AMQP 0-9-1 and the classes that they extend are one codec. */
+  /** The generated MethodCodec reads each method, and stays in the package it was released in. */
   @ArchTest
   static final ArchRule noPackagesFormACycle =
       slices()
@@ -80,7 +81,7 @@ class ModuleDirectionTest {
           .should()
           .beFreeOfCycles()
           .ignoreDependency(
-              resideInAnyPackage("io.quorate.amqp.protocol"),
+              JavaClass.Predicates.belongToAnyOf(MethodCodec.class),
               resideInAnyPackage("io.quorate.amqp.protocol.method"));
 
   @ArchTest
