@@ -1,5 +1,6 @@
 package io.quorate.amqp;
 
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -236,11 +238,9 @@ class RandomConversationsTest {
     }
   }
 
-  private void awaitZero(String gauge) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (broker.registry.get(gauge).gauge().value() > 0) {
-      assertThat(System.nanoTime()).as("%s are still there", gauge).isLessThan(deadline);
-      Thread.sleep(20);
-    }
+  private void awaitZero(String gauge) {
+    within(Duration.ofSeconds(20))
+        .alias("no " + gauge)
+        .until(() -> broker.registry.get(gauge).gauge().value() <= 0);
   }
 }

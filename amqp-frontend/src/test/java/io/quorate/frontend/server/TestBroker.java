@@ -1,5 +1,7 @@
 package io.quorate.frontend.server;
 
+import static io.quorate.testing.Polling.within;
+
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -123,14 +125,8 @@ public final class TestBroker implements AutoCloseable {
     store.broker().changeCatalog(command).get(30, TimeUnit.SECONDS);
   }
 
-  private void awaitReady() throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!store.ready()) {
-      if (System.nanoTime() > deadline) {
-        throw new IllegalStateException("the broker is not ready after 60 s");
-      }
-      Thread.sleep(20);
-    }
+  private void awaitReady() {
+    within(Duration.ofMinutes(1)).alias("the broker is ready").until(store::ready);
   }
 
   private static SettingValues defaults() {
