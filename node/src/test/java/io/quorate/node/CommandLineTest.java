@@ -14,6 +14,7 @@ import com.rabbitmq.client.GetResponse;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
 import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.testing.Polling;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -363,6 +364,22 @@ class CommandLineTest {
     while (channel.messageCount("created") == 0) {
       Thread.onSpinWait();
     }
+  }
+
+  @Test
+  void theExampleOfARepairWorks() throws Exception {
+    String page = Files.readString(Path.of("..", "docs", "repair.md"));
+    String[] steps = page.split("```(sh)?\n")[1].split("\n\n", 2);
+    steps[0].lines().forEach(CommandLineTest::runLine);
+    Polling.await(() -> channel.messageCount("refunds.dead") == 1);
+    steps[1].lines().forEach(CommandLineTest::runLine);
+
+    assertThat(done("queue", "peek", "refunds")).contains("refund-17").doesNotContain("garbage");
+    assertThat(done("queue", "peek", "refunds.parked")).contains("garbage");
+  }
+
+  private static void runLine(String line) {
+    done(line.replaceAll("^quorate | +#.*", "").split(" "));
   }
 
   private static String[] with(String[] arguments, String last) {

@@ -111,16 +111,6 @@ class ManualIT {
   }
 
   @Test
-  void aRepairParksOneMessageAndRetriesAnother(Cluster cluster) throws IOException {
-    runCommands("repair", cluster);
-
-    assertThat(shell("quorate queue peek refunds", cluster))
-        .contains("refund 17")
-        .doesNotContain("garbage");
-    assertThat(shell("quorate queue peek refunds.parked", cluster)).contains("garbage");
-  }
-
-  @Test
   void theChecklistLimitsAVirtualHost(Cluster cluster) throws IOException {
     runCommands("production", cluster);
     assertThat(shell("quorate policy list", cluster)).contains("accounting", "reject-publish");
