@@ -4,7 +4,6 @@ import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.logins.TokenSettings;
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.node.config.rabbitmq.Translation;
-import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -218,7 +217,7 @@ public final class Configuration {
               Path.of(directory.text),
               environment,
               name -> values.containsKey(Settings.named(name)),
-              DataDirectory.isUpgraded(dataDirectory));
+              DirectoryMark.isUpgraded(dataDirectory));
       translation.values().forEach(this::addTranslated);
       warnings.addAll(translation.warnings());
       problems.addAll(translation.problems(this::isInEffect));

@@ -1,5 +1,6 @@
 package io.quorate.node.lifecycle;
 
+import io.quorate.node.config.DirectoryMark;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.Platform;
 import io.quorate.raftqueue.api.system.TextFile;
@@ -34,13 +35,10 @@ public final class DataDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("Node");
 
   public static final String LOCK_FILE = "node.lock";
-  public static final String IDENTITY_FILE = "node.properties";
+  public static final String IDENTITY_FILE = DirectoryMark.FILE;
   private static final String CLUSTER = "cluster.name";
   private static final String NODE = "node.id";
   private static final String ID = "directory.id";
-
-  /** Releases before 0.3.0 did not write it, and it is never added later. */
-  private static final String FORMAT = "directory.format";
 
   private final Path directory;
   private final FileChannel lockChannel;
@@ -84,16 +82,6 @@ public final class DataDirectory implements AutoCloseable {
       if (!opened && channel != null) {
         closeQuietly(channel);
       }
-    }
-  }
-
-  /** Whether a release before 0.3.0 has made the directory. Takes no lock. */
-  public static boolean isUpgraded(Path directory) {
-    Path file = directory.resolve(IDENTITY_FILE);
-    try {
-      return Files.readAllLines(file).stream().noneMatch(line -> line.startsWith(FORMAT + "="));
-    } catch (IOException e) { // open() reports a file that it cannot read
-      return Files.exists(file);
     }
   }
 
@@ -170,7 +158,7 @@ public final class DataDirectory implements AutoCloseable {
     Properties identity = new Properties();
     if (!Files.exists(file)) {
       identity.setProperty(CLUSTER, cluster);
-      identity.setProperty(FORMAT, "3");
+      identity.setProperty(DirectoryMark.KEY, "3");
       identity.setProperty(ID, UUID.randomUUID().toString());
       write(file, identity);
       return identity;
