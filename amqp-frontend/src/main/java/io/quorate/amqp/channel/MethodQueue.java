@@ -4,6 +4,7 @@ import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.Method;
 import io.quorate.amqp.protocol.ProtocolException;
+import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.EventQueue;
@@ -44,6 +45,8 @@ final class MethodQueue {
   // answers the current method when earlier acks are replicated
   private @Nullable PendingReply pendingReply;
   private boolean isClosed;
+  // nothing tells a client to wait for a queued message before it closes its connection
+  private boolean holdsMessages;
 
   /**
    * @param onError receives what a method throws
@@ -71,6 +74,10 @@ final class MethodQueue {
     if (isWaiting || !queued.isEmpty()) {
       queued.add(new Queued(method, frameBytes, command));
       flowControl.onMethodQueued(frameBytes);
+      if (method instanceof BasicPublish && !holdsMessages && !isClosed) {
+        holdsMessages = true;
+        endpoint.beginStep();
+      }
     } else {
       current = method;
       run(command);
@@ -101,6 +108,7 @@ final class MethodQueue {
     while (!isWaiting && !isClosed) {
       Queued next = queued.poll();
       if (next == null) {
+        onEmptied();
         break;
       }
       flowControl.onMethodDequeued(next.frameBytes());
@@ -119,6 +127,14 @@ final class MethodQueue {
     }
     queued.forEach(method -> flowControl.onMethodDequeued(method.frameBytes()));
     queued.clear();
+    onEmptied();
+  }
+
+  private void onEmptied() {
+    if (holdsMessages) {
+      holdsMessages = false;
+      endpoint.endStep();
+    }
   }
 
   // ---- waiting for the broker

@@ -109,8 +109,11 @@ public final class ClientEndpoint {
 
   private static final Logger log = LoggerFactory.getLogger(ClientEndpoint.class);
 
-  /** How long the input of a closed socket may still wait for the catalog, a right or a turn. */
+  /** How long the input of a closed socket may still wait for the catalog or a turn. */
   private static final long HELD_INPUT_MS = 1_000;
+
+  /** How long the last input of a client may take. A backend is asked about each routing key. */
+  private static final long LAST_STEPS_MS = 60_000;
 
   private final FrontendContext context;
   private final ClientSocket socket;
@@ -133,10 +136,10 @@ public final class ClientEndpoint {
   /** Messages that wait for their turn at costly routing. */
   private int unrouted;
 
-  /** Steps that wait for a backend's answer about a right. */
-  private int asking;
+  /** Steps that the end of the connection waits for, see {@link #beginStep}. */
+  private int unfinished;
 
-  /** The client's close, while steps that it has sent before are {@link #asking}. */
+  /** The client's close, while steps that it has sent before are {@link #unfinished}. */
   private @Nullable Runnable deferredLeave;
 
   public ClientEndpoint(
@@ -326,17 +329,12 @@ public final class ClientEndpoint {
    */
   public CompletableFuture<Boolean> awaitArrival(AnswerPendingException pending) {
     CompletableFuture<Boolean> arrived = new CompletableFuture<>();
-    asking++;
+    beginStep();
     events.post(
         pending.arrival(),
         (done, error) -> {
           arrived.complete(true);
-          events.post(
-              () -> { // behind the step, which may ask again
-                if (--asking == 0 && deferredLeave != null) {
-                  deferredLeave.run();
-                }
-              });
+          endStep();
         });
     return arrived;
   }
@@ -485,18 +483,32 @@ public final class ClientEndpoint {
 
   // ---- the end
 
+  /** Keeps the client's close, and the end of its socket, waiting until {@link #endStep}. */
+  public void beginStep() {
+    unfinished++;
+  }
+
+  public void endStep() {
+    events.post(
+        () -> { // behind the step, which may have to wait again
+          if (--unfinished == 0 && deferredLeave != null) {
+            deferredLeave.run();
+          }
+        });
+  }
+
   /**
    * The client closes: answered when deliveries are requeued and exclusive queues deleted.
    *
    * @param reason for the log
    */
   public void leave(String reason, Runnable answer) {
-    if (asking == 0) {
+    if (unfinished == 0) {
       leaveNow(reason, answer);
     } else if (deferredLeave == null) {
       Runnable later = () -> leaveNow(reason, answer);
       deferredLeave = later;
-      socket.schedule(closeTimeoutMs(), () -> events.post(later));
+      socket.schedule(LAST_STEPS_MS, () -> events.post(later));
     }
   }
 
@@ -566,14 +578,26 @@ public final class ClientEndpoint {
     }
     if (isHoldingInput()) {
       // A WebSocket closes although it is not read, and so can overtake its last messages.
-      socket.scheduleBeyondClose(HELD_INPUT_MS, () -> endDisconnected(reason));
+      endAfterHeldInput(reason, LAST_STEPS_MS);
     } else {
       endDisconnected(reason);
     }
   }
 
+  private void endAfterHeldInput(String reason, long leftMs) {
+    socket.scheduleBeyondClose(
+        HELD_INPUT_MS,
+        () -> {
+          if (isOpen() && unfinished > 0 && leftMs > HELD_INPUT_MS) {
+            endAfterHeldInput(reason, leftMs - HELD_INPUT_MS);
+          } else {
+            endDisconnected(reason);
+          }
+        });
+  }
+
   private boolean isHoldingInput() {
-    return isOpen() && (gate.isHolding() || asking > 0 || unrouted > 0);
+    return isOpen() && (gate.isHolding() || unfinished > 0 || unrouted > 0);
   }
 
   private void finishInput() {
