@@ -84,6 +84,8 @@ class RabbitMqCtlTest {
               "Listing queues for vhost / ...",
               "consumers\targuments",
               "1\t[{\"x-max-length\",5}]");
+      assertThat(run("list_queues -s --online name")).containsExactly(name);
+      assertThat(run("list_queues -s --offline name")).isEmpty();
       assertThat(run("list_bindings -s"))
           .containsExactly("\texchange\t%1$s\tqueue\t%1$s\t[]".formatted(name));
       assertThat(run("list_consumers -s queue_name consumer_tag")).containsExactly(name + "\ttag");
@@ -93,6 +95,13 @@ class RabbitMqCtlTest {
       assertThat(run("list_exchanges")).contains("amq.topic\ttopic");
       assertThat(run("list_feature_flags")).contains("khepri_db\tenabled");
     }
+  }
+
+  @Test
+  void theWaitForNodesCountsThem() {
+    assertThat(run("-q await_online_nodes 1")).isEmpty();
+    assertThat(run("-q await_online_nodes 2 -t 1")).containsExactly("exit 75");
+    assertThat(run("-q await_online_nodes all")).containsExactly("exit 64");
   }
 
   @Test

@@ -56,7 +56,7 @@ final class DefinitionsCommand extends CommandGroup {
       @Parameters(
               paramLabel = "FILE",
               arity = "0..1",
-              description = "Is replaced if it exists. Default: the standard output.")
+              description = "Is replaced if it exists. Default, or -: the standard output.")
           @Nullable Path file,
       @Option(names = "--vhost", paramLabel = "NAME", description = VHOST) @Nullable String vhost) {
     ExportDefinitionsRequest.Builder request = ExportDefinitionsRequest.newBuilder();
@@ -67,7 +67,7 @@ final class DefinitionsCommand extends CommandGroup {
     try (AdminClient client = root.connect()) {
       exported = client.stream((channel, ms) -> receive(channel, ms, request.build()));
     }
-    if (file == null) {
+    if (file == null || List.of("-", "/dev/stdout").contains(file.toString())) {
       PrintWriter out = spec.commandLine().getOut();
       out.println(exported.toStringUtf8());
       out.flush();
@@ -94,6 +94,10 @@ final class DefinitionsCommand extends CommandGroup {
   }
 
   private static void write(ByteString exported, Path file) throws IOException {
+    if (Files.exists(file) && !Files.isRegularFile(file)) {
+      writeInPlace(exported, file); // a pipe or a device must not be replaced
+      return;
+    }
     Path directory = file.toAbsolutePath().getParent();
     Path fresh =
         Files.createTempFile(
@@ -101,11 +105,15 @@ final class DefinitionsCommand extends CommandGroup {
             "definitions",
             ".new",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    try (OutputStream out = Files.newOutputStream(fresh)) {
+    writeInPlace(exported, fresh);
+    Files.move(fresh, file, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  private static void writeInPlace(ByteString exported, Path file) throws IOException {
+    try (OutputStream out = Files.newOutputStream(file)) {
       exported.writeTo(out);
       out.write('\n');
     }
-    Files.move(fresh, file, StandardCopyOption.REPLACE_EXISTING);
   }
 
   // ---- import

@@ -112,6 +112,10 @@ class RabbitMqToolsIT {
   rabbitmqctl -q -n rabbit status | grep 'RabbitMQ version: 4'
   rabbitmq-upgrade drain -n rabbit@another-host || echo "refused with $?"
   rabbitmq-diagnostics --formatter json status
+  rabbitmqctl await_online_nodes 4 -t 1 || echo "too few nodes: $?"
+  rabbitmqctl export_definitions - --format json | grep -q '"vhosts"'
+  bash -c 'rabbitmqctl export_definitions >(cat)' | grep -q '"vhosts"'
+  echo '{"vhosts": []}' | rabbitmqctl import_definitions
   rabbitmq-plugins enable rabbitmq_management
   rabbitmq-plugins enable rabbitmq_mqtt || echo 'no list'
   export QUORATE_RABBITMQ_DIR=$PWD
@@ -136,6 +140,8 @@ class RabbitMqToolsIT {
             "refused with 64",
             "\"node\":\"quorate-2@",
             "\"is_under_maintenance\":false",
+            "too few nodes: 75",
+            "Imported.",
             "no list",
             "plugins: rabbitmq_stomp.",
             "no node: 69");

@@ -82,7 +82,16 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
           "channel_details.name");
 
   static void addTo(Map<String, Consumer<Invocation>> all) {
-    ALL.forEach(list -> all.put("list_" + list.kind.replace('-', '_') + " [COLUMN...]", list::run));
+    ALL.forEach(list -> all.put(list.usage(), list::run));
+  }
+
+  private String usage() {
+    String options = kind.equals("queues") ? " [--online] [--offline]" : "";
+    return "list_" + kind.replace('-', '_') + " [COLUMN...]" + options;
+  }
+
+  private static boolean isDown(JsonObject row) {
+    return new JsonPrimitive("down").equals(row.get("state"));
   }
 
   private static List<String> split(String names) {
@@ -108,6 +117,10 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
             .map(column -> FIELDS.getOrDefault(column, column))
             .collect(Collectors.joining(",", "?all=true&columns=state,", ""));
     List<JsonObject> rows = call.api().list((isOfVhost ? path(kind, vhost) : kind) + query);
+    boolean wantsDown = call.line().has("--offline");
+    if (wantsDown != call.line().has("--online")) {
+      rows = rows.stream().filter(row -> isDown(row) == wantsDown).toList();
+    }
     rows.forEach(row -> columns.forEach(column -> complete(row, column)));
     call.printer().table(rows, String.join(" ", columns));
   }
@@ -122,7 +135,7 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
       row.add(column, value);
     } else if (column.equals("source_kind")) {
       row.addProperty(column, "exchange");
-    } else if (new JsonPrimitive("down").equals(row.get("state"))
+    } else if (isDown(row)
         && row.get(column) instanceof JsonPrimitive figure
         && figure.isNumber()) {
       row.remove(column); // a script must not take a queue without a leader for an empty one

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The state of the node, and the commands of {@code rabbitmq-upgrade}. */
 final class NodeCommands {
@@ -21,17 +22,22 @@ final class NodeCommands {
     all.put("enable_feature_flag NAME [--opt-in] [--experimental]", NodeCommands::enable);
     all.put("drain", NodeCommands::drain);
     all.put("revive", call -> changeState(call, "draining", "active"));
+    all.put("await_online_nodes COUNT", NodeCommands::awaitNodes);
     all.put("await_online_quorum_plus_one", NodeCommands::awaitSpareReplicas);
     all.put(
         "post_upgrade",
         call -> call.printer().announce("The cluster balances its leaders by itself"));
   }
 
+  private static Stream<JsonObject> nodes(Invocation call) {
+    return call.api().get("quorate/v1/cluster").getAsJsonArray("nodes").asList().stream()
+        .map(JsonElement::getAsJsonObject);
+  }
+
   /** This node, as the health of the cluster lists it. */
   private static JsonObject self(Invocation call) {
     JsonElement name = call.api().get("overview?columns=node").get("node");
-    return call.api().get("quorate/v1/cluster").getAsJsonArray("nodes").asList().stream()
-        .map(JsonElement::getAsJsonObject)
+    return nodes(call)
         .filter(node -> node.get("name").equals(name))
         .findFirst()
         .orElseThrow(
@@ -75,6 +81,22 @@ final class NodeCommands {
     call.announce("Setting the state of the node to", to);
     call.api()
         .put(path("quorate/v1/nodes", node.get("id").getAsString(), "state"), Map.of("state", to));
+  }
+
+  private static void awaitNodes(Invocation call) {
+    if (!call.argument(1).matches("\\d{1,9}")) {
+      throw CommandFailure.usage("expected a number of nodes, got '" + call.argument(1) + "'");
+    }
+    int count = Integer.parseInt(call.argument(1));
+    call.printer().announce("Waiting until " + count + " nodes are running");
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.line().timeoutMs());
+    while (nodes(call).filter(node -> node.get("reachable").getAsBoolean()).count() < count) {
+      if (System.nanoTime() - end > 0) {
+        throw new CommandFailure(
+            CommandFailure.TIMEOUT, "fewer than " + count + " nodes are running");
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+    }
   }
 
   private static void awaitSpareReplicas(Invocation call) {
