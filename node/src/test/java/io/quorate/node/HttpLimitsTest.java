@@ -68,6 +68,63 @@ class HttpLimitsTest extends NodeFixture {
     }
   }
 
+  @Test
+  void aRequestTakesMemoryOnlyForWhatHasArrived() throws Exception {
+    start();
+    try (Socket slow = new Socket("127.0.0.1", node.apiPort())) {
+      BufferedReader reply = beginChunks(slow);
+      assertThat(inputBytes()).isZero();
+      sendChunk(slow, "{" + " ".repeat(99_999));
+      awaitAsserted(() -> assertThat(inputBytes()).isBetween(100_000.0, 200_000.0));
+      sendChunk(slow, "\"durable\": true}");
+      sendChunk(slow, "");
+      assertThat(reply.readLine()).contains(" 201 ");
+    }
+    try (Socket endless = new Socket("127.0.0.1", node.apiPort())) {
+      BufferedReader reply = beginChunks(endless);
+      sendChunk(endless, " ".repeat(2 << 20));
+      assertThat(reply.readLine()).contains(" 413 ");
+      awaitAsserted(() -> assertThat(inputBytes()).isZero());
+    }
+    try (Socket leaving = new Socket("127.0.0.1", node.apiPort())) {
+      beginChunks(leaving);
+      sendChunk(leaving, " ".repeat(100_000));
+      awaitAsserted(() -> assertThat(inputBytes()).isPositive());
+    }
+    awaitAsserted(() -> assertThat(inputBytes()).isZero());
+  }
+
+  private static BufferedReader beginChunks(Socket socket) throws Exception {
+    BufferedReader reply =
+        sendHead(
+            socket,
+            "PUT /api/queues/%2F/slow",
+            "authorization: " + basic("guest:guest"),
+            "transfer-encoding: chunked",
+            "expect: 100-continue");
+    assertThat(reply.readLine()).contains(" 100 ");
+    assertThat(reply.readLine()).isEmpty();
+    return reply;
+  }
+
+  private static void sendChunk(Socket socket, String text) throws Exception {
+    socket
+        .getOutputStream()
+        .write(body(Integer.toHexString(text.length()) + "\r\n" + text + "\r\n"));
+  }
+
+  private double inputBytes() throws Exception {
+    String name = "quorate_memory_budget_used_bytes{direction=\"input\"} ";
+    String line =
+        get("/metrics")
+            .body()
+            .lines()
+            .filter(one -> one.startsWith(name))
+            .findFirst()
+            .orElseThrow();
+    return Double.parseDouble(line.substring(name.length()));
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theHttpApiRefusesCallsBeyondItsLimit(boolean leavesWithReset) throws Exception {

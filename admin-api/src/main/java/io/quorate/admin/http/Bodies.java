@@ -4,10 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.admin.definitions.DefinitionsText;
-import io.vertx.core.MultiMap;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.ext.web.RoutingContext;
-import io.vertx.ext.web.handler.BodyHandler;
+import io.vertx.core.buffer.Buffer;
 import java.nio.charset.Charset;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -20,36 +17,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class Bodies {
 
-  private static final String CONTENT_TYPE = "content-type";
   private static final Pattern FILE_FIELD =
       Pattern.compile("(?im)^content-disposition:.*;\\s*name=\"?file\"?\\s*(;|$)");
 
   private Bodies() {}
 
-  /** Hides the content type from Vert.x, which would decode forms and refuse invalid ones. */
-  static void read(RoutingContext context, BodyHandler reader) {
-    MultiMap headers = context.request().headers();
-    String type = headers.get(CONTENT_TYPE);
-    context.put(CONTENT_TYPE, type == null ? "" : type);
-    headers.remove(CONTENT_TYPE);
-    reader.handle(context);
-  }
-
-  /** The size of the body; {@code limit} if it comes in chunks. Netty has checked the header. */
-  static long expectedBytes(HttpServerRequest request, long limit) {
-    String length = request.getHeader("content-length");
-    return request.getHeader("transfer-encoding") != null
-        ? limit
-        : length == null ? 0 : Long.parseLong(length.strip());
-  }
-
   /** Throws if the bytes are no text: a replaced byte would change a name or a password. */
-  static String text(RoutingContext context, boolean isFile) {
-    if (context.body().isEmpty()) {
+  static String text(Buffer received, String type, boolean isFile) {
+    if (received.length() == 0) {
       return "";
     }
-    byte[] body = context.body().buffer().getBytes();
-    String type = context.get(CONTENT_TYPE);
+    byte[] body = received.getBytes();
     if (isFile && type.toLowerCase(Locale.ROOT).startsWith("multipart/")) {
       return DefinitionsText.decode(fileOfForm(body, parameter(type, "boundary")));
     }

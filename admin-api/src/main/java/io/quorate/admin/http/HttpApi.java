@@ -7,7 +7,6 @@ import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.AnswerPendingException;
-import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -24,7 +23,6 @@ import io.vertx.ext.web.AllowForwardHeaders;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import io.vertx.ext.web.handler.BodyHandler;
 import io.vertx.ext.web.handler.CorsHandler;
 import java.io.IOException;
 import java.util.HashMap;
@@ -37,7 +35,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +60,7 @@ public final class HttpApi implements AutoCloseable {
   private static final int SIGN_ON_BYTES = 16 * 1024;
 
   // keys in the context of a call
-  private static final String MEMORY = "memory";
+  private static final String BODY = "body";
   private static final String WORK = "work";
 
   private final Services services;
@@ -139,25 +136,14 @@ public final class HttpApi implements AutoCloseable {
     String prefix = HttpSettings.pathPrefix(settings);
     router.route().handler(context -> Addresses.check(context, prefix));
     ConsoleFiles.addTo(router, prefix);
-    BodyHandler body =
-        BodyHandler.create(false).setBodyLimit(settings.get(HttpSettings.BODY_BYTES));
-    BodyHandler file =
-        BodyHandler.create(false).setBodyLimit(CallMemory.maxDefinitionsBytes(services));
-    BodyHandler signOn = BodyHandler.create(false).setBodyLimit(SIGN_ON_BYTES);
     Handler<RoutingContext> onFailure = Responses::onFailure;
     for (Endpoint endpoint : endpoints) {
-      // one route for each step: Vert.x wants the body to be read first within a route
-      Supplier<Route> route =
-          () -> {
-            Route step = router.route(endpoint.method(), prefix + "/api" + endpoint.path());
-            return (endpoint.method().equals(HttpMethod.GET) ? step.method(HttpMethod.HEAD) : step)
-                .failureHandler(onFailure);
-          };
-      route.get().handler(context -> authenticate(context, endpoint));
-      route.get().handler(context -> reserve(context, endpoint));
-      BodyHandler reader = endpoint.isSignOn() ? signOn : endpoint.isFile() ? file : body;
-      route.get().handler(context -> Bodies.read(context, reader));
-      route.get().handler(context -> run(context, endpoint));
+      Route route = router.route(endpoint.method(), prefix + "/api" + endpoint.path());
+      (endpoint.method().equals(HttpMethod.GET) ? route.method(HttpMethod.HEAD) : route)
+          .failureHandler(onFailure)
+          .handler(context -> authenticate(context, endpoint))
+          .handler(context -> read(context, endpoint))
+          .handler(context -> run(context, endpoint));
     }
     router.errorHandler(
         404, context -> Responses.fail(context, HttpError.notFound("Object Not Found")));
@@ -218,54 +204,34 @@ public final class HttpApi implements AutoCloseable {
     return true;
   }
 
-  /** A large body stays in its socket until the node has memory for it. */
-  private void reserve(RoutingContext context, Endpoint endpoint) {
-    HttpServerRequest request = context.request();
+  private void read(RoutingContext context, Endpoint endpoint) {
     CallMemory memory = new CallMemory(services.broker().memory(), endpoint.isFile());
-    context.put(MEMORY, memory);
-    // An import goes on when its client has left.
+    BodyReader reader = new BodyReader(context, memory, bodyLimit(endpoint), timeoutMs());
     context.addEndHandler(
-        ended ->
-            context
-                .<CompletableFuture<?>>get(WORK, CompletableFuture.completedFuture(null))
-                .whenComplete((done, failure) -> memory.end()));
-    long limit =
-        endpoint.isFile()
-            ? CallMemory.maxDefinitionsBytes(services)
-            : settings.get(HttpSettings.BODY_BYTES);
-    long bytes = Bodies.expectedBytes(request, limit);
-    if (bytes > limit && endpoint.isFile()) {
-      Responses.fail(context, new HttpError(413, "bad_request", CallMemory.whyTooLarge(limit)));
-      return;
-    } else if (bytes <= MemoryBudget.SMALL_BYTES || bytes > limit || endpoint.isSignOn()) {
-      context.next();
-      return;
+        ended -> {
+          reader.take();
+          // An import goes on when its client has left.
+          context
+              .<CompletableFuture<?>>get(WORK, CompletableFuture.completedFuture(null))
+              .whenComplete((done, failure) -> memory.end());
+        });
+    reader.read(
+        body -> {
+          memory.onReceived(body.length());
+          context.put(BODY, body).next();
+        });
+  }
+
+  private BodyReader.Limit bodyLimit(Endpoint endpoint) {
+    if (endpoint.isFile()) {
+      long bytes = CallMemory.maxDefinitionsBytes(services);
+      return new BodyReader.Limit(bytes, CallMemory.whyTooLarge(bytes));
     }
-    request.pause();
-    Context loop = context.vertx().getOrCreateContext();
-    memory
-        .reserve(bytes)
-        .orTimeout(timeoutMs(), TimeUnit.MILLISECONDS)
-        .whenComplete(
-            (granted, failure) ->
-                loop.runOnContext(
-                    done -> {
-                      request.resume();
-                      if (failure != null) {
-                        Responses.fail(
-                            context,
-                            HttpError.unavailable(
-                                "the node has no memory for this request now; try again, or use another node"));
-                      } else {
-                        memory.awaitRequest(bytes, request::bytesRead, request.connection()::close);
-                        context.next();
-                      }
-                    }));
+    return new BodyReader.Limit(
+        endpoint.isSignOn() ? SIGN_ON_BYTES : settings.get(HttpSettings.BODY_BYTES));
   }
 
   private void run(RoutingContext context, Endpoint endpoint) {
-    CallMemory memory = context.get(MEMORY);
-    memory.onReceived(context.body().isEmpty() ? 0 : context.body().length());
     Call call;
     try {
       call = call(context, endpoint);
@@ -320,7 +286,8 @@ public final class HttpApi implements AutoCloseable {
         Map.copyOf(context.pathParams()),
         query,
         headers,
-        Bodies.text(context, endpoint.isFile()),
+        Bodies.text(
+            context.remove(BODY), headers.getOrDefault("content-type", ""), endpoint.isFile()),
         settings.millis(AdminSettings.STATS_TIMEOUT),
         () -> !context.response().closed() && System.nanoTime() - lastStepNanos < 0);
   }

@@ -115,9 +115,7 @@ final class Responses {
   static void onFailure(RoutingContext context) {
     Throwable failure = context.failure();
     int status = context.statusCode();
-    if (status == 413) {
-      fail(context, new HttpError(413, "bad_request", "the body is too large"));
-    } else if (status >= 400 && status < 500) {
+    if (status >= 400 && status < 500) {
       fail(context, new HttpError(status, "bad_request", "invalid request"));
     } else if (failure instanceof HttpClosedException || failure instanceof IOException) {
       LOG.debug("the client of HTTP call {} has left", context.request().path());

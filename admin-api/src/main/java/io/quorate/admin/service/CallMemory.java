@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ public final class CallMemory {
   private final MemoryPool.Account request;
   private final MemoryPool.Account reply;
   private final AtomicReference<@Nullable Watch> watch = new AtomicReference<>();
+  private final AtomicInteger endedWatches = new AtomicInteger();
   private volatile boolean isEnded;
 
   private record Watch(
@@ -86,16 +88,33 @@ public final class CallMemory {
 
   /** Completes on any thread when so many more bytes of the request may be read. */
   public CompletableFuture<Void> reserve(long bytes) {
+    return reserveMore(bytes * COPIES_OF_A_REQUEST);
+  }
+
+  /** Completes when the call may hold so many bytes in all, which it does not decode yet. */
+  public CompletableFuture<Void> reserveBuffer(long bytes) {
+    return reserveMore(Math.max(0, bytes - request.bytes()));
+  }
+
+  /** Completes when the call may decode the request in its buffer. */
+  public CompletableFuture<Void> reserveWork(long bytes) {
+    return reserveBuffer(bytes * COPIES_OF_A_REQUEST);
+  }
+
+  private CompletableFuture<Void> reserveMore(long bytes) {
     CompletableFuture<Void> granted = new CompletableFuture<>();
-    if (request.reserve(bytes * COPIES_OF_A_REQUEST, true, () -> granted.complete(null))) {
+    if (request.reserve(bytes, true, () -> granted.complete(null))) {
       granted.complete(null);
+    } else {
+      endWatch(); // the client is not to blame for this wait
     }
     clearIfEnded();
     return granted;
   }
 
   /**
-   * Until {@link #onReceived}, closes a client that stalls while others wait for its memory.
+   * Until {@link #onReceived} or a reservation that has to wait, closes a client that stalls while
+   * others wait for its memory.
    *
    * @param received bytes so far; called on any thread, as {@code close} is
    */
@@ -105,8 +124,7 @@ public final class CallMemory {
 
   /** The request is complete, so it keeps only what its real size needs. */
   public void onReceived(long bytes) {
-    watch.set(null);
-    request.setStalled(false);
+    endWatch();
     request.endTurn();
     request.release(request.bytes() - bytes * COPIES_OF_A_REQUEST);
   }
@@ -119,18 +137,24 @@ public final class CallMemory {
     }
   }
 
+  private void endWatch() {
+    endedWatches.incrementAndGet();
+    watch.set(null);
+    request.setStalled(false);
+  }
+
   private void begin(Watch next) {
     if (watch.getAndSet(next) == null) {
-      lookLater(next.moved().getAsLong());
+      lookLater(endedWatches.get(), next.moved().getAsLong());
     }
     clearIfEnded();
   }
 
-  private void lookLater(long before) {
+  private void lookLater(int number, long before) {
     NEXT_LOOK.execute(
         () -> {
           Watch current = watch.get();
-          if (current == null) {
+          if (current == null || number != endedWatches.get()) {
             return;
           }
           long moved = current.moved().getAsLong();
@@ -138,7 +162,7 @@ public final class CallMemory {
           if (current.account().isInTheWay()) {
             current.close().run();
           } else {
-            lookLater(moved);
+            lookLater(number, moved);
           }
         });
   }
