@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.nio.AbstractNioChannel;
 import io.quorate.amqp.connection.Transport;
 import io.quorate.amqp.protocol.FrameWriter;
 import io.quorate.amqp.protocol.Method;
@@ -27,6 +28,7 @@ final class NettyTransport implements Transport {
   private static final Logger log = LoggerFactory.getLogger(NettyTransport.class);
   private static final int FIRST_BUFFER_BYTES = 1024;
   private static final int BUFFER_BYTES = 64 * 1024;
+  private static final int LOOKS_IN_TIMEOUT = 30;
 
   /** While the node's memory is used up, a client gets more only when it has read nearly all. */
   private static final WriteBufferWaterMark SHORT_WATER_MARK =
@@ -174,7 +176,7 @@ final class NettyTransport implements Transport {
       send(writer);
       channel.flush();
       if (!isWatched && unsentBytes() > 0) {
-        watch();
+        watch(0);
       }
     }
   }
@@ -192,18 +194,22 @@ final class NettyTransport implements Transport {
   }
 
   /** The client's receive buffer is full: it has to take something until the timeout. */
-  private void watch() {
+  private void watch(int idleLooks) {
     isWatched = true;
     long before = sentBytes();
     schedule(
-        sendTimeoutMs,
+        (sendTimeoutMs + LOOKS_IN_TIMEOUT - 1) / LOOKS_IN_TIMEOUT,
         () -> {
-          isWatched = false;
-          if (unsentBytes() == 0) {
-            return;
+          // Linux calls a socket writable only when a third of its buffer is free. That can be more
+          // than a megabyte, so only a write shows whether a slow client has read something.
+          if (channel.unsafe() instanceof AbstractNioChannel.NioUnsafe socket) {
+            socket.forceFlush();
           }
-          if (sentBytes() > before) {
-            watch();
+          int idle = sentBytes() > before ? 0 : idleLooks + 1;
+          if (unsentBytes() == 0) {
+            isWatched = false;
+          } else if (idle < LOOKS_IN_TIMEOUT) {
+            watch(idle);
           } else {
             abort("the client does not read, closing the connection");
           }
