@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.client.Silence;
 import io.quorate.raftqueue.cluster.broker.ClusterBroker;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.health.MemoryWaits;
 import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.health.Watchdog.Part;
 import io.quorate.raftqueue.cluster.health.Watchdog.Role;
@@ -44,6 +45,7 @@ final class WatchedParts {
   private final ClusterMember member;
   private final ClusterBroker broker;
   private final LoginBackends logins;
+  private final MemoryWaits memoryWaits;
   private final long catalogGraceMs;
 
   // Of the periodic task.
@@ -60,6 +62,7 @@ final class WatchedParts {
   WatchedParts(ClusterMember member, ClusterBroker broker, LoginBackends logins) {
     this.member = member;
     this.broker = broker;
+    this.memoryWaits = new MemoryWaits(member.config.nodeId(), broker.memory());
     this.logins = logins;
     this.catalogGraceMs =
         Math.max(
@@ -73,6 +76,7 @@ final class WatchedParts {
   }
 
   void start() {
+    member.problems.add(memoryWaits);
     PeriodicTask.schedule(member.background, TICK_MS, "check for answers", this::tick);
     List<Part> threads =
         List.of(
@@ -104,6 +108,7 @@ final class WatchedParts {
         });
     member.watchdog.setSilences(silentMs);
     member.haltedReaders.tick();
+    memoryWaits.tick();
     lookForStuckQueues();
   }
 
