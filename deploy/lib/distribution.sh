@@ -3,6 +3,8 @@
 
 # shellcheck source=node/src/main/dist/bin/find-java.sh
 . "$root/node/src/main/dist/bin/find-java.sh"
+# shellcheck source=node/src/main/dist/bin/system.sh
+. "$root/node/src/main/dist/bin/system.sh"
 
 # The product's code: all that the distribution is built from.
 product_sources=(pom.xml {raft-queue{,/api,/raft},amqp-frontend,bridges,admin-api{,/cli},node{,/logins}}/{pom.xml,src/main})
@@ -27,7 +29,7 @@ build_if_needed() {
   local newer=''
   mkdir -p "$root/.quorate"
   exec 8>"$root/.quorate/build.lock"
-  flock 8 2>/dev/null || true
+  lock_descriptor 8 2>/dev/null || true
   archive=$(newest_archive)
   if [ -n "$archive" ]; then
     newer=$(cd "$root" && find "${product_sources[@]}" -newer "$archive" -print -quit)
@@ -101,7 +103,7 @@ unpack() {
   unpacked=$all/$(cksum <"$1" | tr ' ' -)
   mkdir -p "$all"
   exec 8>"$all/lock"
-  flock 8 2>/dev/null || true
+  lock_descriptor 8 2>/dev/null || true
   if ! [ -d "$unpacked" ]; then
     rm -rf "$unpacked.new"
     mkdir "$unpacked.new"

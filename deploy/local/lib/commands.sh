@@ -12,7 +12,7 @@ command_prepare() {
 command_up() {
   mkdir -p "$data"
   exec 9>"$data/up.lock"
-  flock -n 9 2>/dev/null || fail "another \"up\" for $data is running"
+  lock_descriptor -n 9 2>/dev/null || fail "another \"up\" for $data is running"
   local n stopped=()
   for n in $(all_nodes); do
     is_running "$n" || stopped+=("$n")
@@ -131,7 +131,7 @@ command_status() {
 
 command_down() {
   local chosen
-  mapfile -t chosen < <(chosen_nodes)
+  read -ra chosen <<<"$(chosen_nodes | xargs)"
   stop_nodes "${chosen[@]}"
 }
 
@@ -167,7 +167,7 @@ command_start() {
   if [ -n "$dist_file" ] || ! [ -x "$data/dist/bin/quorate-node" ]; then
     choose_distribution
   fi
-  mapfile -t chosen < <(chosen_nodes)
+  read -ra chosen <<<"$(chosen_nodes | xargs)"
   for n in "${chosen[@]}"; do
     if is_running "$n"; then
       say "node $n is running already"
@@ -228,7 +228,7 @@ command_remove() {
 
 command_kill() {
   local chosen n killed=()
-  mapfile -t chosen < <(chosen_nodes)
+  read -ra chosen <<<"$(chosen_nodes | xargs)"
   for n in "${chosen[@]}"; do
     ! is_running "$n" || killed+=("$n")
   done
@@ -240,13 +240,13 @@ command_kill() {
 
 command_pause() {
   local chosen
-  mapfile -t chosen < <(chosen_nodes)
+  read -ra chosen <<<"$(chosen_nodes | xargs)"
   signal_nodes STOP "${chosen[@]}"
 }
 
 command_resume() {
   local chosen
-  mapfile -t chosen < <(chosen_nodes)
+  read -ra chosen <<<"$(chosen_nodes | xargs)"
   signal_nodes CONT "${chosen[@]}"
 }
 
@@ -266,7 +266,7 @@ command_wipe() {
     say "There is no cluster in $data."
     return 0
   }
-  mapfile -t numbers < <(all_nodes)
+  read -ra numbers <<<"$(all_nodes | xargs)"
   stop_nodes "${numbers[@]}"
   for n in $(all_nodes); do
     rm -rf "$(node_dir "$n")"

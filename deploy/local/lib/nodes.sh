@@ -22,7 +22,8 @@ read_process() {
     # The state is that of the first thread. The ports and file locks are free only when the last thread has ended.
     [ "$process_state" != Z ] || [ "${fields[17]}" -le 1 ] || process_state=S
   else
-    process_start=$(ps -p "$1" -o lstart= 2>/dev/null) || return 1
+    # The text must be the same in each terminal, and without the padding that "read" would drop.
+    process_start=$(LC_ALL=C TZ=UTC ps -p "$1" -o lstart= 2>/dev/null | tr -d ' ') || return 1
     process_state=$(ps -p "$1" -o state= 2>/dev/null | cut -c 1)
   fi
 }
@@ -177,7 +178,7 @@ launch_node() {
   directory=$(node_dir "$n")
   log=$(node_log "$n")
   mkdir -p "$directory"
-  if [ -f "$log" ] && [ "$(stat -c %s "$log")" -gt 50000000 ]; then
+  if [ -f "$log" ] && [ $(($(wc -c <"$log"))) -gt 50000000 ]; then
     mv "$log" "$log.1"
   fi
   local key=()

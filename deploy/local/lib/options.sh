@@ -163,7 +163,7 @@ locate_backup() {
   [ -r "$restore/manifest" ] || fail "$restore is no complete backup: expected the file manifest in it"
   nodes=$(sed -n 's/^nodes: //p' "$restore/manifest" | sort -n | tail -n 1)
   founders=1
-  removed=" $(seq -s ' ' 2 "$nodes") "
+  [ "$nodes" -lt 2 ] || removed=" $(seq -s ' ' 2 "$nodes") " # BSD's seq would count down
 }
 
 agree() {

@@ -13,6 +13,24 @@ trap 'report_unexpected_exit $?' EXIT
 # shellcheck source=find-java.sh
 . "$QUORATE_HOME/bin/find-java.sh"
 
+# Java reads these variables by itself.
+USER_OPTIONS="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+
+# Prints those of the options that the user has not set: on the command line they would override the variables above.
+unless_given() {
+  for _option in "$@"; do
+    _name=${_option#-XX:}
+    _name=${_name#[+-]}
+    _name=${_name%%=*}
+    # Commands for the compiler add up.
+    case "$_name $USER_OPTIONS " in
+      CompileCommand\ *) ;;
+      *[:+-]"$_name"[=[:space:]]*) continue ;;
+    esac
+    printf '%s ' "$_option"
+  done
+}
+
 # For a node, and for the run that trains its cache. With the default limits of inlining, the optimizing compiler copies Netty and protobuf into
 # each caller, and takes half of a small machine for minutes.
 COMPILER_OPTIONS='-XX:FreqInlineSize=120 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9 -XX:CompileCommand=quiet'
@@ -25,8 +43,9 @@ for package in org.apache.ratis.server org.apache.ratis.proto org.apache.ratis.s
 done
 
 # A short process: the fast compiler alone, and no log messages below warnings. Java 22 to 24 would take a pipe for a terminal.
+# Without -Xms, the larger one that a container sets for its node would end the command.
 # shellcheck disable=SC2034 # for the scripts that source this one
-COMMAND_OPTIONS='-Xmx128m -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/quorate/node/logback.xml -Dquorate.log.level=warn -Djdk.console=java.base'
+COMMAND_OPTIONS='-Xms64m -Xmx128m -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/quorate/node/logback.xml -Dquorate.log.level=warn -Djdk.console=java.base'
 
 # Sets JAVA_FOUND, JAVA_VERSION_FOUND and JAVA_CLASS_PATH, and the files of the AOT cache for this Java and this build: AOT_CACHE for a node,
 # COMMAND_CACHE for the command line. Both are empty if no cache is wanted.
@@ -68,14 +87,22 @@ class_path() {
 # run_java [OPTION...] CLASS [ARGUMENT...]: becomes that process.
 run_java() {
   # Netty would load the flight recorder to declare its events.
-  set -- -XX:+UseG1GC -Djava.awt.headless=true -Dio.netty.jfr.enabled=false -cp "$JAVA_CLASS_PATH" "$@"
+  _defaults='-Djava.awt.headless=true -Dio.netty.jfr.enabled=false'
+  # Java refuses two collectors.
+  case $USER_OPTIONS in
+    *+UseSerialGC* | *+UseParallelGC* | *+UseZGC* | *+UseShenandoahGC*) ;;
+    *) _defaults="-XX:+UseG1GC $_defaults" ;;
+  esac
+  [ "$JAVA_VERSION_FOUND" -lt 25 ] || _defaults="-XX:+UseCompactObjectHeaders $_defaults"
+  # shellcheck disable=SC2046,SC2086 # options are lists of words
+  set -- $(unless_given $_defaults) -cp "$JAVA_CLASS_PATH" "$@"
   # Native transports and direct buffers are used on purpose; newer JVMs warn of them unless told so.
   if [ "$JAVA_VERSION_FOUND" -ge 24 ]; then
     set -- --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow "$@"
   fi
   if [ "$JAVA_VERSION_FOUND" -ge 25 ]; then
     # A cache would otherwise hold machine code for the processor that made it, and Java 25 runs that code on older processors too.
-    set -- -XX:+UseCompactObjectHeaders -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching "$@"
+    set -- -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching "$@"
   fi
   # A JVM that cannot use the cache starts without it, and would say so on the standard output.
   if [ -s "$AOT_CACHE" ] && [ "$JAVA_VERSION_FOUND" -ge 25 ]; then

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The options that the scripts of the distribution give to a Java that only prints them. */
+/** The options that the scripts of the distribution give to Java. */
 class JavaOptionsTest {
 
   @TempDir Path home;
@@ -33,6 +35,63 @@ class JavaOptionsTest {
         .asString()
         .contains("QUORATE_HEAP: expected a size of at least 32m", "got '" + heap + "'");
     assertThat(script.waitFor()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "QUORATE_JAVA_OPTS, -XX:+UseZGC, UseZGC, true",
+    "JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, UseSerialGC, true",
+    "JAVA_TOOL_OPTIONS, -Xms512m, InitialHeapSize, 536870912",
+    "JDK_JAVA_OPTIONS, -XX:GCTimeRatio=9, GCTimeRatio, 9",
+    "JAVA_TOOL_OPTIONS, -XX:-ExitOnOutOfMemoryError, ExitOnOutOfMemoryError, false",
+    "JAVA_TOOL_OPTIONS, -XX:MaxMetaspaceSize=1g, MetaspaceSize, 134217728",
+  })
+  void theOptionsOfTheUserWin(String variable, String option, String flag, String value)
+      throws Exception {
+    assertThat(flagsOfRealJava("quorate-node", variable, option))
+        .anyMatch(line -> line.matches(".* " + flag + " += " + value + " .*"));
+  }
+
+  @Test
+  void theCommandLineStartsWithTheOptionsOfANode() throws Exception {
+    assertThat(flagsOfRealJava("quorate", "JAVA_TOOL_OPTIONS", "-Xms512m -XX:+UseSerialGC"))
+        .anyMatch(line -> line.matches(".* MaxHeapSize += 134217728 .*"));
+  }
+
+  /** The JVM prints its flags before it finds that these sources have no jars. */
+  private static List<String> flagsOfRealJava(String script, String variable, String options)
+      throws Exception {
+    ProcessBuilder builder = new ProcessBuilder("sh", "src/main/dist/bin/" + script);
+    builder.environment().remove("QUORATE_HEAP");
+    builder
+        .environment()
+        .putAll(Map.of("QUORATE_AOT_CACHE", "off", variable, options + " -XX:+PrintFlagsFinal"));
+    return builder.redirectErrorStream(true).start().inputReader().lines().toList();
+  }
+
+  /** One MiB is in use, and one more is wanted. */
+  @ParameterizedTest
+  @CsvSource({
+    "9999, 0::/pod/node, pod/memory.max, max, 0",
+    "1000, 0::/pod/node, pod/memory.max, max, 1",
+    "9999, 0::/pod/node, pod/memory.max, 2097152, 0",
+    "9999, 0::/pod/node, pod/memory.max, 2097151, 1",
+    "9999, 0::/, memory.max, 2097151, 1",
+    "9999, 4:memory:/docker/a, memory/memory.limit_in_bytes, 2097151, 1",
+    "9999, 4:memory:/a, memory/a/memory.limit_in_bytes, 9223372036854771712, 0",
+  })
+  void theTrainingRunNeedsRoomBelowEachLimit(
+      int freeKib, String group, String file, String limit, int exitCode) throws Exception {
+    Files.createDirectories(home.resolve("proc/self"));
+    Files.writeString(home.resolve("proc/meminfo"), "MemAvailable:  " + freeKib + " kB\n");
+    Files.writeString(home.resolve("proc/self/cgroup"), "1:cpu:/\n" + group + "\n");
+    Path limitFile = home.resolve("sys/fs/cgroup").resolve(file);
+    Files.createDirectories(limitFile.resolveSibling(""));
+    Files.writeString(limitFile, limit + "\n");
+    Files.writeString(limitFile.resolveSibling("memory.stat"), "anon 1048576\ntotal_rss 1048576\n");
+    String script = ". src/main/dist/bin/system.sh; has_memory 1 \"$0\"";
+    assertThat(new ProcessBuilder("sh", "-euc", script, home.toString()).start().waitFor())
+        .isEqualTo(exitCode);
   }
 
   private Process start(String heap) throws Exception {
