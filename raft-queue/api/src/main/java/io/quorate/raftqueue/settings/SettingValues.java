@@ -3,6 +3,7 @@ package io.quorate.raftqueue.settings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The values of all settings: those that were set, and the defaults of the others. Immutable. */
 public final class SettingValues {
@@ -10,6 +11,9 @@ public final class SettingValues {
   public static final SettingValues DEFAULTS = new SettingValues(Map.of());
 
   private final Map<Setting<?>, Object> values;
+
+  /** Each new connection reads dozens of them. */
+  private final Map<Setting<?>, Object> parsedDefaults = new ConcurrentHashMap<>();
 
   private SettingValues(Map<Setting<?>, Object> values) {
     this.values = values;
@@ -20,11 +24,13 @@ public final class SettingValues {
     return new SettingValues(Map.copyOf(values));
   }
 
-  /** Reads the default anew each time: a component keeps what it needs often. */
   @SuppressWarnings("unchecked") // only with() puts values there
   public <T> T get(Setting<T> setting) {
     Object value = values.get(setting);
-    return value == null ? setting.type().parse(setting.defaultText()) : (T) value;
+    return (T)
+        (value == null
+            ? parsedDefaults.computeIfAbsent(setting, one -> one.type().parse(one.defaultText()))
+            : value);
   }
 
   /** A size in bytes that fits into an array. */
