@@ -20,13 +20,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lowers the limits on connections until they fit into the file handles that storage and the links
- * between nodes leave.
+ * between nodes leave, and into the heap.
  */
 final class ConnectionLimits {
   private static final Logger LOG = LoggerFactory.getLogger("Node");
 
   /** A node with fewer could not even be administered. */
   private static final int MIN_HANDLES = 64;
+
+  /** An idle MQTT client with its session takes about 10 KiB, and messages need the rest. */
+  private static final int HEAP_OF_A_CLIENT = 24 << 10;
 
   /** With room for fewer clients, the operator has probably forgotten to raise the limit. */
   private static final int FEW_CLIENTS = 1_000;
@@ -48,6 +51,24 @@ final class ConnectionLimits {
 
   /** Logs the limits that it has lowered. */
   static Configuration fit(Configuration settings) {
+    int clients = clientsIn(settings.settings(), Runtime.getRuntime().maxMemory());
+    if (clients == settings.get(AmqpSettings.MAX_CONNECTIONS)) {
+      return fitToHandles(settings);
+    }
+    LOG.info("the heap has room for {} connections of clients; raise it for more", clients);
+    return fitToHandles(
+        settings.with(Map.of(AmqpSettings.MAX_CONNECTIONS, clients), "size of the heap"));
+  }
+
+  /** An operator who has changed the limit knows what the clients need. */
+  static int clientsIn(SettingValues settings, long heapBytes) {
+    int wanted = settings.get(AmqpSettings.MAX_CONNECTIONS);
+    return wanted == SettingValues.DEFAULTS.get(AmqpSettings.MAX_CONNECTIONS)
+        ? (int) Math.min(wanted, heapBytes / HEAP_OF_A_CLIENT)
+        : wanted;
+  }
+
+  private static Configuration fitToHandles(Configuration settings) {
     FileHandles handles = FileHandles.ofProcess();
     Map<Setting<Integer>, Integer> lowered =
         lower(

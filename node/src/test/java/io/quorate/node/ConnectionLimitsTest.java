@@ -60,4 +60,12 @@ class ConnectionLimitsTest {
                 SettingValues.DEFAULTS, new FileHandles(65_536, 200).forConnections(64, 0)))
         .isEmpty();
   }
+
+  @Test
+  void onlyTheDefaultFollowsASmallHeap() {
+    SettingValues changed = SettingValues.DEFAULTS.with(AmqpSettings.MAX_CONNECTIONS, 15_000);
+    assertThat(ConnectionLimits.clientsIn(SettingValues.DEFAULTS, 256 << 20)).isEqualTo(10_922);
+    assertThat(ConnectionLimits.clientsIn(SettingValues.DEFAULTS, 512 << 20)).isEqualTo(20_000);
+    assertThat(ConnectionLimits.clientsIn(changed, 256 << 20)).isEqualTo(15_000);
+  }
 }
