@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,6 +116,9 @@ public final class ClientEndpoint {
   /** How long the last input of a client may take. A backend is asked about each routing key. */
   private static final long LAST_STEPS_MS = 60_000;
 
+  /** Shorter reads, such as acks and heartbeats, wait for no turn. */
+  private static final int LONG_READ_BYTES = 512;
+
   private final FrontendContext context;
   private final ClientSocket socket;
   private final Peer peer;
@@ -129,6 +133,9 @@ public final class ClientEndpoint {
   private final @Nullable ClientEvents reports;
   private final List<Runnable> flushRequests = new ArrayList<>();
   private State state = State.HANDSHAKE;
+  // null until it is open
+  private @Nullable CostlyWork inputWork;
+  private boolean isAccessCheckDue;
 
   /** Answers of the broker that later input waits for. */
   private int awaited;
@@ -216,6 +223,7 @@ public final class ClientEndpoint {
   /** The handshake is complete. */
   public void onOpened() {
     state = State.OPEN;
+    inputWork = CostlyWork.of(protocol, CostlyWork.Kind.INPUT);
     log.info("connection {} opened: user '{}', vhost '{}'", protocol, owner.name(), owner.vhost());
     if (reports != null) {
       reports.onOpened(protocol.describe());
@@ -368,6 +376,28 @@ public final class ClientEndpoint {
 
   // ---- bursts
 
+  /**
+   * Passes a read to the decoder, which keeps it for later if the thread has had enough of them.
+   */
+  public void onRead(ByteBuffer octets, Consumer<ByteBuffer> decoder) {
+    gate.onRead();
+    CostlyWork work = inputWork;
+    if (work == null || octets.remaining() < LONG_READ_BYTES) {
+      decoder.accept(octets);
+    } else {
+      if (!work.admits(() -> work.run(this::onTurnOfInput))) {
+        flowControl.pause(InboundFlowControl.Reason.AWAITED_THREAD);
+      }
+      work.run(() -> decoder.accept(octets));
+    }
+    updateInputMemory();
+  }
+
+  private void onTurnOfInput() {
+    flowControl.resume(InboundFlowControl.Reason.AWAITED_THREAD);
+    protocol.resumeInput();
+  }
+
   /** Runs a task once at the end of the current burst. */
   public void requestFlush(Runnable flush) {
     flushRequests.add(flush);
@@ -464,6 +494,26 @@ public final class ClientEndpoint {
 
   /** Users or virtual hosts have changed. */
   public void onAccessChanged() {
+    if (!isAccessCheckDue) {
+      isAccessCheckDue = true;
+      inTurn(this::checkAccess);
+    }
+  }
+
+  /** For what can happen to thousands of connections at once. */
+  private void inTurn(Runnable task) {
+    CostlyWork work = inputWork;
+    if (work == null || !isOpen()) {
+      task.run();
+    } else if (work.hasTime()) {
+      work.run(task);
+    } else {
+      work.awaitTurn(() -> work.run(task));
+    }
+  }
+
+  private void checkAccess() {
+    isAccessCheckDue = false;
     if (isOpen()) {
       run(
           () -> {
@@ -573,6 +623,10 @@ public final class ClientEndpoint {
    */
   public void onDisconnected(String reason) {
     outputMemory.close();
+    inTurn(() -> endAfterInput(reason));
+  }
+
+  private void endAfterInput(String reason) {
     if (!isHoldingInput()) {
       finishInput();
     }

@@ -18,9 +18,19 @@ import java.util.function.Supplier;
 public final class CostlyWork {
   /** Each kind has its own lines, so that publishers do not wait for consumers. */
   public enum Kind {
-    ROUTING,
+    /**
+     * Long reads, changed rights and lost connections. Ordinary traffic must not use up this turn.
+     */
+    INPUT(5 * TURN_NANOS),
+    ROUTING(TURN_NANOS),
     /** Selectors, filters, transformations and conversions. */
-    DELIVERY
+    DELIVERY(TURN_NANOS);
+
+    private final long turnNanos;
+
+    Kind(long turnNanos) {
+      this.turnNanos = turnNanos;
+    }
   }
 
   /** The lines of one thread. A line exists while it has used time or somebody waits in it. */
@@ -40,7 +50,10 @@ public final class CostlyWork {
   /** A line pauses for this part of its overrun, in which others can make several round trips. */
   private static final int OVERRUNS_IN_A_PAUSE = 4;
 
-  private static final long MAX_PAUSE_MS = 100;
+  /** Less is not worth the timer of a line. */
+  private static final long LEAST_INPUT_NANOS = 30_000;
+
+  private static final long MAX_PAUSE_MS = 500;
 
   private final Map<Key, Line> lines;
   private final Key key;
@@ -80,7 +93,7 @@ public final class CostlyWork {
   /** Whether the line has time left before the thread has to look at its sockets. */
   public boolean hasTime() {
     Line line = lines.isEmpty() ? null : lines.get(key);
-    return line == null || line.usedNanos < TURN_NANOS;
+    return line == null || line.usedNanos < key.kind().turnNanos;
   }
 
   /**
@@ -125,7 +138,9 @@ public final class CostlyWork {
   }
 
   void charge(long nanos) {
-    line().usedNanos += nanos;
+    if (key.kind() != Kind.INPUT || nanos >= LEAST_INPUT_NANOS) {
+      line().usedNanos += nanos;
+    }
   }
 
   private Line line() {
@@ -144,9 +159,10 @@ public final class CostlyWork {
   }
 
   private void serve(Line line) {
-    long pauseMs = TimeUnit.NANOSECONDS.toMillis(line.usedNanos - TURN_NANOS) / OVERRUNS_IN_A_PAUSE;
+    long pauseMs =
+        TimeUnit.NANOSECONDS.toMillis(line.usedNanos - key.kind().turnNanos) / OVERRUNS_IN_A_PAUSE;
     if (pauseMs > 0) {
-      line.usedNanos = TURN_NANOS;
+      line.usedNanos = key.kind().turnNanos;
       serveAfter(Math.min(pauseMs, MAX_PAUSE_MS), line);
     } else if (line.waiting.isEmpty()) {
       lines.remove(key);

@@ -34,6 +34,8 @@ public final class InboundFlowControl {
     AWAITED_MEMORY,
     /** The other connections of this thread have waited long enough. */
     YIELDED,
+    /** Its last read waits in a line of {@link CostlyWork}. */
+    AWAITED_THREAD,
     /** Too many methods wait for an earlier one of their channel. */
     QUEUED_METHODS,
     /** The client does not read the answers to its methods. */
@@ -132,7 +134,9 @@ public final class InboundFlowControl {
 
   /** Whether input has to wait although it was read: one read can hold seconds of work. */
   boolean isAwaitingTurn() {
-    return reasons.contains(Reason.AWAITED_TURN) || reasons.contains(Reason.YIELDED);
+    return reasons.contains(Reason.AWAITED_TURN)
+        || reasons.contains(Reason.YIELDED)
+        || reasons.contains(Reason.AWAITED_THREAD);
   }
 
   // ---- reading

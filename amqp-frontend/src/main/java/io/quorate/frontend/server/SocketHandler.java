@@ -140,9 +140,7 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
         }
         ClientProtocol spoken = protocol;
         if (spoken != null) {
-          spoken.endpoint().gate().onRead();
-          spoken.input().accept(octets);
-          spoken.endpoint().updateInputMemory();
+          spoken.endpoint().onRead(octets, spoken.input());
         }
       }
     } finally {

@@ -40,21 +40,11 @@ class RoutingTurnsTest {
                 default -> throw new AssertionError(method);
               });
 
-  private void runUntil(int messages) throws InterruptedException {
-    while (published < messages) {
-      if (!connection.scheduled.isEmpty()) {
-        connection.scheduled.remove(0).task().run();
-      }
-      connection.runTasks();
-      Thread.sleep(1); // the pause after an overrun has a timer of its own
-    }
-  }
-
   @Test
   void aTurnAloneRefreshesNothing() throws InterruptedException {
     connection.sendInOneRead(3);
     assertThat(published).isOne();
-    runUntil(3);
+    connection.runUntil(() -> published == 3);
     assertThat(refreshes).isZero();
   }
 
@@ -62,7 +52,7 @@ class RoutingTurnsTest {
   void aTurnDoesNotMakeAnEmptyRouteCertain() throws InterruptedException {
     connection.sendInOneRead(2);
     queues = List.of();
-    runUntil(2);
+    connection.runUntil(() -> published == 2);
     assertThat(refreshes).isOne();
   }
 }

@@ -12,6 +12,7 @@ import io.quorate.amqp.protocol.method.ChannelOpen;
 import io.quorate.amqp.protocol.method.ConnectionOpen;
 import io.quorate.amqp.protocol.method.ConnectionStartOk;
 import io.quorate.amqp.protocol.method.ConnectionTuneOk;
+import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
 import io.quorate.frontend.core.Monitoring;
@@ -40,6 +41,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -180,6 +182,17 @@ final class StubbedConnection {
 
   /** Publishes empty messages that arrive in one read. */
   void sendInOneRead(int messages) {
+    decoder.feed(encode(messages), connection);
+    runTasks();
+  }
+
+  /** As {@link #sendInOneRead}, but the real time of the work counts. */
+  void sendInTurn(int messages) {
+    connection.endpoint().onRead(encode(messages), octets -> decoder.feed(octets, connection));
+    runTasks();
+  }
+
+  private static ByteBuffer encode(int messages) {
     ByteArrayWriter out = new ByteArrayWriter();
     for (int i = 0; i < messages; i++) {
       FrameWriter.content(
@@ -190,8 +203,7 @@ final class StubbedConnection {
           ByteBuffer.allocate(0),
           FRAME_MAX);
     }
-    decoder.feed(ByteBuffer.wrap(out.toByteArray()), connection);
-    runTasks();
+    return ByteBuffer.wrap(out.toByteArray());
   }
 
   void disconnect() {
@@ -215,6 +227,21 @@ final class StubbedConnection {
     Runnable task;
     while ((task = tasks.poll()) != null) {
       task.run();
+    }
+  }
+
+  boolean isClosed() {
+    return connection.endpoint().state() == ClientEndpoint.State.CLOSED;
+  }
+
+  /** Runs timers and tasks. The pause after a costly message has a real timer. */
+  void runUntil(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      if (!scheduled.isEmpty()) {
+        scheduled.remove(0).task().run();
+      }
+      runTasks();
+      Thread.sleep(1);
     }
   }
 }
