@@ -2,7 +2,9 @@ package io.quorate.raftqueue.limits;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,6 +37,13 @@ public final class ShardBudget {
   private final TreeSet<Turn> waiting =
       new TreeSet<>(
           Comparator.<Turn>comparingLong(turn -> turn.rank).thenComparingLong(turn -> turn.number));
+
+  /**
+   * The waiting turns of light publishers, with the marks of their last messages. They also begin
+   * when that message is confirmed: a crowd can keep the shard full with first messages, which need
+   * no turn.
+   */
+  private final Map<Turn, Long> light = new LinkedHashMap<>();
 
   /** For turns that have begun. */
   private long reserved;
@@ -124,11 +133,23 @@ public final class ShardBudget {
       next.room = Math.max(next.messageCost, limit / Math.max(4, waiting.size()));
       reserved += next.room;
       waiting.pollFirst();
+      light.remove(next);
       servedRank = Math.max(servedRank, next.rank);
       heldBack.onResume(nanoClock.getAsLong());
       if (begun.isEmpty()) {
         begun = new ArrayList<>();
       }
+      begun.add(next);
+    }
+    return light.isEmpty() ? begun : beginLightTurns(new ArrayList<>(begun));
+  }
+
+  private List<Turn> beginLightTurns(List<Turn> begun) {
+    while (!light.isEmpty() && rate.isConfirmed(light.values().iterator().next())) {
+      Turn next = light.keySet().iterator().next();
+      light.remove(next);
+      waiting.remove(next);
+      heldBack.onResume(nanoClock.getAsLong());
       begun.add(next);
     }
     return begun;
@@ -191,8 +212,11 @@ public final class ShardBudget {
       List<Turn> begun;
       synchronized (ShardBudget.this) {
         heldBack.onPause(nanoClock.getAsLong(), !waiting.isEmpty(), destination, recentCost);
-        recentCost = 0;
         turn = new Turn(rank, ++turns, lastCost);
+        if (recentCost <= LIGHT_COST) {
+          light.put(turn, lastMark);
+        }
+        recentCost = 0;
         waiting.add(turn);
         begun = beginTurns();
       }
@@ -242,6 +266,7 @@ public final class ShardBudget {
       List<Turn> begun;
       synchronized (ShardBudget.this) {
         waiting.remove(this);
+        light.remove(this);
         reserved -= room;
         room = 0;
         begun = beginTurns();

@@ -278,4 +278,22 @@ class ConnectionBudgetTest {
     run(3_000);
     assertThat(source.problems()).isEmpty();
   }
+
+  @Test
+  void aLightPublisherGoesOnWhileNewConnectionsKeepTheShardFull() {
+    Shard shard = shards.get(0);
+    shard.costPerMs = MIB;
+    Publisher probe = probe(shard);
+    Publisher crowd = new Publisher("crowd", 0, 1, shard);
+    crowd.window = 0;
+    while (nowMs < 1_000) {
+      while (flowControl.inFlightBytes() < NODE_BYTES) {
+        crowd.unconfirmed++;
+        shard.inFlight.add(new Sent(crowd, MIB, nowMs));
+        flowControl.budget(0).addInFlight(MIB);
+      }
+      run(1);
+    }
+    assertThat(probe.confirmedCost / MessageSize.cost(probe.message, 1)).isGreaterThan(10);
+  }
 }
