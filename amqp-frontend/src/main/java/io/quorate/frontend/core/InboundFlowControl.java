@@ -72,6 +72,10 @@ public final class InboundFlowControl {
   private long unfinishedBytes;
   private long transactionBytes;
   private long returnedBytes;
+  // the position in the output behind the last returned message
+  private long returnsEnd;
+  private boolean hasNewReturns;
+  private boolean areReturnsWatched;
   private int queuedMethods;
   private long queuedBytes;
   // how often the broker has been full
@@ -182,8 +186,21 @@ public final class InboundFlowControl {
 
   /** What the burst has written is flushed. */
   void onFlushed() {
-    if (returnedBytes > 0) {
-      returnedBytes = socket.isWritable() ? 0 : Math.min(returnedBytes, socket.unsentBytes());
+    if (returnedBytes == 0) {
+      return;
+    }
+    if (hasNewReturns) {
+      hasNewReturns = false;
+      returnsEnd = socket.sentBytes() + socket.unsentBytes();
+    }
+    returnedBytes =
+        Math.max(
+            0,
+            Math.min(
+                returnedBytes, Math.min(socket.unsentBytes(), returnsEnd - socket.sentBytes())));
+    if (returnedBytes > 0 && !areReturnsWatched) { // no event tells that the last bytes have left
+      areReturnsWatched = true;
+      socket.schedule(StallWatch.LOOK_MS, () -> events.post(() -> areReturnsWatched = false));
     }
   }
 
@@ -204,6 +221,7 @@ public final class InboundFlowControl {
   /** A message was written back to its publisher. It counts as input until the client reads it. */
   public void onReturned(long bytes) {
     returnedBytes += bytes;
+    hasNewReturns = true;
   }
 
   // ---- methods

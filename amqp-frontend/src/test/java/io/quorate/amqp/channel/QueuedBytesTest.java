@@ -7,6 +7,7 @@ import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.QueueUnbindOk;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -77,5 +78,17 @@ class QueuedBytesTest {
 
     connection.drainOutput();
     assertThat(connection.reading).isTrue();
+  }
+
+  @Test
+  void returnedMessagesCountUntilTheyAreSentAlthoughTheSocketTakesMore() {
+    connection.onReturned(200_000);
+    connection.completeRead(200_000);
+    assertThat(connection.memory.input().usedBytes()).isGreaterThan(180_000);
+
+    connection.unsentBytes = 0;
+    List.copyOf(connection.scheduled).forEach(timer -> timer.task().run());
+    connection.runTasks();
+    assertThat(connection.memory.input().usedBytes()).isZero();
   }
 }

@@ -24,6 +24,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PublisherBudget;
@@ -60,9 +61,10 @@ final class StubbedConnection {
   final List<Method> written = new ArrayList<>();
   final List<Scheduled> scheduled = new ArrayList<>();
   PublisherBudget budget = PublisherBudget.UNLIMITED;
+  final MemoryBudget memory = new MemoryBudget(Long.MAX_VALUE, Long.MAX_VALUE);
   boolean reading = true;
   int contents;
-  private long unsentBytes;
+  long unsentBytes;
 
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final FrameDecoder decoder = FrameDecoder.forClient(FRAME_MAX);
@@ -102,7 +104,8 @@ final class StubbedConnection {
                   case "clusterName" -> "test";
                   case "catalog" -> catalog;
                   case "messageCounts" -> new MessageCounts(catalog);
-                  case "find", "memory", "withoutLost", "isCatalogCurrent" ->
+                  case "memory" -> memory;
+                  case "find", "withoutLost", "isCatalogCurrent" ->
                       InvocationHandler.invokeDefault(proxy, method, arguments);
                   case "newPublisherBudget" -> budget;
                   case "authenticate" ->
@@ -204,6 +207,10 @@ final class StubbedConnection {
           FRAME_MAX);
     }
     return ByteBuffer.wrap(out.toByteArray());
+  }
+
+  void onReturned(long bytes) {
+    connection.flowControl().onReturned(bytes);
   }
 
   void disconnect() {
