@@ -419,6 +419,23 @@ class QuorateTest {
   }
 
   @Test
+  void aPolicyForExchangesCountsNoQueues() {
+    assertThat(
+            cluster
+                .quorate(
+                    "policy",
+                    "set",
+                    "other",
+                    "^ev",
+                    "alternate-exchange=rest",
+                    "--apply-to",
+                    "exchanges",
+                    "--plan")
+                .out())
+        .isEqualTo("policy other is set for exchanges in virtual host '/' (only a plan)\n");
+  }
+
+  @Test
   void policies() {
     assertThat(
             cluster

@@ -82,11 +82,14 @@ final class PolicyCommand extends CommandGroup {
     SetPolicyRequest request =
         SetPolicyRequest.newBuilder().setPolicy(policy).setPlan(plan).build();
     SetPolicyResponse reply = root.call(PolicyServiceGrpc.getSetPolicyMethod(), request);
-    String queues = QueueCommand.count(reply.getQueues(), "queue");
+    String matches =
+        appliesTo.equals("exchanges")
+            ? " for exchanges"
+            : ", and matches " + QueueCommand.count(reply.getQueues(), "queue");
     root.printLine(
         reply,
-        "policy %s is set, and matches %s in virtual host '%s'%s"
-            .formatted(name, queues, vhost.name, Quorate.onlyPlanned(plan)));
+        "policy %s is set%s in virtual host '%s'%s"
+            .formatted(name, matches, vhost.name, Quorate.onlyPlanned(plan)));
   }
 
   private PolicySetting parse(String setting) {
