@@ -126,6 +126,26 @@ class SlipsTest {
   }
 
   @Test
+  void aNodeThatNamesNoOtherFoundsNoSecondClusterAfterTheLossOfItsDisk() throws Exception {
+    List<Server> real = startAll();
+    publish(real.get(0));
+    String incarnation = Files.readString(directory.resolve("1/cluster/incarnation"));
+    Path runs = directory.resolve("2/cluster/runs");
+    await(() -> Files.exists(runs) && Files.readString(runs).contains(incarnation));
+    real.get(0).close();
+
+    for (int attempt = 0; attempt < 2; attempt++) { // a service manager starts it again
+      lines.clear();
+      Server alone = start(1, "empty", "cluster.nodes", "1@127.0.0.1:" + ports.get(0));
+      assertThat(alone.stop.get(60, TimeUnit.SECONDS)).isEqualTo(ExitCode.CONFIGURATION);
+      awaitLine("node 1 has founded a second cluster");
+      alone.close();
+    }
+
+    assertThat(publish(start(1, "1"))).isEqualTo(2L * QUEUES.size());
+  }
+
+  @Test
   void threeServersAreRestoredWithTheirSettings() throws Exception {
     List<Server> lost = startAll();
     publish(lost.get(0));

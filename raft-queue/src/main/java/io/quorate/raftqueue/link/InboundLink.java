@@ -149,6 +149,8 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
         own.setRefusal(refusal);
         mismatch = refusal.getReason();
       }
+    } else if (mismatch.equals(LinkIdentity.findOtherCluster(hello, server.listener()))) {
+      server.listener().guard().onOtherCluster(hello);
     }
     FromNode reply = FromNode.newBuilder().setHello(own).build();
     if (mismatch != null) {

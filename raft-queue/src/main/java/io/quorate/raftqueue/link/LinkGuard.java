@@ -23,6 +23,9 @@ public interface LinkGuard {
     return null;
   }
 
+  /** A node of another cluster with the same name has called this one, and was refused. */
+  default void onOtherCluster(Hello other) {}
+
   /** The process at the address of a node has answered a ping. */
   default void ponged(int node, Ping pong) {}
 }

@@ -7,6 +7,7 @@ import io.quorate.link.v1.ProcessRefusal;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.link.LinkGuard;
 import io.quorate.raftqueue.link.PeerLink;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Source {
   private static final int MAX_RIVALS = 100;
+
+  /** Running nodes call a missing one every second. One that returns later may be outdated. */
+  private static final long STARTING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The id of the sender's run, and the run of the receiver that the sender remembers. */
   private static final int STAMP_BYTES = 4 * Long.BYTES;
@@ -48,6 +53,7 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
   private final NodeLinks links;
   private final IntPredicate isLost;
   private final Listener listener;
+  private final long startNanos = System.nanoTime();
 
   /** By node, the id of the run whose hello was accepted last. */
   private final Map<Integer, Long> admitted = new ConcurrentHashMap<>();
@@ -133,6 +139,24 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
       admitted.put(other.getNode(), runId(other));
     }
     return refusal;
+  }
+
+  /**
+   * The settings of the first node of a grown cluster name no other node. With an empty disk it
+   * founds a second cluster, and only the calls of the others show that.
+   */
+  @Override
+  public void onOtherCluster(Hello other) {
+    boolean hasAlwaysBeenAlone =
+        membership.get().nodes().size() == 1 && RunHistory.isNew(history.own());
+    if (hasAlwaysBeenAlone
+        && other.hasReceiverRun()
+        && config.settings().get(ClusterSettings.RESTORE).isEmpty()
+        && System.nanoTime() - startNanos < STARTING_NANOS) {
+      stop(
+          "node %d has founded a second cluster: node %d at %s runs one of the same name, and expects a member at this address. Start this node with its former data directory, or replace it by a node with cluster.join. If the other cluster is given up, stop its nodes first"
+              .formatted(config.nodeId(), other.getNode(), other.getAddress()));
+    }
   }
 
   private @Nullable ProcessRefusal findWrongNumber(Hello other) {
