@@ -31,6 +31,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("nodes")
 class WebhookTest {
@@ -324,13 +326,25 @@ class WebhookTest {
   }
 
   @Test
-  void aMessageThatAloneGets503BlocksNoOtherAndBecomesADeadLetter() throws Exception {
-    receive((request, exchange) -> request.body.equals("slow") ? 503 : 200);
+  void oneRequestAtATimeKeepsTheOrderThroughAnOutage() throws Exception {
+    receive(
+        (request, exchange) -> requests.size() > 6 ? 200 : requests.size() % 2 == 0 ? 503 : 429);
+    hook(Map.of(), "'src-prefetch-count':1,'reconnect-delay':0.1");
+    publish(null, "a", "b", "c");
+    awaitForwarded(3);
+    assertThat(requests.stream().map(Request::body).toList()).isSorted();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"503, 2", "504, 1"})
+  void aMessageThatAloneIsRefusedBlocksNoOtherAndBecomesADeadLetter(int status, int prefetch)
+      throws Exception {
+    receive((request, exchange) -> request.body.equals("slow") ? status : 200);
     String dead = name + "-dead";
     channel.queueDeclare(dead, true, false, false, null);
     hook(
         Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead),
-        "'dest-retry':[0.05],'src-prefetch-count':1,'reconnect-delay':0.1");
+        "'dest-retry':[0.05],'reconnect-delay':0.1,'src-prefetch-count':" + prefetch);
     publish(null, "slow", "a", "b", "c");
 
     awaitForwarded(3);

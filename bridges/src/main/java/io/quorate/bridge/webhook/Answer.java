@@ -28,6 +28,8 @@ record Answer(Kind kind, String reason, Duration pause) {
      * The receiver is down or full. That is an attempt only if it takes other messages meanwhile.
      */
     UNAVAILABLE,
+    /** As {@link #UNAVAILABLE}, but from a gateway, whose handler may fail at this one message. */
+    NO_UPSTREAM,
     FAILED
   }
 
@@ -47,7 +49,8 @@ record Answer(Kind kind, String reason, Duration pause) {
     return of(
         switch (status) {
           case 429 -> Kind.THROTTLED;
-          case 502, 503, 504 -> Kind.UNAVAILABLE;
+          case 503 -> Kind.UNAVAILABLE;
+          case 502, 504 -> Kind.NO_UPSTREAM;
           default -> Kind.FAILED;
         },
         reason);

@@ -188,7 +188,14 @@ final class WebhookDestination implements Destination {
         end(job).onTaken(job.parcel);
       }
       case FAILED -> onFailed(job, answer.reason());
-      case UNAVAILABLE, THROTTLED -> onRefused(job, answer);
+      case UNAVAILABLE, THROTTLED -> {
+        if (spec.options().prefetch() == 1) {
+          onUnavailable(answer); // whoever asks for one request at a time relies on the order
+        } else {
+          onRefused(job, answer);
+        }
+      }
+      case NO_UPSTREAM -> onRefused(job, answer);
       case UNREACHABLE -> onUnavailable(answer);
       case GONE -> onGone(answer);
     }
