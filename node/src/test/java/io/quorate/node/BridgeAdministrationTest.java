@@ -114,6 +114,22 @@ class BridgeAdministrationTest {
   }
 
   @Test
+  void aShovelFromAnExchangeCollectsAfterItsImportOrSaysThatItDoesNot() throws Exception {
+    api.succeed(
+        "POST",
+        "definitions",
+        "{'parameters':[{'component':'shovel','vhost':'/','name':'tap','value':"
+            + "{'src-uri':'amqp://','src-exchange':'amq.fanout','dest-uri':'amqp://','dest-queue':'tapped'}}]}");
+    channel.basicPublish("amq.fanout", "", null, new byte[1]);
+    await("queues/%2F/tapped", "\"messages\":1");
+
+    String set = "bridge set tap src-uri=amqp:// dest-uri=amqp:// dest-queue=tapped src-exchange=";
+    assertThat(quorate.succeed(set + "amq.direct")).doesNotContain("may miss");
+    assertThat(quorate.succeed(set + "absent")).contains("may miss", "absent");
+    quorate.succeed("bridge delete tap");
+  }
+
+  @Test
   void messagesAreMovedUpToALimit() throws Exception {
     fill("dead", 10);
     fill("alive", 0);

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
@@ -316,7 +317,7 @@ public final class Definitions {
       if (policy != null && !withPolicy.add(policy.vhost())) {
         break; // a lower policy waits until the higher one is in force
       }
-      sent.add(this.changes.make(changes.get(i).change()));
+      sent.add(make(changes.get(i).change()));
     }
     return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
         .handle(
@@ -327,6 +328,20 @@ public final class Definitions {
               return from + sent.size();
             })
         .thenCompose(next -> apply(changes, next));
+  }
+
+  /** Whoever has imported a shovel from an exchange may publish to it at once. */
+  private CompletableFuture<CatalogResult> make(CatalogChange change) {
+    CompletableFuture<CatalogResult> made = changes.make(change);
+    if (change instanceof CatalogChange.PutParameter put) {
+      ParameterDefinition one = put.parameter();
+      return made.thenCompose(
+          result ->
+              bridges
+                  .awaitStart(one.vhost(), one.component(), one.name())
+                  .thenApply(started -> result));
+    }
+    return made;
   }
 
   private static RefusedException stopped(

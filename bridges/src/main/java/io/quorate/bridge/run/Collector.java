@@ -31,7 +31,7 @@ final class Collector {
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
   private boolean isNoted;
   private boolean hasTried;
-  private String problem = "";
+  private String problem;
   private long dueNanos = System.nanoTime();
 
   Collector(Context context, BridgeSpec spec, Carryover carryover, Runnable wake) {
@@ -40,6 +40,7 @@ final class Collector {
     this.carryover = carryover;
     this.wake = wake;
     this.hasTried = !spec.key().kind().equals(Bridges.SHOVEL) || spec.source().choice() != null;
+    this.problem = hasTried ? "" : "the source has not answered yet";
   }
 
   /** Whether the bridge may open its ends. */

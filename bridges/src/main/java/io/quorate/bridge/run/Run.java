@@ -198,7 +198,7 @@ final class Run {
     if (now == State.RUNNING && !collector.problem().isEmpty()) {
       note(State.TERMINATED, collector.problem());
     } else {
-      note(now, collector.hasTried() ? of.reason() : collector.problem());
+      note(now, collector.hasTried() && now != State.STARTING ? of.reason() : collector.problem());
     }
     if (now == State.TERMINATED
         || now == State.BLOCKED

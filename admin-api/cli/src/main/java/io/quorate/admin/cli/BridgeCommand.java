@@ -79,14 +79,7 @@ final class BridgeCommand extends CommandGroup {
 
   @Command(name = "show", description = "Show the settings, without secrets, and the status.")
   void show(@Mixin Target target) {
-    ListBridgesResponse reply =
-        root.call(
-            BridgeServiceGrpc.getListBridgesMethod(),
-            ListBridgesRequest.newBuilder()
-                .setVhost(target.vhost.name)
-                .setComponent(target.kind)
-                .setName(target.name)
-                .build());
+    ListBridgesResponse reply = find(target);
     if (reply.getBridgesCount() + reply.getParametersCount() == 0) {
       throw AdminException.failed(
           "%s does not exist in virtual host '%s'".formatted(target.title(), target.vhost.name));
@@ -138,6 +131,31 @@ final class BridgeCommand extends CommandGroup {
                 .build());
     String outcome = reply.getCreated() ? " is created" : " is replaced";
     root.printLine(reply, target.title() + outcome + Quorate.onlyPlanned(plan));
+    if (!plan && value.getStructValue().containsFields("src-exchange")) {
+      warnUnlessBound(target);
+    }
+  }
+
+  /** The shovel is stored and keeps trying, so the command does not fail. */
+  private void warnUnlessBound(Target target) {
+    for (var bridge : find(target).getBridgesList()) {
+      if (!bridge.hasNode()
+          || (!bridge.getReason().isEmpty() && !bridge.getState().equals("blocked"))) {
+        root.printNote(
+            "the shovel may miss the messages of its exchange until 'quorate bridge list' shows it as running: "
+                + (bridge.hasNode() ? Table.printable(bridge.getReason()) : "no node runs it"));
+      }
+    }
+  }
+
+  private ListBridgesResponse find(Target target) {
+    return root.call(
+        BridgeServiceGrpc.getListBridgesMethod(),
+        ListBridgesRequest.newBuilder()
+            .setVhost(target.vhost.name)
+            .setComponent(target.kind)
+            .setName(target.name)
+            .build());
   }
 
   /** Its errors quote no value, which can have a password. */
