@@ -84,6 +84,8 @@ class Client(threading.Thread):
             time.sleep(0.01)
         for result, value in expected:
             try:
+                # For a result that has arrived with an earlier one, get() alone would wait a second for another message.
+                app.backend.add_pending_result(result)
                 got = result.get(timeout=LIMIT_S)
             except exceptions.TimeoutError as e:
                 got = e
