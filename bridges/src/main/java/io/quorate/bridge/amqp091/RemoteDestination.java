@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes to another broker, with confirms. The client's listeners run on the loop. */
@@ -102,6 +103,11 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
             onLost("no queue takes messages with the routing key '" + back.getRoutingKey() + "'"));
     channel.confirmSelect();
     return knowsTransit(channel.getConnection());
+  }
+
+  /** Asks for the ready messages of a queue, while the destination is open. */
+  public void askLength(String queue, Consumer<Long> then) {
+    request(channel -> (long) channel.queueDeclarePassive(queue).getMessageCount(), then);
   }
 
   @Override

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param isVersion4 whether RabbitMQ stores messages of AMQP 1.0 as they are
  * @param renewsLease whether a push begins with a get, which renews {@code x-expires} of a quorum
  *     queue
+ * @param capacity of RabbitMQ's queue, for a push
  * @param attempt another number starts the bridge again
  */
 record Crossing(
@@ -45,6 +46,7 @@ record Crossing(
     Protocol protocol,
     boolean isVersion4,
     boolean renewsLease,
+    Headroom.Capacity capacity,
     Traffic traffic,
     ReplyQueues replies,
     long attempt)
@@ -68,7 +70,7 @@ record Crossing(
     return rabbit.urisOf(queue.vhost());
   }
 
-  BridgeSpec toSpec(QueueSettings settings, long portion) {
+  BridgeSpec toSpec(String name, QueueSettings settings, long portion) {
     // What a full destination does not take goes back, and counts towards the delivery limit.
     long most = settings.maxBytes() == QueueSettings.UNLIMITED ? PREFETCH : SMALL_PREFETCH;
     int prefetch = (int) Math.max(1, Math.min(Math.min(most, portion), settings.maxLength()));
@@ -77,7 +79,7 @@ record Crossing(
             .withMaxReconnectDelay(Duration.ofSeconds(1))
             .withOnInvalid(
                 settings.limitsLength() ? BridgeSpec.OnInvalid.KEEP : BridgeSpec.OnInvalid.RENEW);
-    BridgeSpec.Key key = new BridgeSpec.Key(Migrations.COMPONENT, queue.vhost(), queue.name());
+    BridgeSpec.Key key = new BridgeSpec.Key(Migrations.COMPONENT, queue.vhost(), name);
     return new BridgeSpec(key, source(), this, options, this, Map.of());
   }
 

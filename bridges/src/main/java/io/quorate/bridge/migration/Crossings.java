@@ -35,12 +35,16 @@ final class Crossings implements AutoCloseable {
   /** Questions to RabbitMQ in one round. */
   private static final int MAX_PROBES = 200;
 
+  /** The time of one round for moving bindings. */
+  private static final long REBINDING_MS = 200;
+
   private static final int MAX_PROBLEMS = 50;
   private static final int STATS_SECONDS = 2;
 
   private final Context context;
   private final Migration first;
   private final QuorateSide quorate;
+  private final RabbitSide rabbit;
   private final Probes probes;
   private final ReplyQueues replies;
   private final Account account;
@@ -48,12 +52,14 @@ final class Crossings implements AutoCloseable {
   private final Map<String, String> unreachable = new HashMap<>();
   private final Map<QueueName, LedQueue> queues = new HashMap<>();
   private long attempt;
+  private final Map<QueueName, String> rebindingProblems = new HashMap<>();
 
   Crossings(Context context, Migration migration) {
     this.context = context;
     this.first = migration;
     this.quorate = new QuorateSide(context.broker());
-    this.probes = new Probes(context, migration.rabbit());
+    this.rabbit = new RabbitSide(context, migration.rabbit());
+    this.probes = rabbit.probes();
     this.replies = new ReplyQueues(context, migration.rabbit());
     this.account = Account.ofNode(context.broker(), migration);
   }
@@ -70,7 +76,7 @@ final class Crossings implements AutoCloseable {
     }
     account.save(List.of());
     replies.close();
-    probes.close();
+    rabbit.close();
   }
 
   /** The node stops. For any thread. */
@@ -105,7 +111,31 @@ final class Crossings implements AutoCloseable {
                     one -> one.queue().vhost(), LinkedHashMap::new, Collectors.toList()));
     unreachable.keySet().retainAll(due.keySet());
     due.forEach(this::decide);
+    placeBindings();
     return act(round);
+  }
+
+  private void placeBindings() {
+    long began = nowMs();
+    rebindingProblems.keySet().retainAll(queues.keySet());
+    List<LedQueue> due =
+        queues.values().stream()
+            .filter(one -> one.hasBindingsToPlace(began))
+            .sorted(Comparator.comparingLong(one -> one.reserve.dueMs()))
+            .toList();
+    for (LedQueue one : due) {
+      QueueName name = QueueName.of(one.queue());
+      try {
+        one.placeBindings(rabbit, nowMs());
+        rebindingProblems.remove(name);
+      } catch (IOException | RefusedException e) {
+        rebindingProblems.put(
+            name, "cannot move the bindings of %s: %s".formatted(name, e.getMessage()));
+      }
+      if (nowMs() - began > REBINDING_MS) {
+        return;
+      }
+    }
   }
 
   private void follow(LedQueue.Round round) {
@@ -181,6 +211,7 @@ final class Crossings implements AutoCloseable {
     List<BridgeSpec> specs = new ArrayList<>();
     List<Migrations.Crossing> report = new ArrayList<>();
     List<String> problems = new ArrayList<>(unreachable.values());
+    problems.addAll(rebindingProblems.values());
     List<Migrations.Tally> underWay = new ArrayList<>();
     queues.forEach(
         (name, one) -> {
@@ -189,10 +220,18 @@ final class Crossings implements AutoCloseable {
           } catch (IOException | RefusedException e) {
             problems.add("cannot prepare %s: %s".formatted(name, e.getMessage()));
           }
+          if (one.lane.traffic.hasLostReply) {
+            problems.add(
+                "requests in "
+                    + name
+                    + " have crossed, but replies by direct reply-to or to a server-named"
+                    + " queue cannot: move such clients together with their servers");
+          }
           one.enterInto(account);
           Optional.ofNullable(one.spec()).ifPresent(specs::add);
 
-          long moved = one.lane.traffic.moved.get();
+          Optional.ofNullable(one.reserveSpec(round)).ifPresent(specs::add);
+          long moved = one.lane.traffic.moved.get() + one.reserve.traffic.moved.get();
           if (one.spec() != null || moved > 0 || one.hasGate()) {
             report.add(
                 new Migrations.Crossing(
@@ -202,7 +241,8 @@ final class Crossings implements AutoCloseable {
                     moved,
                     one.hasGate()));
           }
-          long unanswered = one.lane.traffic.unanswered.get();
+          long unanswered =
+              one.lane.traffic.unanswered.get() + one.reserve.traffic.unanswered.get();
           if (unanswered > 0) {
             underWay.add(new Migrations.Tally(name.vhost(), name.name(), unanswered, 0, 0, 0, 0));
           }

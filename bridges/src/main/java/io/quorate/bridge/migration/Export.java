@@ -73,6 +73,7 @@ record Export(JsonNode file, Map<String, Topology> all) {
         "bindings",
         item ->
             item.path("source").asText().startsWith(Topology.OWN_PREFIX)
+                || item.path("destination").asText().startsWith(Topology.OWN_PREFIX)
                 || (item.path("destination_type").asText().equals("queue")
                     && !isImported(
                         queue(
@@ -81,6 +82,7 @@ record Export(JsonNode file, Map<String, Topology> all) {
     for (JsonNode item : file.path("exchanges")) {
       ((ObjectNode) item).put("type", RabbitSide.localType(item.path("type").asText()));
     }
+    file.path("bindings").forEach(RabbitSide::restoreVoids);
     narrowPolicies();
     List<List<String>> held = new ArrayList<>();
     for (JsonNode item : file.path("parameters")) {

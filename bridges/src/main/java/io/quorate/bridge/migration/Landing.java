@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * for it, chooses its protocol, and counts what is confirmed.
  */
 final class Landing implements Destination {
+
+  private static final long MAX_MEASURE_PAUSE_MS = 200;
 
   private final Context context;
   private final Crossing crossing;
@@ -41,6 +44,11 @@ final class Landing implements Destination {
 
   private @Nullable Listener listener;
   private boolean awaitsReplyQueue;
+  private boolean isMeasuring;
+
+  /** Above 0 while RabbitMQ's queue is found full. */
+  private long measurePauseMs;
+
   private @Nullable String blockedReason;
 
   Landing(Context context, BridgeSpec spec, Hooks hooks, Crossing crossing) {
@@ -98,6 +106,9 @@ final class Landing implements Destination {
 
   @Override
   public @Nullable String blockedReason() {
+    if (measurePauseMs == MAX_MEASURE_PAUSE_MS) {
+      return "RabbitMQ's queue is full, and would drop its oldest message: consume or purge the queue in either broker";
+    }
     return blockedReason == null && usual.isOpen
         ? usual.destination.blockedReason()
         : blockedReason;
@@ -120,10 +131,60 @@ final class Landing implements Destination {
     if (needsOtherProtocol(parcel, properties) || awaitsReplyQueue(properties.replyTo())) {
       return false;
     }
+    long size = parcel.message().getBody().size();
+    if (!hasHeadroom(size)) {
+      return false;
+    }
     // Two connections would not keep the order.
-    return crossing.pushesAmqp10(parcel)
-        ? usual.unanswered.isEmpty() && amqp10.offer(parcel)
-        : amqp10.unanswered.isEmpty() && usual.offer(parcel);
+    boolean isSent =
+        crossing.pushesAmqp10(parcel)
+            ? usual.unanswered.isEmpty() && amqp10.offer(parcel)
+            : amqp10.unanswered.isEmpty() && usual.offer(parcel);
+    if (isSent && isRationed()) {
+      traffic.headroom.take(size);
+    }
+    return isSent;
+  }
+
+  private boolean isRationed() {
+    return !crossing.capacity().equals(Headroom.Capacity.ANY);
+  }
+
+  private boolean hasHeadroom(long size) {
+    if (!isRationed() || (!isMeasuring && traffic.headroom.fits(size, nowMs()))) {
+      measurePauseMs = 0;
+      return true;
+    }
+    // The length has all pushed messages only when they are confirmed.
+    if (!isMeasuring
+        && usual.unanswered.isEmpty()
+        && amqp10.unanswered.isEmpty()
+        && usual.destination instanceof RemoteDestination remote) {
+      isMeasuring = true;
+      remote.askLength(crossing.remote(), ready -> onMeasured(ready, size));
+    }
+    return false;
+  }
+
+  private void onMeasured(long ready, long size) {
+    traffic.headroom.measure(crossing.capacity(), ready, traffic.listed, nowMs());
+    measurePauseMs =
+        traffic.headroom.fits(size, nowMs())
+            ? 0
+            : Math.min(MAX_MEASURE_PAUSE_MS, 2 * measurePauseMs + 1);
+    context
+        .loop()
+        .schedule(
+            () -> {
+              isMeasuring = false;
+              listener().onRoom();
+            },
+            measurePauseMs,
+            TimeUnit.MILLISECONDS);
+  }
+
+  private static long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
   }
 
   private boolean needsOtherProtocol(Parcel parcel, BasicProperties properties) {
@@ -140,6 +201,9 @@ final class Landing implements Destination {
   private boolean awaitsReplyQueue(@Nullable String name) {
     if (name == null || awaitsReplyQueue) {
       return awaitsReplyQueue;
+    }
+    if (name.startsWith("amq.")) {
+      traffic.hasLostReply = true;
     }
     CompletableFuture<?> declared =
         crossing.replies().declare(crossing.queue().vhost(), name, isPull);

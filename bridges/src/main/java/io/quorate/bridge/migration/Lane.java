@@ -55,7 +55,6 @@ final class Lane {
   private static final long PATIENCE_MS = 1_000;
 
   private static final long BACKLOG = 1_000;
-  private static final long MAX_POLLED_BACKLOG = 10_000;
 
   /** From this length on a queue gives only half of its messages to the other side. */
   private static final long SHARED_BACKLOG = 100;
@@ -125,10 +124,12 @@ final class Lane {
   /** The most messages that the bridge should have on their way. */
   private long portion = Long.MAX_VALUE;
 
-  /** The limit and the portion of a push whose backlog does not fit into RabbitMQ's queue. */
-  private record Ration(long limit, long portion) {}
+  private boolean needsReserve;
 
-  private @Nullable Ration ration;
+  /** Whether the bindings of RabbitMQ's queue belong at its {@link Reserve}. */
+  boolean needsReserve() {
+    return needsReserve;
+  }
 
   Direction direction() {
     return direction;
@@ -260,7 +261,7 @@ final class Lane {
           settings.expires() != QueueSettings.UNLIMITED || polls.wereHere() || isGateOpen;
       return here.ready() > 0 || takesHere(nowMs) ? soon : isWatched ? later : Long.MAX_VALUE;
     } else if (direction != Direction.PULL
-        || isPolling()
+        || kind == Kind.AUTO_DELETE
         || here.consumers() == 0
         || isGateClosed(nowMs)
         || polls.areThere(nowMs)
@@ -279,6 +280,7 @@ final class Lane {
     Direction next = Direction.REST;
     if (counts == null) {
       isGateOpen = kind == Kind.GATED;
+      needsReserve = false;
     } else {
       emptyThereMs = counts.ready() == 0 ? nowMs : emptyThereMs;
       Counts there = without(counts, Direction.PULL);
@@ -289,19 +291,18 @@ final class Lane {
         traffic.isPolling = false;
       }
       next = choose(there, nowMs);
-      if (next == Direction.PUSH && phase == Phase.RUNNING) {
-        next = pushWhatFits(there, nowMs);
-      }
+      needsReserve =
+          next == Direction.PULL
+              && isAloneThere(there, nowMs)
+              && (needsReserve
+                  || (takesHere(nowMs) && (counts.consumers() > 0 || there.ready() >= BACKLOG)));
       if (kind == Kind.GATED) {
         isGateOpen = takesHere(nowMs) && (isGateOpen || isHandedOver(next, there, nowMs));
       }
     }
     if (next != direction) {
       direction = next;
-      if (next != Direction.PUSH && ration != null) {
-        ration = null;
-        liftLimit();
-      }
+
       if (next == Direction.REST) {
         liftLimit();
       } else {
@@ -316,33 +317,14 @@ final class Lane {
     }
   }
 
-  /** A backlog is older than the messages that it would push out of a full queue. */
-  private Direction pushWhatFits(Counts there, long nowMs) {
-    if (direction != Direction.PUSH
-        && there.ready() > 0
-        && settings.overflow() == QueueSettings.Overflow.DROP_HEAD
-        && here.ready() > settings.maxLength() - there.ready()) {
-      // A bridge can pass its limit by one portion.
-      long half = (settings.maxLength() - there.ready()) / 2;
-      if (half <= 0) {
-        return Direction.REST;
-      }
-      ration = new Ration(traffic.moved.get() + half, half);
-    }
-    if (ration == null) {
-      return Direction.PUSH;
-    }
-    traffic.limit = ration.limit();
-    portion = ration.portion();
-    return direction != Direction.PUSH || (traffic.hasRoom() && !isIdle(nowMs))
-        ? Direction.PUSH
-        : Direction.REST;
+  private boolean isAloneThere(Counts there, long nowMs) {
+    return kind == Kind.AUTO_DELETE && there.consumers() == 0 && !polls.areThere(nowMs);
   }
 
-  /** Polls are slow. A backlog must neither grow without end nor meet the limits of its queue. */
+  /** Polls are slow, and a backlog must not meet the limits of its queue. */
   private boolean outrunsPolls(Counts there, long nowMs) {
     boolean mayDrop = settings.limitsLength() || settings.messageTtl() != QueueSettings.UNLIMITED;
-    return there.ready() >= MAX_POLLED_BACKLOG || (mayDrop && isBehind(there, emptyThereMs, nowMs));
+    return mayDrop && isBehind(there, emptyThereMs, nowMs);
   }
 
   private void liftLimit() {
@@ -358,9 +340,7 @@ final class Lane {
           ? balance(there, nowMs)
           : relieve(there, nowMs);
     }
-    if (ration == null || phase != Phase.RUNNING) {
-      liftLimit();
-    }
+    liftLimit();
     if (kind == Kind.TWIN || kind == Kind.TEMPORARY) {
       return kind == Kind.TWIN ? Direction.PUSH : Direction.PULL;
     } else if (kind == Kind.SHOVELLED && there.consumers() > 0) {
@@ -421,10 +401,8 @@ final class Lane {
   private boolean keepsCopyAlive(Counts there, long nowMs) {
     // The gets of the bridge hide those of clients, so it does not poll for an unused queue.
     long neededMs = isPolling() ? Math.min(ownedMs, usedMs) : ownedMs;
-    return kind == Kind.AUTO_DELETE
-        && direction == Direction.PULL
-        && there.consumers() == 0
-        && !polls.areThere(nowMs)
+    return direction == Direction.PULL
+        && isAloneThere(there, nowMs)
         && !isAbandoned(nowMs)
         && (phase == Phase.FINISHING || nowMs - neededMs < LINGER_MS);
   }

@@ -47,6 +47,7 @@ final class LedQueue {
       long attempt) {}
 
   final Lane lane = new Lane();
+  final Reserve reserve = new Reserve();
   private final Broker broker;
   private final Limits limits;
 
@@ -120,9 +121,11 @@ final class LedQueue {
     }
     if (round.listed() != null) {
       hasTwin = queue.autoDelete() && listed(round, Topology.ownName(queue.name())) != null;
+      reserve.observeListed(listed(round, Topology.reserveName(queue.name())) != null, nowMs);
     }
     lane.follow(kind(round), settings, round.migration().phase(), nowMs);
     RabbitSide.Use use = listed(round, remote());
+    lane.traffic.listed = Objects.requireNonNullElse(use, RabbitSide.Use.NONE);
     if (use != null) {
       lane.observeListed(use.consumers(), use.gets(), nowMs);
     }
@@ -204,7 +207,53 @@ final class LedQueue {
     }
     if (there != null && lane.direction() == Direction.PULL) {
       largestBacklog = Math.max(largestBacklog, there.ready());
+      reserve.observeBacklog(there.ready(), lane.traffic.moved.get());
     }
+  }
+
+  /** A node of release 0.2.0 would take the moved bindings for removed ones. */
+  private boolean needsReserve() {
+    return lane.needsReserve() && broker.catalog().membership().level() >= Release.LEVEL_3;
+  }
+
+  boolean hasBindingsToPlace(long nowMs) {
+    return !isGone && reserve.isDue(needsReserve(), nowMs);
+  }
+
+  void placeBindings(RabbitSide rabbit, long nowMs) throws IOException {
+    reserve.placeBindings(
+        new Rebinding(rabbit, queue.vhost(), queue.name()), needsReserve(), nowMs);
+  }
+
+  private boolean pullsReserve() {
+    return !isGone && reserve.canPull(lane.traffic.moved.get());
+  }
+
+  @Nullable BridgeSpec reserveSpec(Round round) {
+    if (!pullsReserve()) {
+      return null;
+    }
+    String name = Topology.reserveName(queue.name());
+    Migration.Terms terms = round.migration().terms();
+    return new Crossing(
+            round.migration().rabbit(),
+            stable(),
+            name,
+            Kind.TEMPORARY,
+            Direction.PULL,
+            terms.choosesAmqp10(queue.name()) ? Protocol.AMQP_1_0 : Protocol.BASIC,
+            terms.isVersion4(),
+            false,
+            Headroom.Capacity.ANY,
+            reserve.traffic,
+            round.replies(),
+            round.attempt())
+        .toSpec(name, settings, Long.MAX_VALUE);
+  }
+
+  /** More room must not start a bridge again. */
+  private QueueDefinition stable() {
+    return queue.withArguments(Map.of("x-queue-type", queue.type()));
   }
 
   /** Prepares the local queue, and only then plans its bridge. */
@@ -215,7 +264,7 @@ final class LedQueue {
           queue,
           Limits.needed(
               settings,
-              largestBacklog,
+              Math.max(largestBacklog, pullsReserve() ? 1 : 0),
               held.messages(),
               held.payload(),
               lane.traffic.largestProperties.get()));
@@ -227,7 +276,7 @@ final class LedQueue {
         && spec.destination() instanceof Crossing running
         && running.kind() == Kind.AUTO_DELETE
         && running.direction() == Direction.PULL)) {
-      spec = crossing(round).toSpec(settings, lane.portion());
+      spec = crossing(round).toSpec(queue.name(), settings, lane.portion());
     }
     if (isGone || !lane.isGateClosed(nowMs) || (gate != null && gate.isCompletedExceptionally())) {
       Blocking.await(openGate(), REPLY_SECONDS);
@@ -250,17 +299,17 @@ final class LedQueue {
             && queue.type().equals("quorum")
             && settings.expires() != QueueSettings.UNLIMITED
             && settings.deliveryLimit() > 1;
-    // More room must not start the bridge again.
-    QueueDefinition stable = queue.withArguments(Map.of("x-queue-type", queue.type()));
+    boolean canDisplace = lane.direction() == Direction.PUSH && lane.kind() != Kind.TWIN;
     return new Crossing(
         round.migration().rabbit(),
-        keepsCopyAlive() ? stable.withShard(broker.localShard()) : stable,
+        keepsCopyAlive() ? stable().withShard(broker.localShard()) : stable(),
         remote(),
         lane.kind(),
         lane.direction(),
         protocol,
         terms.isVersion4(),
         renewsLease,
+        canDisplace ? Headroom.Capacity.of(settings) : Headroom.Capacity.ANY,
         lane.traffic,
         round.replies(),
         round.attempt());
@@ -282,7 +331,10 @@ final class LedQueue {
   void enterInto(Account account) {
     Traffic traffic = lane.traffic;
     account.add(
-        QueueName.of(queue), traffic.stored.getAndSet(0), traffic.returned.getAndSet(0), dropped);
+        QueueName.of(queue),
+        traffic.stored.getAndSet(0) + reserve.traffic.stored.getAndSet(0),
+        traffic.returned.getAndSet(0),
+        dropped);
     dropped = 0;
   }
 }

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * RabbitMQ's management API, at the first of its nodes that replies. Calls block. They throw {@link
- * RefusedException} for a status from 400 to 499, else {@link IOException}. For one thread.
+ * RefusedException} for a status from 400 to 499, and with UNAVAILABLE for a change that gets 500;
+ * else {@link IOException}. For one thread.
  */
 final class Management implements AutoCloseable {
 
@@ -83,14 +84,20 @@ final class Management implements AutoCloseable {
       throws IOException {
     Buffer content = body == null ? Buffer.buffer() : Buffer.buffer(JSON.writeValueAsBytes(body));
     List<String> failures = new ArrayList<>();
+    boolean failsAtChange = false;
     while (failures.size() < rabbit.apis().size()) {
       BridgeUri api = rabbit.apis().get(current);
       try {
-        return read(Blocking.await(request(api, method, path, content), REPLY_SECONDS), isCheck);
+        Reply reply = Blocking.await(request(api, method, path, content), REPLY_SECONDS);
+        failsAtChange |= reply.status() == 500 && !method.equals(HttpMethod.GET);
+        return read(reply, isCheck);
       } catch (IOException e) {
         failures.add(api + ": " + e.getMessage());
         current = (current + 1) % rabbit.apis().size();
       }
+    }
+    if (failsAtChange) {
+      throw new RefusedException(Reason.UNAVAILABLE, String.join("; ", failures));
     }
     throw new IOException("cannot read RabbitMQ at " + String.join("; ", failures));
   }

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -162,7 +163,9 @@ final class Migrator implements AutoCloseable {
     account.saveIfDue(left(figures, there), phase);
     if (phase != Phase.RUNNING) {
       String obstacle =
-          phase == Phase.FINISHING ? inRabbit(migration, there, figures) : inQuorate(migration);
+          phase == Phase.FINISHING
+              ? inRabbit(migration, there, figures)
+              : inQuorate(migration, figures);
       if (obstacle != null) {
         problems.add(0, "the end waits for " + obstacle);
         emptyRevision = -1;
@@ -172,8 +175,7 @@ final class Migrator implements AutoCloseable {
         }
         Blocking.await(account.save(left(figures, there)), STATS_SECONDS);
 
-        removeTwins(rabbit, there);
-        rabbit.deleteOwnExchanges();
+        tidyRabbit(there);
         end(migration);
       }
     }
@@ -251,16 +253,23 @@ final class Migrator implements AutoCloseable {
     return null;
   }
 
-  private @Nullable String inQuorate(Migration migration) throws IOException {
+  private @Nullable String inQuorate(Migration migration, Reading figures) throws IOException {
     List<QueueDefinition> queues =
         quorate.queues(migration.vhosts()).stream()
             .filter(queue -> counts(Topology.Queue.of(queue)))
             .filter(queue -> !quorate.broker().isLost(queue.ref()))
             .toList();
     var all = quorate.stats(queues, STATS_SECONDS);
+    Set<QueueName> filled =
+        figures.queues().stream()
+            .filter(one -> one.messages() > 0)
+            .map(one -> new QueueName(one.vhost(), one.name()))
+            .collect(Collectors.toSet());
     for (QueueDefinition queue : queues) {
       var stats = all.get(queue.ref().id());
-      if (stats == null || stats.messages() > 0) {
+      if (stats == null
+          || stats.messages() > 0
+          || filled.contains(new QueueName(queue.vhost(), Topology.reserveName(queue.name())))) {
         return messagesOf(queue.vhost(), queue.name());
       }
     }
@@ -276,8 +285,7 @@ final class Migrator implements AutoCloseable {
     try {
       Map<String, Topology> there = rabbit.read();
       account.save(left(rabbit.figures(migration.vhosts()), there));
-      removeTwins(rabbit, there);
-      rabbit.deleteOwnExchanges();
+      tidyRabbit(there);
     } catch (IOException | RefusedException e) {
       LOG.info("the twins of the migration stay in RabbitMQ until they expire: {}", e.getMessage());
     }
@@ -296,6 +304,23 @@ final class Migrator implements AutoCloseable {
     Phase last = isFinish ? Phase.FINISHED : Phase.ABORTED;
     quorate.change(migration.with(last, Force.NONE).toChange());
     LOG.info("the migration from {} is {}", migration.rabbit(), last.label());
+  }
+
+  private void tidyRabbit(Map<String, Topology> there) throws IOException {
+    for (Map.Entry<String, Topology> vhost : there.entrySet()) {
+      Map<String, Topology.Queue> queues = vhost.getValue().queues();
+      for (Topology.Queue queue : queues.values()) {
+        String owner = queue.reserveOf();
+        if (owner != null) {
+          if (queues.containsKey(owner)) {
+            new Rebinding(rabbit, vhost.getKey(), owner).fromReserve();
+          }
+          rabbit.deleteQueue(vhost.getKey(), queue.name());
+        }
+      }
+    }
+    removeTwins(rabbit, there);
+    rabbit.deleteOwnExchanges();
   }
 
   private void removeTwins(Side side, Map<String, Topology> all) throws IOException {

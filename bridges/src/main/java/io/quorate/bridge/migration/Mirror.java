@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 /**
  * Keeps the definitions of a virtual host equal in both brokers. What is new in one is declared in
  * the other, and a binding that a client has removed is removed in both. A temporary queue gets a
- * twin with its bindings. Only twins and unused copies of auto-delete queues are ever deleted: an
- * operator who tidies up RabbitMQ must not delete anything in Quorate. For one thread.
+ * twin with its bindings. Only twins, reserves and unused copies of auto-delete queues are ever
+ * deleted: an operator who tidies up RabbitMQ must not delete anything in Quorate. For one thread.
  */
 final class Mirror {
 
@@ -53,7 +53,7 @@ final class Mirror {
 
   private Set<Object> missed = new HashSet<>();
   private final Map<List<Object>, String> refusals = new HashMap<>();
-  private final List<String> deletions = new ArrayList<>();
+  private final List<String> problemsOfRound = new ArrayList<>();
   private int rounds;
 
   Mirror(String vhost, Ledger known) {
@@ -67,11 +67,12 @@ final class Mirror {
     }
     missedBefore = missed;
     missed = new HashSet<>();
-    deletions.clear();
+    problemsOfRound.clear();
     Map<List<String>, Integer> earlier = orphans;
     orphans = new HashMap<>();
     pruneCopies(one, other, earlier);
     pruneCopies(other, one, earlier);
+    pruneReserves(one, other);
     carryRemovals(one, other);
     carryRemovals(other, one);
     carry(one, other);
@@ -89,7 +90,7 @@ final class Mirror {
 
   List<String> problems() {
     List<String> all = new ArrayList<>(refusals.values());
-    all.addAll(deletions);
+    all.addAll(problemsOfRound);
     return all;
   }
 
@@ -101,11 +102,14 @@ final class Mirror {
       boolean hasEnds = from.topology().hasEndsOf(binding);
       if (!to.topology().isLasting(binding) && (wasAway || !hasEnds)) {
         known.forget(Ledger.of(binding));
-      } else if (!hasEnds || known.has(endedKey(binding))) {
+      } else if (!hasEnds) {
         known.keep(endedKey(binding));
         if (from.topology().sharesDestination(binding)) {
           noteDeletion(binding, from, to);
         }
+      } else if (known.has(endedKey(binding))) {
+        // Its end is declared again. A client may repeat the binding where that changes nothing.
+        known.forget(Ledger.of(binding));
       } else if (from.topology().sharesDestination(binding)
           && isMissedAgain(binding)
           && attempt(to, "remove", binding, () -> to.side().unbind(binding))) {
@@ -122,9 +126,24 @@ final class Mirror {
   }
 
   private void noteDeletion(Object definition, View without, View with) {
-    deletions.add(
+    problemsOfRound.add(
         "%s in vhost '%s' is gone in %s, and stays in %s until you delete it there"
             .formatted(describe(definition), vhost, without.side().name(), with.side().name()));
+  }
+
+  /** A reserve ends when neither broker has its queue any more. */
+  private void pruneReserves(View rabbit, View other) throws IOException {
+    for (Queue queue : List.copyOf(rabbit.topology().queues().values())) {
+      String owner = queue.reserveOf();
+      if (owner != null
+          && !rabbit.topology().queues().containsKey(owner)
+          && !other.topology().queues().containsKey(owner)
+          && isMissedAgain(queue.name())
+          && attempt(
+              rabbit, "delete", queue, () -> rabbit.side().deleteQueue(vhost, queue.name()))) {
+        rabbit.topology().queues().remove(queue.name());
+      }
+    }
   }
 
   /** No consumer may ever end the copy of an auto-delete queue, so it follows its original. */
@@ -246,14 +265,7 @@ final class Mirror {
 
   private BindingDefinition bindTwin(View from, View to, Queue twin, BindingDefinition original)
       throws IOException {
-    BindingDefinition binding =
-        new BindingDefinition(
-            vhost,
-            original.source(),
-            true,
-            twin.name(),
-            original.routingKey(),
-            original.arguments());
+    BindingDefinition binding = Topology.redirect(original, true, twin.name());
     if (to.topology().queues().containsKey(twin.name()) || declare(to, twin)) {
       bind(from, to, binding);
     }
@@ -320,11 +332,13 @@ final class Mirror {
       change.make();
       return true;
     } catch (RefusedException e) {
-      if (e.reason() != RefusedException.Reason.NOT_FOUND) { // an end was deleted meanwhile
-        refusals.put(
-            key,
-            "%s refuses to %s %s in vhost '%s': %s"
-                .formatted(view.side().name(), verb, describe(definition), vhost, e.getMessage()));
+      String problem =
+          "%s refuses to %s %s in vhost '%s': %s"
+              .formatted(view.side().name(), verb, describe(definition), vhost, e.getMessage());
+      if (e.reason() == RefusedException.Reason.UNAVAILABLE) {
+        problemsOfRound.add(problem); // the next round tries again
+      } else if (e.reason() != RefusedException.Reason.NOT_FOUND) { // an end was deleted meanwhile
+        refusals.put(key, problem);
       }
       return false;
     }

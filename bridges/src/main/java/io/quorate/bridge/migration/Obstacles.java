@@ -1,10 +1,15 @@
 package io.quorate.bridge.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.mqtt.protocol.Topics;
+import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.admin.Bridges;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -24,11 +29,16 @@ final class Obstacles {
   private final List<String> warnings = new ArrayList<>();
   private final List<String> harms = new ArrayList<>();
 
-  Obstacles(Migration migration, Export export, List<String> amqp10Clients, JsonNode overview) {
+  Obstacles(Migration migration, Export export, RabbitClients clients, JsonNode overview) {
     this.export = export;
     addRoutes();
+    addRoutesByName(clients);
     addBridges(migration);
-    addProtocols(migration, amqp10Clients, overview);
+    addProtocols(migration, clients.amqp10());
+    if (overview.path("listeners").findValuesAsText("protocol").stream()
+        .anyMatch(name -> name.contains("mqtt"))) {
+      addRetained(!migration.terms().mqtt().isEmpty(), clients.mqtt());
+    }
   }
 
   List<String> warnings() {
@@ -39,10 +49,76 @@ final class Obstacles {
     return List.copyOf(harms);
   }
 
-  private void addRoutes() {
-    warnings.add(
+  /** Only the default exchange reaches a queue without bindings, so no twin or reserve helps it. */
+  private void addRoutesByName(RabbitClients clients) {
+    List<String> callers = new ArrayList<>();
+    List<String> shared = new ArrayList<>();
+    export
+        .all()
+        .forEach(
+            (vhost, topology) -> {
+              Map<String, Topology.Queue> unbound = new HashMap<>(topology.queues());
+              topology.bindings().stream()
+                  .filter(BindingDefinition::toQueue)
+                  .forEach(binding -> unbound.remove(binding.destination()));
+              for (Topology.Queue queue : unbound.values()) {
+                int consumers = clients.consumers().getOrDefault(List.of(vhost, queue.name()), 0);
+                if (queue.isTemporary() && consumers > 0 && !isSession(queue.name())) {
+                  callers.add(name("queue", vhost, queue.name()));
+                } else if (queue.autoDelete() && consumers > 1) {
+                  shared.add(name("queue", vhost, queue.name()));
+                }
+              }
+            });
+    refuseOrWarn(
+        callers,
         "replies by direct reply-to, or to an exclusive or server-named queue, stay in their broker:"
             + " move such clients together with their servers");
+    refuse(
+        shared,
+        "when the consumers of an auto-delete queue without bindings have moved, RabbitMQ deletes it if the"
+            + " migration's connection fails. Move its publishers before its last consumer");
+  }
+
+  private void addRetained(boolean canRead, List<String> clients) {
+    List<String> names = new ArrayList<>(canRead ? List.of() : clients(clients));
+    export
+        .all()
+        .forEach(
+            (vhost, topology) ->
+                topology.bindings().stream()
+                    .filter(
+                        binding ->
+                            isSession(binding.destination())
+                                && !(canRead && Topics.isName(Topics.swap(binding.routingKey()))))
+                    .map(binding -> name("queue", vhost, binding.destination()))
+                    .distinct()
+                    .forEach(names::add));
+    refuseOrWarn(
+        names,
+        canRead
+            ? "RabbitMQ cannot list retained MQTT messages, so only those come over whose topic has a subscription"
+                + " without wildcards. Let a persistent session subscribe to each such topic, or publish them again"
+            : "retained MQTT messages stay in RabbitMQ: add its MQTT port to bridge.allow, or publish them again");
+  }
+
+  private static boolean isSession(String queue) {
+    return queue.startsWith(RetainedExchange.SESSION_PREFIX);
+  }
+
+  private static List<String> clients(List<String> addresses) {
+    return addresses.stream().map(client -> "client " + client).toList();
+  }
+
+  /** For a harm that can also meet a client that is not connected now. */
+  private void refuseOrWarn(List<String> names, String text) {
+    refuse(names, text);
+    if (names.isEmpty()) {
+      warnings.add(text);
+    }
+  }
+
+  private void addRoutes() {
     refuse(
         queues(Topology.Queue::isStream),
         "the messages of streams stay in the broker that received them. Move the publishers first,"
@@ -62,10 +138,7 @@ final class Obstacles {
                     && queue.arguments().containsKey("x-dead-letter-exchange")),
         "a delay of more than 25 s begins again at the finish. To avoid that, finish when RabbitMQ"
             + " has no message in such a queue");
-    warn(
-        queues(queue -> queue.autoDelete() && queue.isShared()),
-        "if the consumers of an auto-delete queue overlap while they move, the migration becomes its last"
-            + " consumer in RabbitMQ, and a failed connection deletes it. Move its publishers first");
+
     List<String> limited =
         new ArrayList<>(
             queues(
@@ -120,11 +193,11 @@ final class Obstacles {
     }
   }
 
-  private void addProtocols(Migration migration, List<String> amqp10Clients, JsonNode overview) {
+  private void addProtocols(Migration migration, List<String> amqp10Clients) {
     Migration.Terms terms = migration.terms();
     if (!terms.isVersion4() || terms.amqp10Queues().isEmpty()) {
       refuse(
-          amqp10Clients.stream().map(client -> "client " + client).toList(),
+          clients(amqp10Clients),
           "messages of AMQP 1.0 can lose properties such as their subject. "
               + (terms.isVersion4()
                   ? "Name their queues with --amqp10-queues"
@@ -134,13 +207,6 @@ final class Obstacles {
       warn(
           queues(queue -> "quorum".equals(queue.arguments().get("x-queue-type"))),
           "as in RabbitMQ 4, a quorum queue has a delivery limit of 20 unless you set another one");
-    }
-    if (overview.path("listeners").findValuesAsText("protocol").stream()
-        .anyMatch(name -> name.contains("mqtt"))) {
-      warnings.add(
-          terms.mqtt().isEmpty()
-              ? "retained MQTT messages stay in RabbitMQ: add its MQTT port to bridge.allow, or publish them again"
-              : "RabbitMQ cannot list retained MQTT messages: only those come over whose exact topic has a subscription");
     }
     if (!migration.rabbit().mayImpersonate()) {
       warnings.add(

@@ -8,6 +8,8 @@ import io.quorate.bridge.Context;
 import io.quorate.bridge.migration.Side.Counts;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.Connections;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.RefusedException;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -42,13 +44,42 @@ final class Probes implements AutoCloseable {
    * Asks the first queues of a list, at least one. A queue that is missing or down has no counts.
    */
   Map<String, Optional<Counts>> ask(String vhost, List<String> queues) throws IOException {
+    return call(vhost, connection -> ask(connection, queues));
+  }
+
+  /** For a binding that the management API cannot express. */
+  void bind(BindingDefinition binding) throws IOException {
+    Optional<String> refusal = call(binding.vhost(), connection -> bind(connection, binding));
+    if (refusal.isPresent()) {
+      throw new RefusedException(RefusedException.Reason.UNAVAILABLE, refusal.get());
+    }
+  }
+
+  private static Optional<String> bind(Connection connection, BindingDefinition one)
+      throws IOException {
+    Channel channel = open(connection);
+    try {
+      if (one.toQueue()) {
+        channel.queueBind(one.destination(), one.source(), one.routingKey(), one.arguments());
+      } else {
+        channel.exchangeBind(one.destination(), one.source(), one.routingKey(), one.arguments());
+      }
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(Connections.reason(e));
+    } finally {
+      channel.abort();
+    }
+  }
+
+  private <T> T call(String vhost, Connections.Task<T> task) throws IOException {
     Line line = byVhost.remove(vhost);
     Connection connection =
         line != null && line.connection().isOpen() ? line.connection() : connect(vhost);
     try {
-      Map<String, Optional<Counts>> counts = ask(connection, queues);
+      T result = task.run(connection);
       byVhost.put(vhost, new Line(connection, System.nanoTime()));
-      return counts;
+      return result;
     } catch (IOException | ShutdownSignalException e) {
       connection.abort(CLOSE_MS);
       throw new IOException("RabbitMQ does not reply: " + Connections.reason(e), e);

@@ -3,6 +3,7 @@ package io.quorate.bridge.migration;
 import static io.quorate.bridge.migration.Management.path;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.PlainTables;
 import io.quorate.raftqueue.api.BindingDefinition;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -34,6 +36,9 @@ final class RabbitSide implements Side, AutoCloseable {
   /** How their connections of AMQP 1.0 and MQTT call themselves. */
   private static final Pattern OWN_ID = Pattern.compile("quorate-[0-9a-f-]{36}");
 
+  /** How the management API names a binding without a routing key and arguments. */
+  static final String WITHOUT_KEY = "~";
+
   private static final int MAX_CLIENTS = 20;
   private static final Set<String> DOWN = Set.of("down", "stopped", "crashed", "minority");
 
@@ -43,7 +48,7 @@ final class RabbitSide implements Side, AutoCloseable {
   private final Probes probes;
 
   /** Of the last reading. Arguments that differ only in the width of a number have several. */
-  private final Map<BindingDefinition, List<String>> bindingKeys = new HashMap<>();
+  private final Map<BindingDefinition, List<String>> bindingPaths = new HashMap<>();
 
   /** The paths of the exchanges that the bridges have declared. */
   private final List<String> ownExchanges = new ArrayList<>();
@@ -70,24 +75,9 @@ final class RabbitSide implements Side, AutoCloseable {
   Map<String, Topology> read() throws IOException {
     Map<String, Topology> all = new HashMap<>();
     probes.closeIdle();
-    bindingKeys.clear();
+    bindingPaths.clear();
     ownExchanges.clear();
-    for (JsonNode item : api.get("/bindings")) {
-      BindingDefinition binding =
-          new BindingDefinition(
-              item.path("vhost").asText(),
-              item.path("source").asText(),
-              item.path("destination_type").asText().equals("queue"),
-              item.path("destination").asText(),
-              item.path("routing_key").asText(),
-              arguments(item));
-      if (!binding.source().isEmpty() && !binding.source().startsWith(Topology.OWN_PREFIX)) {
-        of(all, item).bindings().add(binding);
-        bindingKeys
-            .computeIfAbsent(binding, none -> new ArrayList<>())
-            .add(item.path("properties_key").asText());
-      }
-    }
+    JsonNode bindings = api.get("/bindings");
     for (JsonNode item : api.get("/exchanges?disable_stats=true")) {
       ExchangeDefinition exchange = exchange(item);
       if (exchange.name().startsWith(Topology.OWN_PREFIX)) {
@@ -99,7 +89,48 @@ final class RabbitSide implements Side, AutoCloseable {
     for (JsonNode item : api.get("/queues?disable_stats=true")) {
       of(all, item).queues().put(item.path("name").asText(), queue(item));
     }
+    for (JsonNode item : bindings) {
+      BindingDefinition listed = binding(item);
+      if (isOfClient(listed)) {
+        BindingDefinition binding = of(all, item).withoutReserve(listed);
+        of(all, item).bindings().add(binding);
+        bindingPaths
+            .computeIfAbsent(binding, none -> new ArrayList<>())
+            .add(pathOf(listed) + path("/%s", item.path("properties_key").asText()));
+      }
+    }
     return all;
+  }
+
+  /** RabbitMQ shows a void argument, which asks only for the presence of a header, as a text. */
+  static void restoreVoids(JsonNode binding) {
+    if (binding.path("arguments") instanceof ObjectNode table) {
+      table.properties().stream()
+          .filter(entry -> entry.getValue().asText().equals("undefined"))
+          .forEach(entry -> entry.setValue(table.nullNode()));
+    }
+  }
+
+  /** The management API refuses a null. Only in a binding does one mean something. */
+  private static Map<String, Object> withoutVoids(Map<String, Object> arguments) {
+    Map<String, Object> rest = new HashMap<>(arguments);
+    rest.values().removeIf(Objects::isNull);
+    return rest;
+  }
+
+  static BindingDefinition binding(JsonNode item) {
+    restoreVoids(item);
+    return new BindingDefinition(
+        item.path("vhost").asText(),
+        item.path("source").asText(),
+        item.path("destination_type").asText().equals("queue"),
+        item.path("destination").asText(),
+        item.path("routing_key").asText(),
+        arguments(item));
+  }
+
+  static boolean isOfClient(BindingDefinition binding) {
+    return !binding.source().isEmpty() && !binding.source().startsWith(Topology.OWN_PREFIX);
   }
 
   private static Topology of(Map<String, Topology> all, JsonNode item) {
@@ -149,22 +180,29 @@ final class RabbitSide implements Side, AutoCloseable {
     return queue(api.get(path("/queues/%s/%s?disable_stats=true", vhost, name)));
   }
 
-  /** The consumers of a queue, and how often it was polled. */
-  record Use(int consumers, long gets) {}
+  /** The consumers of a queue, how often it was polled, and its backlog. */
+  record Use(int consumers, long gets, long ready, long readyBytes) {
+    static final Use NONE = new Use(0, 0, 0, 0);
+  }
 
   /** Of all queues. The figures are seconds old, but reading them renews no lease. */
   Map<QueueName, Use> uses() throws IOException {
     Map<QueueName, Use> all = new HashMap<>();
     for (JsonNode item :
         api.get(
-            "/queues?columns=vhost,name,consumers,message_stats.get,message_stats.get_no_ack,message_stats.get_empty")) {
+            "/queues?columns=vhost,name,consumers,messages_ready,message_bytes_ready,"
+                + "message_stats.get,message_stats.get_no_ack,message_stats.get_empty")) {
       long gets =
           QuorateSide.GETS.stream()
               .mapToLong(event -> item.path("message_stats").path(event.label()).asLong())
               .sum();
       all.put(
           new QueueName(item.path("vhost").asText(), item.path("name").asText()),
-          new Use(item.path("consumers").asInt(), gets));
+          new Use(
+              item.path("consumers").asInt(),
+              gets,
+              item.path("messages_ready").asLong(),
+              item.path("message_bytes_ready").asLong()));
     }
     return all;
   }
@@ -223,13 +261,14 @@ final class RabbitSide implements Side, AutoCloseable {
     return down;
   }
 
-  private Map<List<String>, Integer> consumers() throws IOException {
+  /** Those of clients, by virtual host and queue. */
+  Map<List<String>, Integer> consumers() throws IOException {
     Map<List<String>, Integer> counts = new HashMap<>();
     JsonNode all;
     try {
       all = api.get("/consumers?columns=consumer_tag,queue.vhost,queue.name");
     } catch (RefusedException withoutStatistics) {
-      return counts; // only the status shows them
+      return counts;
     }
     for (JsonNode item : all) {
       if (!item.path("consumer_tag").asText().startsWith(Crossing.CONSUMER_TAG)) {
@@ -282,7 +321,7 @@ final class RabbitSide implements Side, AutoCloseable {
         Map.of(
             "durable", queue.durable(),
             "auto_delete", queue.autoDelete(),
-            "arguments", queue.arguments()));
+            "arguments", withoutVoids(queue.arguments())));
   }
 
   @Override
@@ -295,7 +334,7 @@ final class RabbitSide implements Side, AutoCloseable {
             "durable", exchange.durable(),
             "auto_delete", exchange.autoDelete(),
             "internal", exchange.internal(),
-            "arguments", exchange.arguments()));
+            "arguments", withoutVoids(exchange.arguments())));
   }
 
   @Override
@@ -306,6 +345,10 @@ final class RabbitSide implements Side, AutoCloseable {
   @Override
   public void deleteUnusedQueue(String vhost, String queue) throws IOException {
     delete(path("/queues/%s/%s?if-unused=true", vhost, queue));
+  }
+
+  void deleteExchange(String vhost, String name) throws IOException {
+    delete(path("/exchanges/%s/%s", vhost, name));
   }
 
   /** Those that the last {@link #read} has found. */
@@ -327,6 +370,10 @@ final class RabbitSide implements Side, AutoCloseable {
 
   @Override
   public void bind(BindingDefinition binding) throws IOException {
+    if (!withoutVoids(binding.arguments()).equals(binding.arguments())) {
+      probes.bind(binding);
+      return;
+    }
     api.send(
         HttpMethod.POST,
         pathOf(binding),
@@ -335,9 +382,13 @@ final class RabbitSide implements Side, AutoCloseable {
 
   @Override
   public void unbind(BindingDefinition binding) throws IOException {
-    for (String key : bindingKeys.getOrDefault(binding, List.of())) {
-      delete(pathOf(binding) + path("/%s", key));
+    for (String listed : bindingPaths.getOrDefault(binding, List.of())) {
+      delete(listed);
     }
+  }
+
+  void unbind(BindingDefinition binding, String key) throws IOException {
+    delete(pathOf(binding) + path("/%s", key));
   }
 
   private static String pathOf(BindingDefinition binding) {

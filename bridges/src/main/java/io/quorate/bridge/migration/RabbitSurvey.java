@@ -92,7 +92,7 @@ record RabbitSurvey(
       Migration.Terms terms = terms(context, source, rabbit, overview);
       Export export = new Export(file, all);
       Migration migration = next(broker, rabbit, vhosts, export.adapt(), terms);
-      Obstacles obstacles = new Obstacles(migration, export, side.clients("1-0"), overview);
+      Obstacles obstacles = new Obstacles(migration, export, RabbitClients.of(side), overview);
       Leftovers leftovers = Leftovers.find(new QuorateSide(broker), rabbit, export, obstacles);
       return new RabbitSurvey(
           requests, migration, leftovers, file.toString(), obstacles.warnings(), obstacles.harms());

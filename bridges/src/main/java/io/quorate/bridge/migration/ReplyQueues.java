@@ -86,8 +86,12 @@ final class ReplyQueues implements AutoCloseable {
         (local == null ? quorate : rabbit).declare(vhost, queue.copy());
       }
       done.complete(System.nanoTime());
-    } catch (RefusedException missingOrReportedByTheMirror) {
-      done.complete(System.nanoTime());
+    } catch (RefusedException e) {
+      if (e.reason() == RefusedException.Reason.UNAVAILABLE) {
+        done.completeExceptionally(e);
+      } else { // it is missing, or the mirror reports it
+        done.complete(System.nanoTime());
+      }
     } catch (IOException | RuntimeException e) {
       done.completeExceptionally(e);
     }

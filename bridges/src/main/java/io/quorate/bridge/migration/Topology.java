@@ -28,6 +28,7 @@ record Topology(
   static final String OWN_PREFIX = "quorate.migration.";
 
   private static final String TWIN_OF = "x-twin-of";
+  private static final String RESERVE_OF = "x-reserve-of";
 
   /** Marks an auto-delete queue that the migration has declared. No declaration compares it. */
   private static final String COPY = "x-migration-copy";
@@ -69,7 +70,7 @@ record Topology(
 
     /** Whether both brokers are to have it. */
     boolean isShared() {
-      return !isTemporary() && original() == null;
+      return !isTemporary() && original() == null && reserveOf() == null;
     }
 
     /** Whether it is gone only if somebody has deleted it. */
@@ -115,6 +116,23 @@ record Topology(
       return name.startsWith(OWN_PREFIX) && arguments.get(TWIN_OF) instanceof String of ? of : null;
     }
 
+    /** The auto-delete queue whose {@link Reserve} this is; null for any other queue. */
+    @Nullable String reserveOf() {
+      return name.startsWith(OWN_PREFIX) && arguments.get(RESERVE_OF) instanceof String of
+          ? of
+          : null;
+    }
+
+    static Queue reserveFor(String queue) {
+      return new Queue(
+          reserveName(queue),
+          true,
+          false,
+          false,
+          Map.of(RESERVE_OF, queue, "x-queue-type", "classic"),
+          false);
+    }
+
     Queue twin() {
       Map<String, Object> marks =
           Map.of(
@@ -136,6 +154,33 @@ record Topology(
     return name.getBytes(UTF_8).length <= MAX_NAME_BYTES
         ? name
         : OWN_PREFIX + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));
+  }
+
+  static String reserveName(String queue) {
+    return ownName(queue + ".reserve");
+  }
+
+  static BindingDefinition redirect(
+      BindingDefinition binding, boolean toQueue, String destination) {
+    return new BindingDefinition(
+        binding.vhost(),
+        binding.source(),
+        toQueue,
+        destination,
+        binding.routingKey(),
+        binding.arguments());
+  }
+
+  /** A binding of a reserve, or of its junction, stands for one of the auto-delete queue. */
+  BindingDefinition withoutReserve(BindingDefinition binding) {
+    Queue destination = queues.get(binding.destination());
+    String owner = destination == null ? null : destination.reserveOf();
+    return owner == null ? binding : redirect(binding, true, owner);
+  }
+
+  private boolean isDown(Queue queue) {
+    Queue reserve = queue.autoDelete() ? queues.get(reserveName(queue.name())) : null;
+    return queue.isDown() || (reserve != null && reserve.isDown());
   }
 
   /** Whether neither end of a binding goes away by itself. */
@@ -166,7 +211,7 @@ record Topology(
   boolean sharesDestination(BindingDefinition binding) {
     Queue queue = queueOf(binding);
     return binding.toQueue()
-        ? queue != null && queue.isShared() && !queue.isDown()
+        ? queue != null && queue.isShared() && !isDown(queue)
         : exchanges.containsKey(binding.destination());
   }
 }

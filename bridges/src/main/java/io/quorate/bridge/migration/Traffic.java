@@ -31,10 +31,19 @@ final class Traffic {
   /** Whether a destination has refused a message for good. */
   volatile boolean hasInvalid;
 
+  /** Whether a request has crossed whose reply cannot. */
+  volatile boolean hasLostReply;
+
   /**
    * Whether the bridge that pulls does so without a consumer. It sets this, and the lane ends it.
    */
   volatile boolean isPolling;
+
+  /** What RabbitMQ's management API last said about the queue. */
+  volatile RabbitSide.Use listed = RabbitSide.Use.NONE;
+
+  /** Only for the thread of the bridges. */
+  final Headroom headroom = new Headroom();
 
   volatile Protocol protocol = Protocol.BASIC_SO_FAR;
 

@@ -270,8 +270,8 @@ class LaneTest {
   private void pollAnAutoDeleteQueue() {
     kind = Kind.AUTO_DELETE;
     here.consumers = 1;
-    run(1);
     lane.traffic.isPolling = true;
+    run(1);
     there.polls = true; // the gets of the bridge
     run(30);
     assertThat(lane.traffic.isPolling).isTrue();
@@ -310,22 +310,29 @@ class LaneTest {
   }
 
   @Test
-  void aBacklogIsPushedOnlyAsFarAsADropHeadQueueHasRoom() {
-    arguments = Map.of("x-max-length", 5_000);
-    here.add(5_000);
-    there.add(5_000);
-    there.consumers = 1;
-    for (int second = 0; second < 25; second++) {
+  void aBridgeThatIsTheLastConsumerNeedsAReserveUntilAClientReturns() {
+    kind = Kind.AUTO_DELETE;
+    here.consumers = 1;
+    there.published = 10;
+    for (int clients : new int[] {1, 0, 1, 0}) {
+      there.consumers = clients;
       run(1);
-      assertThat(there.ready).isLessThanOrEqualTo(5_000);
+      assertThat(lane.needsReserve()).isEqualTo(clients == 0);
     }
-    assertThat(there.consumed).isEqualTo(10_000);
+    phase = Phase.ABORTING;
+    run(1);
+    assertThat(lane.needsReserve()).isFalse();
   }
 
   @Test
-  void aBridgeStopsPollingWhenItFallsFarBehind() {
+  void aBridgeThatFallsBehindStopsPollingOnlyIfTheQueueMayDrop() {
     pollAnAutoDeleteQueue();
+    assertThat(lane.needsReserve()).isFalse();
     there.add(50_000);
+    run(1);
+    assertThat(lane.traffic.isPolling).isTrue();
+    assertThat(lane.needsReserve()).isTrue();
+    arguments = Map.of("x-message-ttl", 60_000);
     run(1);
     assertThat(lane.traffic.isPolling).isFalse();
   }

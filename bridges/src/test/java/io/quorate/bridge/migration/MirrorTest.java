@@ -239,11 +239,40 @@ class MirrorTest {
     restart();
     settle();
     assertThat(rabbit.topology.exchanges()).isEmpty();
+    assertThat(mirror.problems()).singleElement().asString().contains("is gone in RabbitMQ");
+
     rabbit.declare(exchange);
     settle();
+    assertThat(rabbit.topology.bindings()).hasSize(1).isEqualTo(quorate.topology.bindings());
+  }
+
+  @Test
+  void aQueueThatIsDeclaredAgainCanBeBoundAndUnboundInEitherBroker() throws IOException {
+    share("q");
+    rabbit.deleteQueue("/", "q");
+    settle();
+    rabbit.declare("/", queue("q", false));
+    quorate.bind(binding("q", "key"));
+    settle();
+    assertThat(rabbit.topology.bindings()).containsExactly(binding("q", "key"));
+
+    rabbit.unbind(binding("q", "key"));
+    settle();
     assertThat(rabbit.topology.bindings()).isEmpty();
-    assertThat(quorate.topology.bindings()).hasSize(1);
-    assertThat(mirror.problems()).singleElement().asString().contains("is gone in RabbitMQ");
+    assertThat(quorate.topology.bindings()).isEmpty();
+  }
+
+  @Test
+  void aReserveIsNotCopiedAndEndsWithItsQueue() throws IOException {
+    quorate.declare("/", new Queue("q", false, false, true, Map.of(), false).copy());
+    rabbit.declare("/", Queue.reserveFor("q"));
+    settle();
+    assertThat(quorate.topology.queues()).containsOnlyKeys("q");
+    assertThat(rabbit.topology.queues()).containsKey(Topology.reserveName("q"));
+
+    quorate.deleteQueue("/", "q");
+    settle();
+    assertThat(rabbit.topology.queues()).isEmpty();
   }
 
   @Test

@@ -148,10 +148,14 @@ class MigrationIT {
       old.queueDeclare("rest", true, false, false, null);
       old.queueBind("rest", "news", "rest.#");
       old.queueDeclare("transient", false, false, false, null);
+      old.queueBind("rest", "amq.headers", "", Collections.singletonMap("present", null));
       BlockingQueue<Delivery> ofOld = subscribe(old, "old.#");
       assertRefusalsAndPlan(vhost);
       assertThat(succeed("start", rabbitMq.api().toString())).contains("The migration runs");
       assertThat(quorate.list("queues/talk", "name")).contains("rest", "transient");
+      assertThat(quorate.call("GET", "bindings/talk", "").toString())
+          .contains("\"present\":null")
+          .doesNotContain("undefined");
       assertThat(quorate.call("GET", "parameters", "").toString()).doesNotContain("migration");
 
       try (Connection here = quorate.connect(vhost)) {
@@ -159,6 +163,9 @@ class MigrationIT {
         fresh.confirmSelect();
         assertSubscribersHearBothSides(old, ofOld, fresh);
         assertDefinitionsFollow(old, fresh);
+        FragileQueues fragile = new FragileQueues(rabbitMq, quorate, vhost);
+        fragile.assertAnAutoDeleteQueueOutlivesTheMigrationsConnection();
+        fragile.assertAPushDisplacesNothing();
 
         AMQP.BasicProperties own = new AMQP.BasicProperties.Builder().messageId("m").build();
         fresh.basicPublish("news", "rest.1", own, "stays".getBytes(UTF_8));
@@ -281,6 +288,7 @@ class MigrationIT {
     fresh.exchangeDeclare("added", "headers", true);
     fresh.queueDeclare("a/b c", true, false, false, Map.of("x-queue-type", "quorum"));
     fresh.queueBind("a/b c", "added", "k/ %", Map.of("size", 5));
+    fresh.queueBind("a/b c", "added", "", Collections.singletonMap("present", null));
     old.queueDeclare("later", true, false, false, Map.of("x-max-length", 7));
     old.queueBind("later", "news", "later");
     String added = "exchanges/talk/added/bindings/source";
@@ -289,6 +297,8 @@ class MigrationIT {
     await("Quorate has the binding", () -> quorate.list(news, "destination").contains("later"));
     fresh.queueDeclare("later", true, false, false, Map.of("x-max-length", 7));
 
+    await("RabbitMQ has both", () -> rabbit.list(added).size() == 2);
+    fresh.queueUnbind("a/b c", "added", "", Collections.singletonMap("present", null));
     fresh.queueUnbind("a/b c", "added", "k/ %", Map.of("size", 5));
     old.queueUnbind("later", "news", "later");
     await("RabbitMQ has lost the binding", () -> rabbit.list(added).isEmpty());

@@ -1,0 +1,19 @@
+package io.quorate.bridge.migration;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The clients of RabbitMQ that a migration could harm. RabbitMQ does not show who uses direct
+ * reply-to.
+ *
+ * @param consumers of clients, by virtual host and queue
+ */
+record RabbitClients(List<String> amqp10, List<String> mqtt, Map<List<String>, Integer> consumers) {
+
+  /** Blocks. */
+  static RabbitClients of(RabbitSide rabbit) throws IOException {
+    return new RabbitClients(rabbit.clients("1-0"), rabbit.clients("MQTT"), rabbit.consumers());
+  }
+}

@@ -1,0 +1,113 @@
+package io.quorate.chaos.operate;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.quorate.chaos.cluster.Await;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Queues in which RabbitMQ would drop messages for something that a running migration does. */
+record FragileQueues(RabbitMq rabbitMq, ManagedBroker quorate, String vhost) {
+  private static final Duration LIMIT = Duration.ofSeconds(120);
+  private static final int BATCH = 20;
+
+  void assertAnAutoDeleteQueueOutlivesTheMigrationsConnection() throws Exception {
+    ManagedBroker rabbit = ManagedBroker.of(rabbitMq);
+    try (Connection there = rabbit.connect(vhost);
+        Connection here = quorate.connect(vhost)) {
+      Channel old = there.createChannel();
+      List<String> got = new CopyOnWriteArrayList<>();
+      AtomicInteger sent = new AtomicInteger();
+      String oldConsumer = listen(old, got);
+      listen(here.createChannel(), got);
+      await("the migration consumes", () -> old.consumerCount("listener") == 2);
+      old.basicCancel(oldConsumer);
+      sendUntilBound(old, sent, "quorate.migration.listener.reserve");
+      await("all has arrived", () -> Set.copyOf(got).size() == sent.get());
+      assertThat(got).doesNotHaveDuplicates();
+
+      rabbitMq.evaluate(
+          "[exit(proplists:get_value(channel_pid, C), kill) || C <- rabbit_amqqueue:consumers_all(<<\"%s\">>),"
+                  .formatted(vhost)
+              + " proplists:get_value(consumer_tag, C) =:= <<\"quorate-migration\">>].");
+      sendUntilBound(old, sent, "listener");
+      await("all has arrived after the failure", () -> Set.copyOf(got).size() == sent.get());
+    }
+  }
+
+  private static String listen(Channel channel, List<String> got) throws Exception {
+    channel.queueDeclare("listener", false, false, true, null);
+    channel.queueBind("listener", "amq.direct", "heard");
+    return channel.basicConsume(
+        "listener", true, (tag, one) -> got.add(new String(one.getBody(), UTF_8)), tag -> {});
+  }
+
+  private void sendUntilBound(Channel channel, AtomicInteger sent, String queue) {
+    await(
+        "the binding leads to " + queue,
+        () -> {
+          for (int i = 0; i < BATCH; i++) {
+            send(channel, "amq.direct", "heard", sent.getAndIncrement());
+          }
+          List<JsonObject> bindings =
+              ManagedBroker.of(rabbitMq).list("exchanges/" + vhost + "/amq.direct/bindings/source");
+          return bindings.size() == 1
+              && bindings.get(0).get("destination").getAsString().equals(queue);
+        });
+  }
+
+  /** Both copies are full when a consumer begins in RabbitMQ. */
+  void assertAPushDisplacesNothing() throws Exception {
+    try (Connection there = ManagedBroker.of(rabbitMq).connect(vhost);
+        Connection here = quorate.connect(vhost)) {
+      Channel old = there.createChannel();
+      Channel fresh = here.createChannel();
+      for (Channel channel : List.of(old, fresh)) {
+        channel.queueDeclare("tight", true, false, false, Map.of("x-max-length-bytes", 2 * BATCH));
+      }
+      await(
+          "the properties have room",
+          () ->
+              quorate
+                  .call("GET", "queues/" + vhost + "/tight", "")
+                  .toString()
+                  .contains("migration-extra"));
+      for (int i = 0; i < 2 * BATCH; i++) {
+        send(i < BATCH ? old : fresh, "", "tight", 10 + i);
+      }
+      List<String> got = new CopyOnWriteArrayList<>();
+      old.basicQos(1);
+      old.basicConsume(
+          "tight", false, (tag, one) -> got.add(new String(one.getBody(), UTF_8)), tag -> {});
+      await("the push waits", () -> status().contains("would drop its oldest message"));
+      old.basicConsume(
+          "tight", true, (tag, one) -> got.add(new String(one.getBody(), UTF_8)), tag -> {});
+      await("both backlogs have arrived", () -> Set.copyOf(got).size() == 2 * BATCH);
+      old.basicAck(1, false);
+    }
+  }
+
+  private static void send(Channel channel, String exchange, String key, int number)
+      throws Exception {
+    channel.confirmSelect();
+    channel.basicPublish(exchange, key, null, String.valueOf(number).getBytes(UTF_8));
+    channel.waitForConfirmsOrDie(LIMIT.toMillis());
+  }
+
+  private String status() throws Exception {
+    return quorate.call("GET", "migration", "").toString();
+  }
+
+  private void await(String what, Callable<Boolean> condition) {
+    Await.until(what, LIMIT, condition, this::status);
+  }
+}
