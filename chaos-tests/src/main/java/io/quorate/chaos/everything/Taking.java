@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 final class Taking extends DefaultConsumer {
   private record Delivery(long tag, int message) {}
 
+  private static final long QUIET_MS = 500;
   private static final Delivery END = new Delivery(-1, 0);
   private static final Delivery FAILURE = new Delivery(-2, 0);
 
@@ -84,9 +85,23 @@ final class Taking extends DefaultConsumer {
       }
       answer(delivery);
     }
+    if (!getChannel().getConnection().getServerProperties().containsKey("quorate_version")) {
+      awaitQuiet();
+    }
     getChannel().basicCancel(tag);
     for (Delivery late = next(); !late.equals(END); late = next()) {
       answer(late);
+    }
+  }
+
+  /**
+   * A quorum queue of RabbitMQ takes back unseen what is under way at a cancel, and counts it as
+   * delivered.
+   */
+  private void awaitQuiet() throws InterruptedException {
+    for (int before = -1; before != received.size(); ) {
+      before = received.size();
+      Thread.sleep(QUIET_MS);
     }
   }
 

@@ -26,6 +26,9 @@ class MigrationProof {
   private static final int CLUSTER_SEEDS = SEEDS / 5;
   private static final int SEEDS_AT_ONCE = 10;
 
+  /** With more, six brokers on two cores need half a minute for their TLS handshakes. */
+  private static final int CLUSTER_SEEDS_AT_ONCE = 5;
+
   /** The clients stay on RabbitMQ, so a failure is a defect of this test or of RabbitMQ. */
   private static final boolean IS_CONTROL = Boolean.getBoolean("quorate.migration.control");
 
@@ -45,9 +48,10 @@ class MigrationProof {
 
   private void run(int nodes, long first, long end) throws Exception {
     List<Path> failed = new ArrayList<>();
+    int atOnce = nodes == 1 ? SEEDS_AT_ONCE : CLUSTER_SEEDS_AT_ONCE;
     try (MigrationBrokers brokers = new MigrationBrokers(directory, nodes)) {
-      for (long seed = first; seed < end; seed += SEEDS_AT_ONCE) {
-        long last = Math.min(end, seed + SEEDS_AT_ONCE) - 1;
+      for (long seed = first; seed < end; seed += atOnce) {
+        long last = Math.min(end, seed + atOnce) - 1;
         Path folder = folder("%d-%d-on-%d".formatted(seed, last, nodes));
         long began = System.nanoTime();
         boolean hasFinished;
