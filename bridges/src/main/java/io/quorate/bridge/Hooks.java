@@ -62,6 +62,9 @@ public interface Hooks {
   /** Both ends are open. The URIs are those in use, without credentials. */
   default void onOpen(String sourceUri, String destinationUri) {}
 
+  /** The source has failed, and will be opened again. */
+  default void onSourceLost(String reason) {}
+
   /** Adds to the details of the status. */
   default Map<String, String> details() {
     return Map.of();

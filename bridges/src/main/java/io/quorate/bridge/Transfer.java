@@ -611,6 +611,7 @@ public final class Transfer implements Work {
     public void onLost(String reason) {
       if (this == input) {
         onInterrupted();
+        hooks.onSourceLost(reason);
         retryLater("source " + source.uri() + ": " + reason);
       }
     }

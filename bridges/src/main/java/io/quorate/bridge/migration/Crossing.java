@@ -177,6 +177,13 @@ record Crossing(
     }
 
     @Override
+    public void onSourceLost(String reason) {
+      if (protocol.afterFailure(reason) != protocol) {
+        traffic.protocol = protocol.afterFailure(reason);
+      }
+    }
+
+    @Override
     public boolean polls() {
       return kind == Kind.AUTO_DELETE && traffic.isPolling;
     }

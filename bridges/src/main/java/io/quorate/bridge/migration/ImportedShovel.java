@@ -32,8 +32,8 @@ record ImportedShovel(JsonNode keys) {
     return all;
   }
 
-  private Optional<BridgeUri> sourceUri() {
-    JsonNode uris = keys.path("src-uri");
+  private Optional<BridgeUri> uri(String key) {
+    JsonNode uris = keys.path(key);
     try {
       return Optional.of(BridgeUri.parse((uris.isArray() ? uris.path(0) : uris).asText()));
     } catch (IllegalArgumentException reportedByTheImport) {
@@ -43,7 +43,7 @@ record ImportedShovel(JsonNode keys) {
 
   /** It may be a queue of a third broker. */
   Optional<QueueName> source() {
-    return sourceUri()
+    return uri("src-uri")
         .filter(uri -> keys.has("src-queue"))
         .map(uri -> new QueueName(uri.vhost(), keys.path("src-queue").asText()));
   }
@@ -61,8 +61,22 @@ record ImportedShovel(JsonNode keys) {
   boolean runsInBoth(boolean readsStream) {
     return (keepsExchange() || readsStream)
         && keys.has("src-queue")
-        && sourceUri().filter(BridgeUri::isLocal).isPresent()
-        && Stream.of("src-delete-after", "delete-after")
-            .allMatch(key -> keys.path(key).asText("never").equals("never"));
+        && uri("src-uri").filter(BridgeUri::isLocal).isPresent()
+        && !endsByItself();
+  }
+
+  boolean endsByItself() {
+    return Stream.of("src-delete-after", "delete-after")
+        .anyMatch(key -> !keys.path(key).asText("never").equals("never"));
+  }
+
+  /** Whether an end has an address of this RabbitMQ, as far as its name tells. */
+  boolean connectsTo(Rabbit rabbit) {
+    return Stream.of("src-uri", "dest-uri")
+        .flatMap(key -> uri(key).stream())
+        .anyMatch(
+            uri ->
+                uri.host().equals("localhost")
+                    || rabbit.urisOf(uri.vhost()).stream().anyMatch(uri::isSamePlace));
   }
 }

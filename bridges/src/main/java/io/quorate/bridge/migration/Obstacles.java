@@ -139,21 +139,40 @@ final class Obstacles {
         "a delay of more than 25 s begins again at the finish. To avoid that, finish when RabbitMQ"
             + " has no message in such a queue");
 
-    List<String> limited =
-        new ArrayList<>(
-            queues(
-                queue -> !queue.isStream() && queue.arguments().containsKey("x-max-length-bytes")));
-    Stream.concat(
-            export.section("policies").stream(), export.parameters(Export.OPERATOR_POLICY).stream())
-        .filter(policy -> policy.findValue("max-length-bytes") != null)
-        .forEach(policy -> limited.add(name("policy", policy)));
+    refuse(
+        withSetting("delivery-limit", "0"::equals),
+        "with a delivery limit of 0, RabbitMQ drops the messages that are under way when the migration's"
+            + " connection fails. Raise the limit to 3, or let the queue run empty before its consumers move");
     announce(
-        limited,
+        withSetting("max-length-bytes", value -> true),
         "max-length-bytes counts properties too in Quorate. The backlog gets extra room, but"
             + " afterwards the queue holds fewer messages: raise the limit if it is tight");
   }
 
+  /** The queues and policies that have such a value for a key. */
+  private List<String> withSetting(String key, Predicate<String> isAffected) {
+    String argument = "x-" + key;
+    List<String> names =
+        queues(
+            queue ->
+                !queue.isStream()
+                    && queue.arguments().containsKey(argument)
+                    && isAffected.test(String.valueOf(queue.arguments().get(argument))));
+    Stream.concat(
+            export.section("policies").stream(), export.parameters(Export.OPERATOR_POLICY).stream())
+        .filter(policy -> policy.findValuesAsText(key).stream().anyMatch(isAffected))
+        .forEach(policy -> names.add(name("policy", policy)));
+    return names;
+  }
+
   private void addBridges(Migration migration) {
+    refuse(
+        shovels(ImportedShovel::endsByItself),
+        "its copy would move as many messages again after the finish. Wait until it has ended in RabbitMQ");
+    announce(
+        shovels(one -> one.connectsTo(migration.rabbit())),
+        "it names RabbitMQ by a host, and its copy keeps that address after the finish. If it is"
+            + " to work within Quorate, give it URIs without a host");
     refuse(
         shovels(ImportedShovel::readsExchange),
         "a shovel from an exchange misses what is published between its deletion in RabbitMQ and"

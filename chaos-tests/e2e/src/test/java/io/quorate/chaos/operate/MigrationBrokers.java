@@ -2,6 +2,7 @@ package io.quorate.chaos.operate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.quorate.chaos.cluster.Await;
@@ -146,13 +147,20 @@ final class MigrationBrokers implements AutoCloseable {
     cluster.awaitReady();
   }
 
+  /** Scenarios draw a delivery limit of 0 too. The judge excuses no message for that harm. */
   JsonElement start() throws Exception {
-    return quorate()
-        .call(
-            "PUT",
-            "migration",
-            "{'url':'%s','amqp_url':'%s'}"
-                .formatted(String.join(" ", apis), String.join(" ", brokers)));
+    JsonElement reply =
+        quorate()
+            .call(
+                "PUT",
+                "migration",
+                "{'url':'%s','amqp_url':'%s','accept_harm':true}"
+                    .formatted(String.join(" ", apis), String.join(" ", brokers)));
+    if (reply.getAsJsonObject().get("harms") instanceof JsonArray harms) { // release 0.2.0 has none
+      assertThat(harms.asList())
+          .allMatch(harm -> harm.getAsString().contains("delivery limit of 0"));
+    }
+    return reply;
   }
 
   /** With force, because RabbitMQ lists closed connections for some seconds. */

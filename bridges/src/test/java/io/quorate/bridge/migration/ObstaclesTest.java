@@ -1,0 +1,79 @@
+package io.quorate.bridge.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.bridge.net.BridgeUri;
+import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.admin.Migrations.Force;
+import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ObstaclesTest {
+  private static final List<BridgeUri> OLD = List.of(BridgeUri.parse("amqp://old.example"));
+
+  private final Topology topology = new Topology();
+  private final Map<List<String>, Integer> consumers = new HashMap<>();
+
+  private static JsonNode json(String text) throws IOException {
+    return Management.JSON.readTree(text.replace('\'', '"'));
+  }
+
+  private Obstacles find(String file, boolean readsMqtt) throws IOException {
+    Migration.Terms terms = new Migration.Terms(false, "", true, readsMqtt ? OLD : List.of());
+    Rabbit rabbit = new Rabbit(List.of(), OLD, "guest", "guest", true);
+    return new Obstacles(
+        new Migration(rabbit, List.of("/"), List.of(), Phase.RUNNING, Force.NONE, 0, 0, terms),
+        new Export(json(file), Map.of("/", topology)),
+        new RabbitClients(List.of(), List.of(), consumers),
+        json("{'listeners':[{'protocol':'mqtt'}]}"));
+  }
+
+  private void bind(String queue, String key) {
+    topology.bindings().add(new BindingDefinition("/", "amq.topic", true, queue, key, Map.of()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 1, 1", "true, 0, 0", "false, 2, 1", "false, 1, 0"})
+  void aTemporaryQueueIsRefusedOnlyWithoutBindings(boolean isExclusive, int clients, int harms)
+      throws IOException {
+    topology.queues().put("q", new Topology.Queue("q", false, isExclusive, true, Map.of(), false));
+    consumers.put(List.of("/", "q"), clients);
+    assertThat(find("{}", false).harms()).hasSize(harms).allMatch(text -> text.contains("'q'"));
+
+    bind("q", "key");
+    assertThat(find("{}", false).harms()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a.b, false, 1", "a.b, true, 0", "a.*, true, 1", "a.#, true, 1"})
+  void aSessionIsRefusedIfItsRetainedMessagesCannotBeRead(String key, boolean readsMqtt, int harms)
+      throws IOException {
+    bind("mqtt-subscription-deviceqos1", key);
+    assertThat(find("{}", readsMqtt).harms()).hasSize(harms);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 0"})
+  void aDeliveryLimitMustAllowOneReturn(int limit, int harms) throws IOException {
+    String file = "{'policies':[{'name':'p','definition':{'delivery-limit':%d}}]}".formatted(limit);
+    assertThat(find(file, false).harms()).hasSize(harms);
+  }
+
+  @Test
+  void aShovelThatEndsOrNamesRabbitMqIsNamed() throws IOException {
+    Obstacles found =
+        find(
+            "{'parameters':[{'component':'shovel','name':'s','value':{'src-uri':'amqp://',"
+                + "'src-queue':'q','src-delete-after':5,'dest-uri':'amqp://old.example:5672/v'}}]}",
+            false);
+    assertThat(found.harms()).singleElement().asString().contains("'s'", "as many messages again");
+    assertThat(found.warnings()).anyMatch(text -> text.contains("names RabbitMQ by a host"));
+  }
+}
