@@ -289,6 +289,14 @@ class WebhookTest {
   }
 
   @Test
+  void aFailingMessageOfAGroupShowsInTheStatus() throws Exception {
+    receive((request, exchange) -> 500);
+    hook(Map.of(), "");
+    publish(new BasicProperties.Builder().headers(Map.of("x-group", "g")).build(), "m");
+    await(() -> status().contains("the status 500"));
+  }
+
+  @Test
   void gonePausesTheWebhookAndKeepsTheMessage() throws Exception {
     receive((request, exchange) -> requests.size() == 1 ? 410 : 200);
     hook(Map.of(), "");

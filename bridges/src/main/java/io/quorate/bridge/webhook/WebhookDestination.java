@@ -80,6 +80,9 @@ final class WebhookDestination implements Destination {
   /** While there is one, a single request finds out whether the receiver is back. */
   private @Nullable String outage;
 
+  /** Why a message rests here until its retry, unless another has been taken since. */
+  private @Nullable String failure;
+
   private Duration pause = Duration.ZERO;
   private boolean isPausing;
   private int requests;
@@ -123,7 +126,7 @@ final class WebhookDestination implements Destination {
 
   @Override
   public @Nullable String blockedReason() {
-    return outage;
+    return outage == null ? failure : outage;
   }
 
   @Override
@@ -185,6 +188,7 @@ final class WebhookDestination implements Destination {
     switch (answer.kind()) {
       case TAKEN -> {
         taken++;
+        failure = null;
         end(job).onTaken(job.parcel);
       }
       case FAILED -> onFailed(job, answer.reason());
@@ -219,6 +223,7 @@ final class WebhookDestination implements Destination {
     } else {
       // A requeue would let its group overtake it, or bring it to the queue's delivery limit.
       // A stream would not count the attempt.
+      failure = reason;
       rest(job, delay);
     }
   }
