@@ -62,8 +62,8 @@ public interface Hooks {
   /** Both ends are open. The URIs are those in use, without credentials. */
   default void onOpen(String sourceUri, String destinationUri) {}
 
-  /** The source has failed, and will be opened again. */
-  default void onSourceLost(String reason) {}
+  /** The bridge stops, because its source fails at a message instead of delivering it. */
+  default void onUndeliverable() {}
 
   /** Adds to the details of the status. */
   default Map<String, String> details() {

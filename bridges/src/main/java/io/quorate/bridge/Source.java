@@ -43,6 +43,11 @@ public interface Source {
     /** The source has failed or cannot be opened. The reason has no secret. */
     void onLost(String reason);
 
+    /** As {@link #onLost}, and the broker may have taken back messages that it never sent. */
+    default void onUndeliverable(String reason) {
+      onLost(reason);
+    }
+
     /** The source has to give back its deliveries and be opened again. That is no failure. */
     void onInterrupted();
   }

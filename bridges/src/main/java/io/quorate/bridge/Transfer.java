@@ -85,6 +85,9 @@ public final class Transfer implements Work {
   /** Names the latest such message. */
   private String notice = "";
 
+  /** Whether the source has failed at a message, and only returned ones have passed since. */
+  private boolean hasUndeliverable;
+
   private long deliveries;
   long forwarded;
   long remaining;
@@ -611,9 +614,22 @@ public final class Transfer implements Work {
     public void onLost(String reason) {
       if (this == input) {
         onInterrupted();
-        hooks.onSourceLost(reason);
+
         retryLater("source " + source.uri() + ": " + reason);
       }
+    }
+
+    @Override
+    public void onUndeliverable(String reason) {
+      if (this == input && countsReturns()) {
+        returns.onReturned(null);
+        if (hasUndeliverable) {
+          hooks.onUndeliverable();
+          failBeforeLimit("the source cannot deliver a message: " + reason);
+        }
+        hasUndeliverable = true;
+      }
+      onLost(reason);
     }
 
     @Override
@@ -649,6 +665,7 @@ public final class Transfer implements Work {
       if (this == output && settle(parcel)) {
         forwarded++;
         returns.onTaken();
+        hasUndeliverable &= parcel.requeues() > 0;
         backoff.onTaken();
         refusal = "";
         if (suspects > 0) {

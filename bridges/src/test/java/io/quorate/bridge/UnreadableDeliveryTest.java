@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -17,6 +18,8 @@ class UnreadableDeliveryTest {
 
   private final List<String> calls = new ArrayList<>();
   private Source.Listener events;
+  private boolean countsReturns;
+  private long nowMs;
 
   private <T> T end(Class<T> type) {
     return type.cast(
@@ -34,7 +37,8 @@ class UnreadableDeliveryTest {
               return switch (method.getName()) {
                 case "close" -> CompletableFuture.completedFuture(null);
                 case "room" -> 1L;
-                case "isConsuming", "countsReturns" -> false;
+                case "isConsuming", "isFull" -> false;
+                case "countsReturns" -> countsReturns;
                 case "keep" -> true;
                 case "resting" -> 0;
                 default -> null;
@@ -69,6 +73,21 @@ class UnreadableDeliveryTest {
     assertThat(transfer.reason()).contains("too large");
   }
 
+  @Test
+  void aSourceThatFailsAtAMessageIsTriedOnlyOnceMore() {
+    countsReturns = true;
+    Transfer transfer = open(BridgeSpec.OnInvalid.KEEP);
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(transfer.ended()).isNotDone();
+      events.onUndeliverable("no conversion");
+      nowMs += 10_000;
+      transfer.step();
+      transfer.step();
+    }
+    assertThat(transfer.ended()).isCompletedWithValue(Work.End.FAILED);
+    assertThat(transfer.reason()).contains("no conversion", "delivery limit");
+  }
+
   private Transfer open(BridgeSpec.OnInvalid onInvalid) {
     Duration delay = Duration.ofSeconds(1);
     var options =
@@ -80,7 +99,7 @@ class UnreadableDeliveryTest {
             new Transfer.Ends(() -> end(Source.class), () -> end(Destination.class), 1),
             new Returns(),
             new HeldMemory(new MemoryPool(0), () -> {}),
-            () -> 0,
+            () -> nowMs,
             () -> {});
     transfer.step();
     transfer.step();

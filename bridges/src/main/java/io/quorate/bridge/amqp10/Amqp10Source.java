@@ -79,10 +79,16 @@ public final class Amqp10Source implements Source {
     this.place = place;
     this.memory = memory;
     this.peer =
-        new Peer(
-            context,
-            context.network().choose(from.uris()),
-            (condition, why) -> listener().onLost(why));
+        new Peer(context, context.network().choose(from.uris()), (condition, why) -> onFailed(why));
+  }
+
+  /** RabbitMQ ends the session like this at a message that it cannot convert to AMQP 1.0. */
+  private void onFailed(String reason) {
+    if (reason.contains("amqp:internal-error: Session error")) {
+      listener().onUndeliverable(reason);
+    } else {
+      listener().onLost(reason);
+    }
   }
 
   private Listener listener() {

@@ -177,10 +177,9 @@ record Crossing(
     }
 
     @Override
-    public void onSourceLost(String reason) {
-      if (protocol.afterFailure(reason) != protocol) {
-        traffic.protocol = protocol.afterFailure(reason);
-      }
+    public void onUndeliverable() {
+      traffic.protocol = Protocol.BASIC;
+      traffic.hasInvalid = true;
     }
 
     @Override

@@ -141,8 +141,8 @@ final class Obstacles {
 
     refuse(
         withSetting("delivery-limit", "0"::equals),
-        "with a delivery limit of 0, RabbitMQ drops the messages that are under way when the migration's"
-            + " connection fails. Raise the limit to 3, or let the queue run empty before its consumers move");
+        "with a delivery limit of 0, RabbitMQ drops the messages that are under way when the migration"
+            + " reconnects or changes direction. Raise the limit to 3, or let the queue run empty before its consumers move");
     announce(
         withSetting("max-length-bytes", value -> true),
         "max-length-bytes counts properties too in Quorate. The backlog gets extra room, but"

@@ -45,13 +45,6 @@ enum Protocol {
     return this == AMQP_1_0_SO_FAR && !isEncoded && mayBeConverted(message) ? BASIC : this;
   }
 
-  /** RabbitMQ ends the session at a message that it cannot convert to AMQP 1.0. */
-  Protocol afterFailure(String reason) {
-    return this == AMQP_1_0_SO_FAR && reason.contains("amqp:internal-error: Session error")
-        ? BASIC
-        : this;
-  }
-
   /** RabbitMQ gives a message of AMQP 0-9-1 one data section. */
   private static boolean mayBeConverted(Message message) {
     if (message.getFormat() != Message.Format.AMQP_1_0

@@ -18,16 +18,6 @@ class ProtocolTest {
   }
 
   @Test
-  void onlyAFailedConversionEndsTheChange() {
-    assertThat(
-            Protocol.AMQP_1_0_SO_FAR.afterFailure(
-                "amqp:internal-error: Session error: bad_return_value"))
-        .isEqualTo(Protocol.BASIC);
-    assertThat(Protocol.AMQP_1_0_SO_FAR.afterFailure("Connection reset"))
-        .isEqualTo(Protocol.AMQP_1_0_SO_FAR);
-  }
-
-  @Test
   void anEncodedValueChangesTheProtocol() {
     assertThat(after(ByteString.fromHex("005377a1026869"))).isEqualTo(Protocol.AMQP_1_0_SO_FAR);
   }
