@@ -58,6 +58,8 @@ class ChurnProof {
     all.assertThat(more.keySet().stream().filter(name -> name.startsWith("io/quorate/")))
         .as(node + "classes with more objects")
         .isEmpty();
+    // Ids that stay in a sorted set are no objects of Quorate, and too small to show in the bytes.
+    all.assertThat(more).as(node + "more objects").doesNotContainKey("java/util/TreeMap$Entry");
     all.assertThat(late.heap().bytes())
         .as(node + "live heap")
         .isLessThan(early.heap().bytes() + (2 << 20));

@@ -12,7 +12,7 @@ final class StompCases {
           new Difference(
                   "A sender can lose its connection when a subscriber of its topic leaves.",
                   "The sender gets its receipt.",
-                  "A topic needs no subscriber.",
+                  "Sending to a topic without subscribers is no error.",
                   m -> m.isAt("subscribers leave") && m.is(Case.OUTCOME, "closed|ERROR", "RECEIPT"))
               .rare(),
           new Difference(

@@ -116,7 +116,9 @@ final class ShardMoves {
   }
 
   void placesChanged(Collection<Long> queueIds) {
-    changed.addAll(queueIds);
+    if (moves != null) { // otherwise no review would ever remove them
+      changed.addAll(queueIds);
+    }
   }
 
   void endBurst() {
