@@ -51,7 +51,7 @@ final class ConnectionLimits {
 
   /** Logs the limits that it has lowered. */
   static Configuration fit(Configuration settings) {
-    int clients = clientsIn(settings.settings(), Runtime.getRuntime().maxMemory());
+    int clients = clientsIn(settings, Runtime.getRuntime().maxMemory());
     if (clients == settings.get(AmqpSettings.MAX_CONNECTIONS)) {
       return fitToHandles(settings);
     }
@@ -60,12 +60,12 @@ final class ConnectionLimits {
         settings.with(Map.of(AmqpSettings.MAX_CONNECTIONS, clients), "size of the heap"));
   }
 
-  /** An operator who has changed the limit knows what the clients need. */
-  static int clientsIn(SettingValues settings, long heapBytes) {
+  /** An operator who has set the limit knows what the clients need. */
+  static int clientsIn(Configuration settings, long heapBytes) {
     int wanted = settings.get(AmqpSettings.MAX_CONNECTIONS);
-    return wanted == SettingValues.DEFAULTS.get(AmqpSettings.MAX_CONNECTIONS)
-        ? (int) Math.min(wanted, heapBytes / HEAP_OF_A_CLIENT)
-        : wanted;
+    return settings.isSet(AmqpSettings.MAX_CONNECTIONS)
+        ? wanted
+        : (int) Math.min(wanted, heapBytes / HEAP_OF_A_CLIENT);
   }
 
   private static Configuration fitToHandles(Configuration settings) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.bridge.BridgeSettings;
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.raftqueue.api.system.FileHandles;
 import io.quorate.raftqueue.link.LinkSettings;
@@ -62,10 +63,15 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void onlyTheDefaultFollowsASmallHeap() {
-    SettingValues changed = SettingValues.DEFAULTS.with(AmqpSettings.MAX_CONNECTIONS, 15_000);
-    assertThat(ConnectionLimits.clientsIn(SettingValues.DEFAULTS, 256 << 20)).isEqualTo(10_922);
-    assertThat(ConnectionLimits.clientsIn(SettingValues.DEFAULTS, 512 << 20)).isEqualTo(20_000);
-    assertThat(ConnectionLimits.clientsIn(changed, 256 << 20)).isEqualTo(15_000);
+  void onlyTheDefaultFollowsASmallHeap() throws Exception {
+    Configuration unset = Configuration.load(null, Map.of(), Map.of());
+    assertThat(ConnectionLimits.clientsIn(unset, 256 << 20)).isEqualTo(10_922);
+    assertThat(ConnectionLimits.clientsIn(unset, 512 << 20)).isEqualTo(20_000);
+    for (int wanted : new int[] {15_000, 20_000}) {
+      Configuration set =
+          Configuration.load(
+              null, Map.of(), Map.of("amqp.max-connections", Integer.toString(wanted)));
+      assertThat(ConnectionLimits.clientsIn(set, 256 << 20)).isEqualTo(wanted);
+    }
   }
 }
