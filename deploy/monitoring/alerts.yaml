@@ -1,4 +1,5 @@
 # Alerts for Prometheus, see docs/metrics.md. Each cluster has to be a job of its own.
+# Keep the files in deploy/monitoring and in the Helm chart equal. With a link, a copy of either directory would not work.
 groups:
   - name: quorate
     rules:

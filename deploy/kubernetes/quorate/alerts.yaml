@@ -1,1 +1,193 @@
-../../monitoring/alerts.yaml
+# Alerts for Prometheus, see docs/metrics.md. Each cluster has to be a job of its own.
+# Keep the files in deploy/monitoring and in the Helm chart equal. With a link, a copy of either directory would not work.
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateNoMetrics
+        expr: absent(quorate_build)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus gets no metrics of any Quorate node.
+          description: Check that the nodes run, and that Prometheus reaches their HTTP port (http.port).
+
+      - alert: QuorateShardWithoutLeader
+        expr: max by (job, shard) (quorate_shard_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: shard {{ $labels.shard }} has no leader."
+          description: >-
+            Its queues accept and deliver no messages; without the catalog, no queue can be declared. Start the nodes that "quorate cluster status"
+            names as unreachable. Confirmed messages are kept.
+
+      - alert: QuorateAlarm
+        expr: quorate_alarm == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: {{ $labels.instance }} is low on {{ $labels.reason }}, so it sits out or blocks publishers."
+          description: >-
+            Consume from the longest queues ("quorate queue list"), or delete them. For disk, free or add space for data.dir. For memory, raise the heap. See
+            memory.alarm-bytes and disk.free-limit in docs/configuration.md.
+
+      - alert: QuorateReplicasDiffer
+        expr: |
+          count by (job, shard) (
+            max by (job, shard, index) (
+              count_values by (job, instance, shard) ("index", quorate_shard_state_digest_index)
+                * on (job, instance, shard) group_left quorate_shard_state_digest
+            )
+            !=
+            min by (job, shard, index) (
+              count_values by (job, instance, shard) ("index", quorate_shard_state_digest_index)
+                * on (job, instance, shard) group_left quorate_shard_state_digest
+            )
+          )
+          and on (job) count by (job) (count by (job, version) (quorate_build)) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: the replicas of shard {{ $labels.shard }} have different states."
+          description: >-
+            At least one replica is damaged. Compare quorate_shard_state_digest of all nodes: the replica that differs from the majority is wrong. Replace
+            its node as in docs/operations.md, and report the error with the logs of all nodes.
+
+      - alert: QuorateChecksumsDiffer
+        expr: max by (job, kind) (quorate_problems{kind=~"replica_differs|replicas_disagree|replica_rebuilt"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: a replica has applied other entries than the rest of its group ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node and the shard. See "A replica differs" in docs/troubleshooting.md. After a rebuild, the alert ends
+            when you remove the kept files.
+
+      - alert: QuorateDefect
+        expr: max by (job, kind) (quorate_problems{kind=~"replica_failed|operation_failed|queue_quarantined"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: a replica has stopped or an operation is refused because of a defect ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node, the shard and the queue. See docs/troubleshooting.md, and report the error with the log of that node.
+
+      - alert: QuorateClientsNotServed
+        expr: max by (job, kind) (quorate_problems{kind=~"thread_stuck|queue_stuck|operations_unanswered"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: a thread or a queue is stuck, or operations get no answer ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node, and the thread, the queue or the shard. See docs/troubleshooting.md.
+
+      - alert: QuorateBridgeFailed
+        expr: max by (job) (quorate_problems{kind="bridge_failed"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a shovel, a federation link or a webhook forwards no messages."
+          description: >-
+            "quorate bridge list" names the bridge and the reason. Its source keeps the messages meanwhile.
+
+      - alert: QuorateStreamConsumerStuck
+        expr: max by (job) (quorate_problems{kind="stream_consumer_stuck"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a consumer of a stream stays at one offset although messages wait."
+          description: >-
+            "quorate cluster status" names the consumer and the offset. Repair or restart its application before the retention of the stream removes
+            the messages.
+
+      - alert: QuorateNodeUnfit
+        expr: max by (job, kind) (quorate_problems{kind=~"disk_hangs|event_loop_stalls|node_pauses"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a node does not keep up ({{ $labels.kind }})."
+          description: >-
+            "quorate cluster status" names the node. Check its disk, its processors and its garbage collection. Stop no other node before.
+
+      - alert: QuorateNodeRelayed
+        expr: max by (job) (quorate_problems{kind="node_relayed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: two nodes reach each other only through a third one."
+          description: >-
+            "quorate cluster status" names the nodes. Repair the network between them, and do not stop the third node before.
+
+      - alert: QuorateOverloaded
+        expr: max by (job, kind) (quorate_problems{kind=~"slow_cluster|shard_over_budget"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the cluster is slow or holds publishers back ({{ $labels.kind }})."
+          description: Look for busy processors, slow disks or a slow network. Lower the load, or add nodes.
+
+      - alert: QuorateNodeUnreachable
+        expr: min by (job, node) (quorate_node_reachable) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: node {{ $labels.node }} is unreachable from another node."
+          description: Check its process, its log and the network. If it is lost, replace it as in docs/operations.md.
+
+      - alert: QuorateNoSpareNode
+        expr: |
+          min by (job) (quorate_shard_spare_replicas) == 0
+          and on (job) count by (job) (count by (job, node) (quorate_node_reachable)) > 2
+          or max by (job) (quorate_problems{kind="no_spare_replica"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: if one more node fails, some queues stop."
+          description: Start, repair or replace the nodes that "quorate cluster status" names, see docs/operations.md. Stop no other node before.
+
+      - alert: QuorateNodeNotReady
+        expr: quorate_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: {{ $labels.instance }} runs, but is not ready."
+          description: Its page /health/ready lists the reasons.
+
+      - alert: QuorateReplicaBehind
+        expr: quorate_shard_applied_index < on (job, shard) group_left max by (job, shard) (quorate_shard_commit_index offset 2m)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the replica of shard {{ $labels.shard }} on {{ $labels.instance }} is more than 2 minutes behind."
+          description: >-
+            It does not protect new messages until it has caught up. Look for a slow disk, a busy processor or a slow network on its node. Stop no other
+            node before.
+
+      - alert: QuorateDiskFullSoon
+        expr: predict_linear(quorate_disk_free_bytes[1h], 6 * 3600) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the disk of {{ $labels.instance }} will be full within 6 hours."
+          description: >-
+            Below disk.free-limit, the node sits out or blocks publishers. Find the queues that grow ("quorate queue list"), add consumers or limit
+            their length by a policy, or add disk space.
+
+      - alert: QuorateDamagedPages
+        expr: quorate_paging_damaged_pages > 0 or quorate_segments_damaged > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: {{ $labels.instance }} has damaged messages that no other replica could repair."
+          description: >-
+            Their queues and streams stop at the damaged messages. Start all nodes that have replicas. If the damage remains, no replica has an undamaged copy. Check
+            the disk of the node, and replace it as in docs/operations.md if it has errors.
+
+      - alert: QuorateQueueWithoutConsumers
+        expr: |
+          max by (job, vhost, queue) (quorate_queue_ready) > 1000
+          and max by (job, vhost, queue) (quorate_queue_ready) > max by (job, vhost, queue) (quorate_queue_ready offset 15m)
+          and max by (job, vhost, queue) (quorate_queue_consumers) == 0
+          unless on (job, vhost, queue) quorate_stream_next_offset
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: queue {{ $labels.queue }} in {{ $labels.vhost }} grows and has no consumers."
+          description: Start its consumers, delete the queue, or limit its length or the age of its messages by a policy (docs/admin.md).

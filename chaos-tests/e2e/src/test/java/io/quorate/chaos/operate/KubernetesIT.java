@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -205,6 +206,13 @@ class KubernetesIT {
         .isEqualTo(JSON.getGson().toJsonTree(alerts));
     assertThat(plain(manifests.get("ServiceMonitor/quorate")))
         .containsPattern("port:http.*targetLabel:job,replacement:[^/]+/quorate");
+  }
+
+  @Test
+  void theChartHasNoLinksThatACopyWouldBreak() throws IOException {
+    try (Stream<Path> files = Files.walk(CHART)) {
+      assertThat(files).noneMatch(Files::isSymbolicLink);
+    }
   }
 
   private static String plain(JsonElement element) {
