@@ -70,7 +70,7 @@ groups:
             "quorate cluster status" names the node, the shard and the queue. See docs/troubleshooting.md, and report the error with the log of that node.
 
       - alert: QuorateClientsNotServed
-        expr: max by (job, kind) (quorate_problems{kind=~"thread_stuck|queue_stuck|operations_unanswered"}) > 0
+        expr: max by (job, kind) (quorate_problems{kind=~"thread_stuck|queue_stuck|operations_unanswered|logins_unanswered"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -116,7 +116,7 @@ groups:
             "quorate cluster status" names the nodes. Repair the network between them, and do not stop the third node before.
 
       - alert: QuorateOverloaded
-        expr: max by (job, kind) (quorate_problems{kind=~"slow_cluster|shard_over_budget"}) > 0
+        expr: max by (job, kind) (quorate_problems{kind=~"slow_cluster|shard_over_budget|memory_budget_used_up"}) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
