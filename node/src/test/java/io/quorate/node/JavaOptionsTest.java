@@ -58,11 +58,34 @@ class JavaOptionsTest {
         .anyMatch(line -> line.matches(".* MaxHeapSize += 134217728 .*"));
   }
 
-  /** The JVM prints its flags before it finds that these sources have no jars. */
+  @ParameterizedTest
+  @CsvSource({"-Xms64m, 268435456", "-Xms320m, 335544320"})
+  void anInitialHeapDoesNotLowerTheMaximumOnASmallMachine(String option, String bytes)
+      throws Exception {
+    Path real = Path.of(System.getProperty("java.home"));
+    Files.writeString(home.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+    Path java = Files.createDirectory(home.resolve("bin")).resolve("java");
+    Files.writeString(java, "#!/bin/sh\nexec '" + real + "/bin/java' -XX:MaxRAM=512m \"$@\"\n");
+    assertThat(java.toFile().setExecutable(true)).isTrue();
+
+    assertThat(
+            flagsOfRealJava(
+                "quorate-node", "JAVA_TOOL_OPTIONS", option, Map.of("JAVA_HOME", home.toString())))
+        .anyMatch(line -> line.matches(".* MaxHeapSize += " + bytes + " .*"));
+  }
+
   private static List<String> flagsOfRealJava(String script, String variable, String options)
+      throws Exception {
+    return flagsOfRealJava(script, variable, options, Map.of());
+  }
+
+  /** The JVM prints its flags before it finds that these sources have no jars. */
+  private static List<String> flagsOfRealJava(
+      String script, String variable, String options, Map<String, String> environment)
       throws Exception {
     ProcessBuilder builder = new ProcessBuilder("sh", "src/main/dist/bin/" + script);
     builder.environment().remove("QUORATE_HEAP");
+    builder.environment().putAll(environment);
     builder
         .environment()
         .putAll(Map.of("QUORATE_AOT_CACHE", "off", variable, options + " -XX:+PrintFlagsFinal"));
