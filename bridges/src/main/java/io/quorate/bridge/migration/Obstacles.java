@@ -78,6 +78,11 @@ final class Obstacles {
         shared,
         "when the consumers of an auto-delete queue without bindings have moved, RabbitMQ deletes it if the"
             + " migration's connection fails. Move its publishers before its last consumer");
+    warn(
+        queues(queue -> queue.autoDelete() && !queue.isTemporary()),
+        "if the migration's connection fails after the consumers of an auto-delete queue have moved, RabbitMQ"
+            + " deletes its backlog and what came through the default exchange. Move such publishers first,"
+            + " and let the queue run empty before its last consumer moves");
   }
 
   private void addRetained(boolean canRead, List<String> clients) {

@@ -49,6 +49,9 @@ class ObstaclesTest {
 
     bind("q", "key");
     assertThat(find("{}", false).harms()).isEmpty();
+    assertThat(find("{}", false).warnings())
+        .filteredOn(text -> text.contains("deletes its backlog"))
+        .hasSize(isExclusive ? 0 : 1);
   }
 
   @ParameterizedTest
