@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,9 @@ public final class AdminServer implements AutoCloseable {
 
   /** Without a call. */
   private static final int IDLE_SECONDS = 60;
+
+  /** What a call can send while it waits for memory. gRPC's default grows to 8 MiB. */
+  private static final int WINDOW_BYTES = 64 << 10;
 
   private final Server server;
   private final int port;
@@ -73,7 +77,7 @@ public final class AdminServer implements AutoCloseable {
         List.of(
             new NodeTrailer(services.status().nodeId()),
             new Authorization(services, tls),
-            new MemoryInterceptor(services));
+            new MemoryInterceptor(services, new Semaphore(settings.get(AdminSettings.MAX_CALLS))));
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .executor(services.executor())
@@ -83,6 +87,7 @@ public final class AdminServer implements AutoCloseable {
             .workerEventLoopGroup(eventLoop)
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
+            .flowControlWindow(WINDOW_BYTES)
             .maxInboundMessageSize(settings.size(AdminSettings.REQUEST_BYTES))
             .maxConcurrentCallsPerConnection(settings.get(AdminSettings.MAX_CALLS));
     if (tls != null) {

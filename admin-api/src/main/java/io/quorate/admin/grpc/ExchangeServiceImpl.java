@@ -164,7 +164,7 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
   @Override
   public void listBindings(
       ListBindingsRequest request, StreamObserver<ListBindingsResponse> observer) {
-    replies.replyWith(
+    replies.replyWithList(
         observer,
         call -> {
           int requested = request.getMaxItems();

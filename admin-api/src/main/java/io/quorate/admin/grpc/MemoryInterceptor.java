@@ -1,6 +1,7 @@
 package io.quorate.admin.grpc;
 
 import com.google.protobuf.Message;
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -12,13 +13,16 @@ import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Services;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Lets the calls that carry messages or definitions take their memory from the node's budget. Other
  * calls never wait for it, so that an operator can look at a node whose budget is used up.
+ *
+ * @param uploads bounds these calls, since each holds a window of bytes while it waits
  */
-record MemoryInterceptor(Services services) implements ServerInterceptor {
+record MemoryInterceptor(Services services, Semaphore uploads) implements ServerInterceptor {
   private static final String IMPORT = "ImportDefinitions";
   private static final Set<String> LARGE_REQUESTS =
       Set.of("PublishMessage", "GetTransformedMessage", IMPORT);
@@ -26,6 +30,15 @@ record MemoryInterceptor(Services services) implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    int permits =
+        LARGE_REQUESTS.contains(String.valueOf(call.getMethodDescriptor().getBareMethodName()))
+            ? 1
+            : 0;
+    if (!uploads.tryAcquire(permits)) {
+      call.close(Replies.tooManyCalls(services.settings()), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+    Context.current().addListener(ended -> uploads.release(permits), Runnable::run);
     CountedCall<Q, R> counted = new CountedCall<>(call, services);
     return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
         next.startCall(counted, headers)) {

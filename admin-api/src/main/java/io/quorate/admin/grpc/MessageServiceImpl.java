@@ -57,7 +57,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
   @Override
   public void peekMessages(
       PeekMessagesRequest request, StreamObserver<PeekMessagesResponse> observer) {
-    replies.replyWith(
+    replies.replyWithMessages(
         observer,
         call -> {
           requireQueue(request.getQueue());
@@ -125,7 +125,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
   @Override
   public void getMessages(
       GetMessagesRequest request, StreamObserver<GetMessagesResponse> observer) {
-    replies.replyWith(
+    replies.replyWithMessages(
         observer,
         call -> {
           requireQueue(request.getQueue());

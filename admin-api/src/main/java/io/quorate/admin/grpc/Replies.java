@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.Right;
 import io.quorate.raftqueue.api.AnswerPendingException;
@@ -42,6 +43,10 @@ final class Replies {
   private final Semaphore permits;
   private final Executor executor;
 
+  // Reads that wait for a shard must not keep an operator from the lists.
+  private final BulkyCalls reads = new BulkyCalls(Runtime.getRuntime().maxMemory());
+  private final BulkyCalls lists = new BulkyCalls(Runtime.getRuntime().maxMemory());
+
   Replies(SettingValues settings, Executor executor) {
     this.settings = settings;
     this.permits = new Semaphore(settings.get(AdminSettings.MAX_CALLS));
@@ -65,22 +70,41 @@ final class Replies {
 
   /** Runs a call and sends the result of its future. */
   <T> void replyWith(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
+    reply(null, observer, action);
+  }
+
+  <T> void replyWithMessages(
+      StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
+    reply(reads, observer, action);
+  }
+
+  <T> void replyWithList(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
+    reply(lists, observer, action);
+  }
+
+  private <T> void reply(
+      @Nullable BulkyCalls line,
+      StreamObserver<T> observer,
+      Function<Call, CompletableFuture<T>> action) {
     CompletableFuture<?> ended = new CompletableFuture<>();
     if (observer instanceof ServerCallStreamObserver<T> stream) {
       // With a handler set, gRPC discards a reply to a cancelled call without an exception.
       stream.setOnCancelHandler(() -> ended.complete(null));
     }
     Call call = newCall();
+    Executor inContext = Context.current().fixedContextExecutor(executor);
+    Supplier<CompletableFuture<T>> work =
+        () ->
+            AnswerPendingException.repeat(
+                () ->
+                    ended.isDone()
+                        ? CompletableFuture.<T>failedFuture(new TimeoutException())
+                        : action.apply(call),
+                inContext);
+    long longestMs = settings.millis(AdminSettings.REQUEST_TIMEOUT);
     CompletableFuture<T> future =
         limited(
-            () ->
-                AnswerPendingException.repeat(
-                    () ->
-                        ended.isDone()
-                            ? CompletableFuture.<T>failedFuture(new TimeoutException())
-                            : action.apply(call),
-                    Context.current().fixedContextExecutor(executor)),
-            ended);
+            () -> line == null ? work.get() : line.run(work, ended, longestMs, inContext), ended);
     Consumer<@Nullable Throwable> audit = Authorization.audit();
     future.whenComplete((value, error) -> audit.accept(error));
     future
@@ -102,13 +126,7 @@ final class Replies {
   private <T> CompletableFuture<T> limited(
       Supplier<CompletableFuture<T>> call, CompletableFuture<?> ended) {
     if (!permits.tryAcquire()) {
-      return CompletableFuture.failedFuture(
-          Status.RESOURCE_EXHAUSTED
-              .withDescription(
-                  "too many concurrent admin calls: expected at most "
-                      + settings.get(AdminSettings.MAX_CALLS)
-                      + "; try again, or use another node")
-              .asRuntimeException());
+      return CompletableFuture.failedFuture(tooManyCalls(settings).asRuntimeException());
     }
     ended.thenRun(permits::release);
     try {
@@ -116,6 +134,13 @@ final class Replies {
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  static Status tooManyCalls(SettingValues settings) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "too many concurrent admin calls: expected at most "
+            + settings.get(AdminSettings.MAX_CALLS)
+            + "; try again, or use another node");
   }
 
   private static <T> boolean send(

@@ -2,6 +2,7 @@ package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Right;
@@ -35,6 +36,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +59,9 @@ public final class HttpApi implements AutoCloseable {
   /** Characters of a request in the audit log. */
   private static final int MAX_DETAILS = 1_000;
 
+  private static final Pattern LONG_LISTS =
+      Pattern.compile("(/vhosts/:[a-z]+)?/(connections|channels|consumers|bindings)(/:vhost)?");
+
   /** Strangers send these bodies, and admin.max-calls does not count them. */
   private static final int SIGN_ON_BYTES = 16 * 1024;
 
@@ -68,6 +74,7 @@ public final class HttpApi implements AutoCloseable {
   private final Executor executor;
   private final HttpLogin login;
   private final Semaphore permits;
+  private final BulkyCalls lists = new BulkyCalls(Runtime.getRuntime().maxMemory());
   private final WebServer server = new WebServer();
   private final List<Endpoint> endpoints;
   private int port;
@@ -240,11 +247,19 @@ public final class HttpApi implements AutoCloseable {
       return;
     }
     Context loop = context.vertx().getOrCreateContext();
+    boolean isBulky =
+        !endpoint.isChange()
+            && (LONG_LISTS.matcher(endpoint.path()).matches()
+                || context.queryParam("use_regex").contains("true"));
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    context.addEndHandler(result -> ended.complete(true));
+    Supplier<CompletableFuture<Reply>> action =
+        () -> AnswerPendingException.repeat(() -> endpoint.action().run(call), executor);
     CompletableFuture<Reply> work =
         CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
             .thenCompose(Function.identity())
             .thenComposeAsync(
-                found -> AnswerPendingException.repeat(() -> endpoint.action().run(call), executor),
+                found -> isBulky ? lists.run(action, ended, timeoutMs(), executor) : action.get(),
                 executor)
             .orTimeout(endpoint.isFile() ? FILE_TIMEOUT_MS : timeoutMs(), TimeUnit.MILLISECONDS);
     context.put(WORK, work);

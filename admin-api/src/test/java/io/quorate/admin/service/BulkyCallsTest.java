@@ -1,0 +1,38 @@
+package io.quorate.admin.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class BulkyCallsTest {
+  private final BulkyCalls calls = new BulkyCalls(128 << 20);
+  private final List<CompletableFuture<String>> begun = new ArrayList<>();
+
+  private CompletableFuture<String> call(CompletableFuture<?> ended) {
+    return calls.run(
+        () -> {
+          begun.add(new CompletableFuture<>());
+          return begun.get(begun.size() - 1);
+        },
+        ended,
+        600_000,
+        Runnable::run);
+  }
+
+  @Test
+  void onlyTheEndOfItsWorkEndsTheTurnOfACall() {
+    CompletableFuture<Boolean> gone = new CompletableFuture<>();
+    List<CompletableFuture<String>> results =
+        List.of(call(gone), call(gone), call(gone), call(new CompletableFuture<>()));
+    gone.complete(true);
+    assertThat(begun).hasSize(2);
+    assertThat(results.get(2)).isCompletedExceptionally();
+
+    begun.get(0).completeExceptionally(new IllegalStateException());
+    begun.get(2).complete("reply");
+    assertThat(results.get(3)).isCompletedWithValue("reply");
+  }
+}
