@@ -416,7 +416,7 @@ public final class Transfer implements Work {
   private void closeSource() {
     ack();
     waiting.addAll(sent);
-    refused.drainTo(waiting);
+    refused.drainTo(waiting, clockMs.getAsLong());
     if (countsReturns() && !waiting.isEmpty()) {
       returns.onReturned(waiting.peek());
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.bridge.BridgeSpec.Options;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -310,7 +311,7 @@ class TransferSimulationTest {
     world.run(60_000);
 
     assertThat(world.left()).isEqualTo(6);
-    assertThat(world.copies).isLessThan(8);
+    assertThat(world.copies).hasSizeLessThan(8);
     assertThat(transfer.state()).isEqualTo(State.BLOCKED);
 
     world.isHalfRefused = id -> false;
@@ -318,5 +319,38 @@ class TransferSimulationTest {
     assertMoved(world, 0);
     assertThat(world.received.stream().filter(id -> id % 500 == 7)).isSorted();
     assertThat(transfer.state()).isEqualTo(State.RUNNING);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8, false", "8, true", "3000, false"})
+  void hoursOfRefusalsAndReconnectionsMakeFewCopies(int messages, boolean countsReturns) {
+    World world = new World(1, messages, false);
+    world.hasWays = true;
+    world.countsReturns = countsReturns;
+    world.isHalfRefused = id -> id % 500 == 7;
+    world.new Node(USUAL);
+    for (int i = 0; i < 4; i++) {
+      world.run(1_800_000);
+      world.crashSource();
+    }
+    assertThat(Collections.frequency(world.copies, 7)).isLessThanOrEqualTo(10);
+    assertThat(world.copies).filteredOn(id -> id != 7).doesNotHaveDuplicates();
+
+    world.isHalfRefused = id -> false;
+    world.run(900_000);
+    assertThat(world.received).containsExactlyInAnyOrderElementsOf(upTo(messages));
+    assertThat(world.left()).isZero();
+  }
+
+  @Test
+  void aLaterMessageFindsRoomDuringALongPause() {
+    World world = new World(1, MESSAGES, false);
+    world.hasWays = true;
+    world.isHalfRefused = id -> id % 500 == 7;
+    world.new Node(USUAL);
+    world.run(720_000);
+    world.isHalfRefused = id -> false;
+    world.run(300_000);
+    assertMoved(world, 0);
   }
 }

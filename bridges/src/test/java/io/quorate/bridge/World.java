@@ -65,7 +65,7 @@ final class World {
   IntPredicate isHalfRefused = id -> false;
 
   boolean hasWays;
-  int copies;
+  final List<Integer> copies = new ArrayList<>();
   int room = Integer.MAX_VALUE;
   IntPredicate isInvalid = id -> false;
   IntPredicate closesChannel = id -> false;
@@ -434,7 +434,7 @@ final class World {
         queue.put(nextPosition++, new Stored(id, null));
         reply(() -> listener.onTaken(parcel));
       } else if (isHalfRefused.test(id)) {
-        copies++;
+        copies.add(id);
         reply(() -> listener.onLater(parcel, "one is full"));
       } else if (isInvalid.test(id)) {
         fail(to -> to.onOneInvalid("too large"));
