@@ -90,7 +90,7 @@ public record MigrationView(
       List<Figures> figures,
       int connections) {
     Reading reading = new Reading(0, 0, List.of(), List.of());
-    List<String> problems = new ArrayList<>();
+    List<String> problems = new ArrayList<>(state.losses());
     Map<Name, Crossing> crossings = new HashMap<>();
     for (Migrations.Report report : reports) {
       if (report.reading() != null && report.reading().atMs() > reading.atMs()) {

@@ -22,9 +22,19 @@ public final class Gate implements DeliveryListener {
 
   /** The gate opens when the consumer is cancelled. */
   public static CompletableFuture<ConsumerHandle> close(Broker broker, QueueRef queue) {
+    return consume(broker, queue, PASS - 1);
+  }
+
+  /** A consumer that is in nobody's way, and only keeps an auto-delete queue alive. */
+  public static CompletableFuture<ConsumerHandle> anchor(Broker broker, QueueRef queue) {
+    return consume(broker, queue, Long.MIN_VALUE);
+  }
+
+  private static CompletableFuture<ConsumerHandle> consume(
+      Broker broker, QueueRef queue, long priority) {
     return broker.consume(
         queue,
-        new ConsumerOptions(false, false, PASS - 1, 0, 1, false, ConsumerOptions.NO_TIMEOUT),
+        new ConsumerOptions(false, false, priority, 0, 1, false, ConsumerOptions.NO_TIMEOUT),
         new Gate());
   }
 

@@ -11,7 +11,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,12 +34,22 @@ final class Account {
   /** If a node has failed, RabbitMQ has taken back the messages that were on their way. */
   private static final long STALE_MS = 2 * SAVE_MS;
 
+  private static final int MAX_LOSSES = 50;
+  private static final String LOSSES = "losses";
+  private static final String AT_FAILURE = "losses-at-failure";
+
   private final Broker broker;
   private final String name;
   private final long startedAtMs;
   private final Map<QueueName, Tally> entries = new HashMap<>();
   private CompletableFuture<?> saving = CompletableFuture.completedFuture(true);
   private long savedMs;
+
+  /** Texts about messages that no bridge has seen, and so no figure counts. */
+  private final Set<String> losses = new TreeSet<>();
+
+  /** A node that fails cannot write them down any more, so it does that in advance. */
+  private List<String> lossesAtFailure = List.of();
 
   private Account(Broker broker, String page, Migration migration) {
     this.broker = broker;
@@ -49,6 +61,9 @@ final class Account {
   static Account ofNode(Broker broker, Migration migration) {
     Account account = new Account(broker, "shard" + broker.localShard(), migration);
     account.stored(true).forEach(entry -> merge(account.entries, entry));
+    Stream.of(LOSSES, AT_FAILURE)
+        .flatMap(key -> Migration.texts(account.page().get(key)).stream())
+        .forEach(account::addLoss);
     return account;
   }
 
@@ -59,10 +74,8 @@ final class Account {
   /** The sums of all pages; first the entries that do not balance. */
   static List<Tally> read(Catalog catalog, Migration migration) {
     Map<QueueName, Tally> sums = new HashMap<>();
-    catalog.parameters().stream()
-        .filter(
-            page -> page.component().equals(Migrations.COMPONENT) && page.name().startsWith(PREFIX))
-        .flatMap(page -> decode(page, migration.startedAtMs(), migration.phase().isOver()).stream())
+    pages(catalog, migration)
+        .flatMap(page -> decode(page, migration.phase().isOver()).stream())
         .forEach(
             entry -> sums.merge(new QueueName(entry.vhost(), entry.name()), entry, Tally::plus));
     return sums.values().stream()
@@ -71,6 +84,47 @@ final class Account {
                 .thenComparing(Tally::vhost)
                 .thenComparing(Tally::name))
         .toList();
+  }
+
+  /** Why the account does not balance, whatever its figures say. */
+  static List<String> losses(Catalog catalog, Migration migration) {
+    return losses(catalog, migration, STALE_MS);
+  }
+
+  /**
+   * @param staleMs a node whose page is older counts as failed
+   */
+  static List<String> losses(Catalog catalog, Migration migration, long staleMs) {
+    Set<String> all = new TreeSet<>();
+    for (Map<?, ?> page : pages(catalog, migration).toList()) {
+      all.addAll(Migration.texts(page.get(LOSSES)));
+      if (ageMs(page) > staleMs) {
+        all.addAll(Migration.texts(page.get(AT_FAILURE)));
+      }
+    }
+    return all.stream().map(text -> "the account does not balance: " + text).toList();
+  }
+
+  private static Stream<Map<?, ?>> pages(Catalog catalog, Migration migration) {
+    return catalog.parameters().stream()
+        .filter(
+            page -> page.component().equals(Migrations.COMPONENT) && page.name().startsWith(PREFIX))
+        .map(page -> content(page, migration.startedAtMs()));
+  }
+
+  void addLoss(String text) {
+    if (losses.size() < MAX_LOSSES) {
+      losses.add(text);
+    }
+  }
+
+  void setLossesAtFailure(List<String> texts) {
+    lossesAtFailure = texts.stream().sorted().limit(MAX_LOSSES).toList();
+  }
+
+  private boolean areLossesSaved() {
+    return Migration.texts(page().get(LOSSES)).equals(List.copyOf(losses))
+        && Migration.texts(page().get(AT_FAILURE)).equals(lossesAtFailure);
   }
 
   void add(QueueName queue, long stored, long returned, long dropped) {
@@ -92,7 +146,8 @@ final class Account {
   void saveIfDue(List<Tally> present, Phase phase) {
     long now = System.currentTimeMillis();
     if (saving.isDone()
-        && Math.abs(now - savedMs) >= (phase == Phase.RUNNING ? SAVE_MS : SAVE_AT_END_MS)) {
+        && Math.abs(now - savedMs)
+            >= (phase == Phase.RUNNING && areLossesSaved() ? SAVE_MS : SAVE_AT_END_MS)) {
       savedMs = now;
       saving = save(present);
     }
@@ -104,7 +159,10 @@ final class Account {
   CompletableFuture<?> save(List<Tally> present) {
     Map<QueueName, Tally> all = new HashMap<>(entries);
     present.forEach(entry -> merge(all, entry));
-    if (Set.copyOf(all.values()).equals(Set.copyOf(stored(false)))) {
+    // While a failure would lose something, the time of the page shows that the node lives.
+    if (lossesAtFailure.isEmpty()
+        && areLossesSaved()
+        && Set.copyOf(all.values()).equals(Set.copyOf(stored(false)))) {
       return CompletableFuture.completedFuture(true);
     }
     List<List<Object>> rows =
@@ -122,22 +180,43 @@ final class Account {
             .toList();
     return broker.changeCatalog(
         Migration.put(
-            name, Map.of("started", startedAtMs, "at", System.currentTimeMillis(), "rows", rows)));
+            name,
+            Map.of(
+                "started",
+                startedAtMs,
+                "at",
+                System.currentTimeMillis(),
+                "rows",
+                rows,
+                LOSSES,
+                List.copyOf(losses),
+                AT_FAILURE,
+                lossesAtFailure)));
   }
 
   private List<Tally> stored(boolean hasStopped) {
-    return decode(
-        broker.catalog().parameter("", Migrations.COMPONENT, name), startedAtMs, hasStopped);
+    return decode(page(), hasStopped);
   }
 
-  private static List<Tally> decode(
-      @Nullable ParameterDefinition page, long startedAtMs, boolean hasStopped) {
-    if (page == null
-        || !(page.value() instanceof Map<?, ?> value)
-        || number(value.get("started")) != startedAtMs) {
-      return List.of();
-    }
-    boolean isStale = hasStopped || System.currentTimeMillis() - number(value.get("at")) > STALE_MS;
+  private Map<?, ?> page() {
+    return content(broker.catalog().parameter("", Migrations.COMPONENT, name), startedAtMs);
+  }
+
+  /** Empty for a page of another migration. */
+  private static Map<?, ?> content(@Nullable ParameterDefinition page, long startedAtMs) {
+    return page != null
+            && page.value() instanceof Map<?, ?> value
+            && number(value.get("started")) == startedAtMs
+        ? value
+        : Map.of();
+  }
+
+  private static long ageMs(Map<?, ?> page) {
+    return System.currentTimeMillis() - number(page.get("at"));
+  }
+
+  private static List<Tally> decode(Map<?, ?> value, boolean hasStopped) {
+    boolean isStale = hasStopped || ageMs(value) > STALE_MS;
     return Migration.list(value.get("rows")).stream()
         .map(Migration::list)
         .map(

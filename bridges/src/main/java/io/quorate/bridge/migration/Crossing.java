@@ -147,6 +147,7 @@ record Crossing(
 
   private final class Steps implements Hooks {
     private final Catalog catalog;
+    private boolean wasOpen;
 
     Steps(Catalog catalog) {
       this.catalog = catalog;
@@ -177,6 +178,14 @@ record Crossing(
     }
 
     @Override
+    public void onOpen(String sourceUri, String destinationUri) {
+      if (wasOpen && direction == Direction.PULL && protocol.isAmqp10()) {
+        traffic.hasReconnected.set(true);
+      }
+      wasOpen = true;
+    }
+
+    @Override
     public void onUndeliverable() {
       traffic.protocol = Protocol.BASIC;
       traffic.hasInvalid = true;
@@ -198,6 +207,9 @@ record Crossing(
       if (direction == Direction.PULL) {
         traffic.largestProperties.accumulateAndGet(
             parcel.message().getProperties().size(), Math::max);
+        if (parcel.message().getExchange().isEmpty()) {
+          traffic.isAddressedByName = true;
+        }
         restoreRoute(parcel);
       }
       if (kind == Kind.TWIN) {

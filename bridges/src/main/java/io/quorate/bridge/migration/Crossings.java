@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,10 @@ final class Crossings implements AutoCloseable {
     for (LedQueue one : queues.values()) {
       one.openGate();
       one.enterInto(account);
+    }
+    Migration stored = Migration.in(context.broker().catalog());
+    if (stored == null || stored.phase().isOver()) {
+      account.setLossesAtFailure(List.of());
     }
     account.save(List.of());
     replies.close();
@@ -220,13 +225,7 @@ final class Crossings implements AutoCloseable {
           } catch (IOException | RefusedException e) {
             problems.add("cannot prepare %s: %s".formatted(name, e.getMessage()));
           }
-          if (one.lane.traffic.hasLostReply) {
-            problems.add(
-                "requests in "
-                    + name
-                    + " have crossed, but replies by direct reply-to or to a server-named"
-                    + " queue cannot: move such clients together with their servers");
-          }
+
           one.enterInto(account);
           Optional.ofNullable(one.spec()).ifPresent(specs::add);
 
@@ -250,6 +249,8 @@ final class Crossings implements AutoCloseable {
     queues
         .values()
         .removeIf(one -> one.isGone() && one.spec() == null && one.lane.traffic.running.isEmpty());
+    account.setLossesAtFailure(
+        queues.values().stream().map(LedQueue::lossAtFailure).filter(Objects::nonNull).toList());
     account.saveIfDue(underWay, round.migration().phase());
     return new Result(specs, report, problems.stream().limit(MAX_PROBLEMS).toList());
   }

@@ -168,6 +168,14 @@ record Export(JsonNode file, Map<String, Topology> all) {
     ((ObjectNode) policy).put("apply-to", narrowed);
   }
 
+  /** For a queue or an exchange that the start replaces. The import would say that it stays. */
+  void leaveToMirror(String section, String vhost, String name) {
+    remove(
+        section,
+        item ->
+            item.path("name").asText().equals(name) && item.path("vhost").asText().equals(vhost));
+  }
+
   private void remove(String section, Predicate<JsonNode> isRemoved) {
     for (Iterator<JsonNode> items = file.path(section).iterator(); items.hasNext(); ) {
       if (isRemoved.test(items.next())) {

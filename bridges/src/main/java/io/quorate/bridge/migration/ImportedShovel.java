@@ -72,11 +72,6 @@ record ImportedShovel(JsonNode keys) {
 
   /** Whether an end has an address of this RabbitMQ, as far as its name tells. */
   boolean connectsTo(Rabbit rabbit) {
-    return Stream.of("src-uri", "dest-uri")
-        .flatMap(key -> uri(key).stream())
-        .anyMatch(
-            uri ->
-                uri.host().equals("localhost")
-                    || rabbit.urisOf(uri.vhost()).stream().anyMatch(uri::isSamePlace));
+    return rabbit.isAmong(keys.path("src-uri")) || rabbit.isAmong(keys.path("dest-uri"));
   }
 }

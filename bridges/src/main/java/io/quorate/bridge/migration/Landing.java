@@ -206,7 +206,7 @@ final class Landing implements Destination {
       traffic.hasLostReply = true;
     }
     CompletableFuture<?> declared =
-        crossing.replies().declare(crossing.queue().vhost(), name, isPull);
+        crossing.replies().declare(crossing.queue().vhost(), name, isPull, traffic);
     if (declared.isDone() && !declared.isCompletedExceptionally()) {
       blockedReason = null;
       return false;

@@ -135,6 +135,15 @@ final class Lane {
     return direction;
   }
 
+  /** The local queue, without the consumers of the migration. */
+  Counts here() {
+    return here;
+  }
+
+  Phase phase() {
+    return phase;
+  }
+
   Kind kind() {
     return kind;
   }

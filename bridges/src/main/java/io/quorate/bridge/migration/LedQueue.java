@@ -57,6 +57,8 @@ final class LedQueue {
   private @Nullable Object settingsVersion;
   private boolean isGone;
   private boolean hasTwin;
+  private AutoDeletion autoDeletion = new AutoDeletion();
+  private boolean hasEndedEarly;
 
   private @Nullable QueueStats stats;
 
@@ -89,7 +91,7 @@ final class LedQueue {
   }
 
   boolean hasGate() {
-    return gate != null;
+    return gate != null && !gate.isCompletedExceptionally();
   }
 
   /** Whether the end of its bridge would delete RabbitMQ's queue. */
@@ -112,6 +114,7 @@ final class LedQueue {
     if (isReplaced) {
       openGate();
       stats = null;
+      autoDeletion = new AutoDeletion();
       lane.onReplaced(!isGone && !plain.isCopy(), nowMs);
     }
     Object version = broker.catalog().settingsVersion();
@@ -197,10 +200,14 @@ final class LedQueue {
   boolean isDue(long nowMs) {
     boolean cannotHaveTwin =
         plain.isTemporary() && spec == null && broker.catalog().bindings(queue).isEmpty();
-    return lane.dueMs(nowMs) <= nowMs && !cannotHaveTwin;
+    boolean restsAtAnchor = autoDeletion.needsAnchor() && lane.direction() == Direction.REST;
+    return restsAtAnchor || (lane.dueMs(nowMs) <= nowMs && !cannotHaveTwin);
   }
 
   void decide(@Nullable Counts there, long nowMs) {
+    if (lane.kind() == Kind.AUTO_DELETE && !isGone) {
+      watchDeletion(Objects.requireNonNullElse(there, Counts.NONE));
+    }
     lane.decide(there, nowMs);
     if (!isGone) {
       lane.endUnusedOriginal(nowMs);
@@ -209,6 +216,34 @@ final class LedQueue {
       largestBacklog = Math.max(largestBacklog, there.ready());
       reserve.observeBacklog(there.ready(), lane.traffic.moved.get());
     }
+  }
+
+  private void watchDeletion(Counts there) {
+    Traffic traffic = lane.traffic;
+    boolean isConsuming = traffic.running.contains(Direction.PULL) && !traffic.isPolling;
+    boolean isCovered =
+        reserve.holdsBindings()
+            && !traffic.isAddressedByName
+            && there.ready() + traffic.unanswered.get() == 0;
+    boolean wasDeserted = traffic.hasReconnected.getAndSet(false) && there.consumers() <= 1;
+    hasEndedEarly |=
+        autoDeletion.observe(
+            lane.here(),
+            wasDeserted ? 0 : there.consumers(),
+            isConsuming,
+            isCovered,
+            lane.phase() == Phase.FINISHING);
+  }
+
+  /** What the account has to say if this node fails now; null if nothing. */
+  @Nullable String lossAtFailure() {
+    return autoDeletion.dependsOnNode() ? earlyEnd() : null;
+  }
+
+  private String earlyEnd() {
+    return QueueName.of(queue)
+        + " is auto-delete, and one broker has deleted it while it had consumers in the other."
+        + " Its backlog there, and what was sent to it until it was declared again, may be lost";
   }
 
   /** A node of release 0.2.0 would take the moved bindings for removed ones. */
@@ -278,10 +313,13 @@ final class LedQueue {
         && running.direction() == Direction.PULL)) {
       spec = crossing(round).toSpec(queue.name(), settings, lane.portion());
     }
-    if (isGone || !lane.isGateClosed(nowMs) || (gate != null && gate.isCompletedExceptionally())) {
+    boolean isAnchor = autoDeletion.needsAnchor();
+    if (isGone
+        || !(isAnchor || lane.isGateClosed(nowMs))
+        || (gate != null && gate.isCompletedExceptionally())) {
       Blocking.await(openGate(), REPLY_SECONDS);
     } else if (gate == null) {
-      gate = Gate.close(broker, queue.ref());
+      gate = isAnchor ? Gate.anchor(broker, queue.ref()) : Gate.close(broker, queue.ref());
       Blocking.await(gate, REPLY_SECONDS);
     }
   }
@@ -336,5 +374,16 @@ final class LedQueue {
         traffic.returned.getAndSet(0),
         dropped);
     dropped = 0;
+    if (hasEndedEarly) {
+      account.addLoss(earlyEnd());
+    }
+    // The callers of the requests that only the end moves have left.
+    if (lane.phase() == Phase.RUNNING && (traffic.hasLostReply || reserve.traffic.hasLostReply)) {
+      account.addLoss(
+          "requests in "
+              + QueueName.of(queue)
+              + " have crossed, but replies by direct reply-to, or to an exclusive or"
+              + " server-named queue, cannot: move such clients together with their servers");
+    }
   }
 }

@@ -56,7 +56,7 @@ final class Leftovers {
     this.mirrored = Ledger.load(quorate.broker(), Ledger.MIRRORED);
   }
 
-  /** Before the import. Changes nothing. */
+  /** Before the import. Changes only the export. */
   static Leftovers find(QuorateSide quorate, Rabbit rabbit, Export export, Obstacles obstacles)
       throws IOException {
     Migration earlier = Migration.in(quorate.broker().catalog());
@@ -78,7 +78,7 @@ final class Leftovers {
     if (earlier == null || earlier.rabbit().sharesAddress(rabbit)) {
       obstacles.announce(
           found.removed,
-          "deleted or changed in RabbitMQ since the last start, so the start removes Quorate's copy");
+          "deleted or changed in RabbitMQ since the last start, so the start removes or replaces Quorate's copy");
     } else {
       obstacles.refuse(
           found.removed,
@@ -302,6 +302,9 @@ final class Leftovers {
                   inUse.add(label);
                 } else {
                   planIf(isKnown, label, new CatalogChange.DeleteExchange(vhost, name, false));
+                  if (isKnown) {
+                    export.leaveToMirror("exchanges", vhost, name);
+                  }
                 }
               }
             });
@@ -318,6 +321,7 @@ final class Leftovers {
         unknown.add(name);
       } else if (quorate.isEmptyAndUnused(vhost, queue.name())) {
         plan(name, () -> quorate.delete(vhost, queue.name(), DeleteCondition.of(true, true)));
+        export.leaveToMirror("queues", vhost, queue.name());
       } else {
         inUse.add(name);
       }

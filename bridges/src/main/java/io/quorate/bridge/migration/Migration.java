@@ -77,7 +77,7 @@ record Migration(
     return value instanceof List<?> list ? list : List.of();
   }
 
-  private static List<String> texts(@Nullable Object value) {
+  static List<String> texts(@Nullable Object value) {
     return list(value).stream().map(String::valueOf).toList();
   }
 

@@ -60,7 +60,8 @@ record MigrationRequests(
             stored.phase(),
             stored.startedAtMs(),
             stored.vhosts(),
-            Account.read(broker.catalog(), stored));
+            Account.read(broker.catalog(), stored),
+            Account.losses(broker.catalog(), stored));
   }
 
   @Override

@@ -64,6 +64,9 @@ final class Migrator implements AutoCloseable {
 
   private long emptyNanos;
 
+  /** The revision whose finish has copied the retained messages. */
+  private long retainedRevision = -1;
+
   Migrator(Context context, Migration migration) {
     this.context = context;
     this.first = migration;
@@ -170,8 +173,8 @@ final class Migrator implements AutoCloseable {
         problems.add(0, "the end waits for " + obstacle);
         emptyRevision = -1;
       } else if (hasStayedEmpty(migration)) {
-        if (phase == Phase.FINISHING) {
-          new RetainedTopics(context, migration).copy(there);
+        if (phase == Phase.FINISHING && !completeFinish(migration, there, problems)) {
+          return;
         }
         Blocking.await(account.save(left(figures, there)), STATS_SECONDS);
 
@@ -179,6 +182,25 @@ final class Migrator implements AutoCloseable {
         end(migration);
       }
     }
+  }
+
+  /** Brings over the last things, and returns whether the account balances. */
+  private boolean completeFinish(
+      Migration migration, Map<String, Topology> there, List<String> problems) throws IOException {
+    if (retainedRevision != migration.revision()) {
+      new RetainedTopics(context, migration).copy(there);
+      retainedRevision = migration.revision();
+    }
+    List<String> losses =
+        Account.losses(
+            context.broker().catalog(), migration, TimeUnit.NANOSECONDS.toMillis(EMPTY_NANOS));
+    if (!losses.isEmpty()) {
+      problems.addAll(0, losses);
+      problems.add(
+          0,
+          "RabbitMQ is empty, but messages may be lost: 'quorate migrate finish --now' accepts that");
+    }
+    return losses.isEmpty();
   }
 
   private static List<Migrations.Tally> left(Reading figures, Map<String, Topology> there) {
@@ -198,6 +220,7 @@ final class Migrator implements AutoCloseable {
     if (emptyRevision != migration.revision()) {
       emptyRevision = migration.revision();
       emptyNanos = System.nanoTime();
+      retainedRevision = -1;
     }
     return System.nanoTime() - emptyNanos > EMPTY_NANOS;
   }

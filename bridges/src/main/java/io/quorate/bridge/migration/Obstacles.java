@@ -25,6 +25,9 @@ final class Obstacles {
   private static final int MAX_WARNED_NAMES = 10;
   private static final int MAX_NAMES = 1_000;
 
+  /** Fewer messages can wait for a moment in a queue whose consumers keep up. */
+  private static final int BACKLOG = 100;
+
   private final Export export;
   private final List<String> warnings = new ArrayList<>();
   private final List<String> harms = new ArrayList<>();
@@ -33,6 +36,7 @@ final class Obstacles {
     this.export = export;
     addRoutes();
     addRoutesByName(clients);
+    addBacklogs(clients);
     addBridges(migration);
     addProtocols(migration, clients.amqp10());
     if (overview.path("listeners").findValuesAsText("protocol").stream()
@@ -63,7 +67,10 @@ final class Obstacles {
                   .forEach(binding -> unbound.remove(binding.destination()));
               for (Topology.Queue queue : unbound.values()) {
                 int consumers = clients.consumers().getOrDefault(List.of(vhost, queue.name()), 0);
-                if (queue.isTemporary() && consumers > 0 && !isSession(queue.name())) {
+                // RabbitMQ lists a consumer seconds late, but an exclusive queue proves its client.
+                if (queue.isTemporary()
+                    && (queue.exclusive() || consumers > 0)
+                    && !isSession(queue.name())) {
                   callers.add(name("queue", vhost, queue.name()));
                 } else if (queue.autoDelete() && consumers > 1) {
                   shared.add(name("queue", vhost, queue.name()));
@@ -83,6 +90,29 @@ final class Obstacles {
         "if the migration's connection fails after the consumers of an auto-delete queue have moved, RabbitMQ"
             + " deletes its backlog and what came through the default exchange. Move such publishers first,"
             + " and let the queue run empty before its last consumer moves");
+  }
+
+  /** A queue that expires is left to the account: Celery's results wait in such a queue. */
+  private void addBacklogs(RabbitClients clients) {
+    List<String> names = new ArrayList<>();
+    clients
+        .uses()
+        .forEach(
+            (name, use) -> {
+              Topology.Queue queue = export.queue(name);
+              if (queue != null
+                  && queue.autoDelete()
+                  && queue.isShared()
+                  && !queue.expires()
+                  && use.consumers() > 0
+                  && use.ready() >= BACKLOG) {
+                names.add(name.toString());
+              }
+            });
+    refuse(
+        names,
+        "RabbitMQ deletes the backlog of an auto-delete queue if the migration's connection fails after"
+            + " its consumers have moved. Let the queue run empty first");
   }
 
   private void addRetained(boolean canRead, List<String> clients) {
@@ -174,10 +204,10 @@ final class Obstacles {
     refuse(
         shovels(ImportedShovel::endsByItself),
         "its copy would move as many messages again after the finish. Wait until it has ended in RabbitMQ");
-    announce(
-        shovels(one -> one.connectsTo(migration.rabbit())),
-        "it names RabbitMQ by a host, and its copy keeps that address after the finish. If it is"
-            + " to work within Quorate, give it URIs without a host");
+    refuse(
+        bridgesTo(migration.rabbit()),
+        "it names RabbitMQ by a host, so after the finish its copy would use the broker that you stop."
+            + " Give it URIs without a host, such as amqp:///VHOST");
     refuse(
         shovels(ImportedShovel::readsExchange),
         "a shovel from an exchange misses what is published between its deletion in RabbitMQ and"
@@ -215,6 +245,22 @@ final class Obstacles {
                   + " delete them in RabbitMQ before you finish")
               .formatted(migration.held().size() - inBoth.size()));
     }
+  }
+
+  private List<String> bridgesTo(Rabbit rabbit) {
+    List<String> names = new ArrayList<>(shovels(one -> one.connectsTo(rabbit)));
+    Set<JsonNode> federated =
+        export.section("policies").stream()
+            .filter(Export::federates)
+            .map(policy -> policy.path("vhost"))
+            .collect(Collectors.toSet());
+    export.parameters("federation-upstream").stream()
+        .filter(
+            item ->
+                federated.contains(item.path("vhost"))
+                    && rabbit.isAmong(item.path("value").path("uri")))
+        .forEach(item -> names.add(name("upstream", item)));
+    return names;
   }
 
   private void addProtocols(Migration migration, List<String> amqp10Clients) {

@@ -1,8 +1,10 @@
 package io.quorate.bridge.migration;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.bridge.net.BridgeUri;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
 
 /**
  * How to reach the RabbitMQ of a migration.
@@ -27,6 +29,21 @@ record Rabbit(
                 new BridgeUri(
                     one.scheme(), user, password, one.host(), one.port(), path, one.query()))
         .toList();
+  }
+
+  /** Whether a URI in one of its own definitions, or one of a list, names this broker by a host. */
+  boolean isAmong(JsonNode uris) {
+    if (uris.isArray()) {
+      return StreamSupport.stream(uris.spliterator(), false).anyMatch(this::isAmong);
+    }
+    try {
+      BridgeUri uri = BridgeUri.parse(uris.asText());
+      boolean isLoopback = List.of("localhost", "127.0.0.1", "::1", "[::1]").contains(uri.host());
+      return urisOf(uri.vhost()).stream()
+          .anyMatch(one -> uri.isSamePlace(one) || (isLoopback && !one.host().equals(uri.host())));
+    } catch (IllegalArgumentException reportedByTheImport) {
+      return false;
+    }
   }
 
   boolean sharesAddress(Rabbit other) {

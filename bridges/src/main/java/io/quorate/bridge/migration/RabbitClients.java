@@ -9,11 +9,17 @@ import java.util.Map;
  * reply-to.
  *
  * @param consumers of clients, by virtual host and queue
+ * @param uses of all queues
  */
-record RabbitClients(List<String> amqp10, List<String> mqtt, Map<List<String>, Integer> consumers) {
+record RabbitClients(
+    List<String> amqp10,
+    List<String> mqtt,
+    Map<List<String>, Integer> consumers,
+    Map<QueueName, RabbitSide.Use> uses) {
 
   /** Blocks. */
   static RabbitClients of(RabbitSide rabbit) throws IOException {
-    return new RabbitClients(rabbit.clients("1-0"), rabbit.clients("MQTT"), rabbit.consumers());
+    return new RabbitClients(
+        rabbit.clients("1-0"), rabbit.clients("MQTT"), rabbit.consumers(), rabbit.uses());
   }
 }

@@ -43,7 +43,7 @@ final class ReplyQueues implements AutoCloseable {
   }
 
   /** Completes when the request can cross. For the thread of the bridges. */
-  CompletableFuture<?> declare(String vhost, String replyTo, boolean isPull) {
+  CompletableFuture<?> declare(String vhost, String replyTo, boolean isPull, Traffic traffic) {
     String name = Objects.requireNonNullElse(Addresses.queue(replyTo), replyTo);
     QueueDefinition local = quorate.broker().catalog().queue(vhost, name);
     boolean isHere = local != null && !quorate.broker().isLost(local.ref());
@@ -63,7 +63,7 @@ final class ReplyQueues implements AutoCloseable {
     }
     CompletableFuture<Long> done = new CompletableFuture<>();
     try {
-      thread.execute(() -> copy(vhost, name, isPull ? null : local, done));
+      thread.execute(() -> copy(vhost, name, isPull ? null : local, traffic, done));
     } catch (RejectedExecutionException migrationHasEnded) {
       return NOT_NEEDED;
     }
@@ -75,9 +75,16 @@ final class ReplyQueues implements AutoCloseable {
    * @param local null to copy RabbitMQ's queue
    */
   private void copy(
-      String vhost, String name, @Nullable QueueDefinition local, CompletableFuture<Long> done) {
+      String vhost,
+      String name,
+      @Nullable QueueDefinition local,
+      Traffic traffic,
+      CompletableFuture<Long> done) {
     try {
       Topology.Queue queue = local == null ? rabbit.find(vhost, name) : Topology.Queue.of(local);
+      if (queue.isTemporary()) {
+        traffic.hasLostReply = true;
+      }
       // If both brokers have had a lasting queue, only the mirror knows whether it was deleted.
       if (queue.isShared()
           && !(queue.isLasting()

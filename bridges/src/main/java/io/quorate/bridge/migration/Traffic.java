@@ -3,6 +3,7 @@ package io.quorate.bridge.migration;
 import io.quorate.bridge.migration.Lane.Direction;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** What the bridges of one queue tell its {@link Lane}. They write on their own thread. */
@@ -33,6 +34,12 @@ final class Traffic {
 
   /** Whether a request has crossed whose reply cannot. */
   volatile boolean hasLostReply;
+
+  /** Whether a pulled message came through the default exchange, which no reserve can follow. */
+  volatile boolean isAddressedByName;
+
+  /** Set when a bridge of AMQP 1.0 has consumed anew. It does not ask for other consumers first. */
+  final AtomicBoolean hasReconnected = new AtomicBoolean();
 
   /**
    * Whether the bridge that pulls does so without a consumer. It sets this, and the lane ends it.

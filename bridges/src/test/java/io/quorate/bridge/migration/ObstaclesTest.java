@@ -20,6 +20,7 @@ class ObstaclesTest {
 
   private final Topology topology = new Topology();
   private final Map<List<String>, Integer> consumers = new HashMap<>();
+  private final Map<QueueName, RabbitSide.Use> uses = new HashMap<>();
 
   private static JsonNode json(String text) throws IOException {
     return Management.JSON.readTree(text.replace('\'', '"'));
@@ -31,7 +32,7 @@ class ObstaclesTest {
     return new Obstacles(
         new Migration(rabbit, List.of("/"), List.of(), Phase.RUNNING, Force.NONE, 0, 0, terms),
         new Export(json(file), Map.of("/", topology)),
-        new RabbitClients(List.of(), List.of(), consumers),
+        new RabbitClients(List.of(), List.of(), consumers, uses),
         json("{'listeners':[{'protocol':'mqtt'}]}"));
   }
 
@@ -40,7 +41,7 @@ class ObstaclesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, 1, 1", "true, 0, 0", "false, 2, 1", "false, 1, 0"})
+  @CsvSource({"true, 1, 1", "true, 0, 1", "false, 2, 1", "false, 1, 0"})
   void aTemporaryQueueIsRefusedOnlyWithoutBindings(boolean isExclusive, int clients, int harms)
       throws IOException {
     topology.queues().put("q", new Topology.Queue("q", false, isExclusive, true, Map.of(), false));
@@ -70,13 +71,43 @@ class ObstaclesTest {
   }
 
   @Test
-  void aShovelThatEndsOrNamesRabbitMqIsNamed() throws IOException {
+  void aShovelThatEndsOrNamesRabbitMqIsRefused() throws IOException {
     Obstacles found =
         find(
             "{'parameters':[{'component':'shovel','name':'s','value':{'src-uri':'amqp://',"
                 + "'src-queue':'q','src-delete-after':5,'dest-uri':'amqp://old.example:5672/v'}}]}",
             false);
-    assertThat(found.harms()).singleElement().asString().contains("'s'", "as many messages again");
-    assertThat(found.warnings()).anyMatch(text -> text.contains("names RabbitMQ by a host"));
+    assertThat(found.harms())
+        .hasSize(2)
+        .first()
+        .asString()
+        .contains("'s'", "as many messages again");
+    assertThat(found.harms()).anyMatch(text -> text.contains("names RabbitMQ by a host"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"old.example, 1", "127.0.0.1, 1", "localhost, 1", "far.example, 0", "'', 0"})
+  void anUpstreamIsRefusedIfAnyOfItsUrisNamesRabbitMq(String host, int harms) throws IOException {
+    String file =
+        "{'policies':[{'apply-to':'queues','definition':{'federation-upstream':'u'}}],"
+            + "'parameters':[{'component':'federation-upstream','name':'u','value':{'uri':"
+            + "['amqp://far.example','amqp://%s/v']}}]}".formatted(host);
+    assertThat(find(file, false).harms()).hasSize(harms);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "100, 1, x-other, 1",
+    "99, 1, x-other, 0",
+    "100, 0, x-other, 0",
+    "100, 1, x-expires, 0"
+  })
+  void theBacklogOfAnAutoDeleteQueueIsRefused(int ready, int clients, String argument, int harms)
+      throws IOException {
+    topology
+        .queues()
+        .put("q", new Topology.Queue("q", false, false, true, Map.of(argument, 60_000L), false));
+    uses.put(new QueueName("/", "q"), new RabbitSide.Use(clients, 0, ready, 0));
+    assertThat(find("{}", false).harms()).hasSize(harms);
   }
 }

@@ -268,6 +268,7 @@ final class MigrateCommand extends CommandGroup {
     out.println(Table.printable(headline(migration)));
     printAccount(migration, out);
     if (isOver(migration)) {
+      DefinitionsCommand.print("Problems:", migration.getProblemsList(), out);
       return;
     }
     out.println();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.quorate.chaos.cluster.Await;
@@ -35,13 +36,65 @@ record FragileQueues(RabbitMq rabbitMq, ManagedBroker quorate, String vhost) {
       await("all has arrived", () -> Set.copyOf(got).size() == sent.get());
       assertThat(got).doesNotHaveDuplicates();
 
-      rabbitMq.evaluate(
-          "[exit(proplists:get_value(channel_pid, C), kill) || C <- rabbit_amqqueue:consumers_all(<<\"%s\">>),"
-                  .formatted(vhost)
-              + " proplists:get_value(consumer_tag, C) =:= <<\"quorate-migration\">>].");
+      failTheBridges();
       sendUntilBound(old, sent, "listener");
       await("all has arrived after the failure", () -> Set.copyOf(got).size() == sent.get());
     }
+  }
+
+  private void failTheBridges() throws Exception {
+    rabbitMq.evaluate(
+        "[exit(proplists:get_value(channel_pid, C), kill) || C <- rabbit_amqqueue:consumers_all(<<\"%s\">>),"
+                .formatted(vhost)
+            + " proplists:get_value(consumer_tag, C) =:= <<\"quorate-migration\">>].");
+  }
+
+  void assertABacklogFollowsAConsumerThatMovesBack() throws Exception {
+    try (Connection there = ManagedBroker.of(rabbitMq).connect(vhost);
+        Connection here = quorate.connect(vhost)) {
+      Channel old = there.createChannel();
+      Channel fresh = here.createChannel();
+      List<String> got = new CopyOnWriteArrayList<>();
+      old.queueDeclare("back", false, false, true, null);
+      fresh.queueDeclare("back", false, false, true, null);
+      fresh.basicConsume("back", false, (tag, one) -> {}, tag -> {});
+      for (int i = 0; i < BATCH; i++) {
+        send(fresh, "", "back", i);
+      }
+      old.basicConsume(
+          "back", true, (tag, one) -> got.add(new String(one.getBody(), UTF_8)), tag -> {});
+      await(
+          "the migration keeps both copies",
+          () -> old.consumerCount("back") == 2 && fresh.consumerCount("back") == 2);
+      fresh.close();
+      await("the backlog has followed", () -> Set.copyOf(got).size() == BATCH);
+    }
+  }
+
+  /** Ends the migration. */
+  void assertUncountedLossesHoldTheFinishBack() throws Exception {
+    try (Connection there = ManagedBroker.of(rabbitMq).connect(vhost);
+        Connection here = quorate.connect(vhost)) {
+      Channel old = there.createChannel();
+      List<String> got = new CopyOnWriteArrayList<>();
+      String oldConsumer = listen(old, got);
+      listen(here.createChannel(), got);
+      await("the migration consumes", () -> old.consumerCount("listener") == 2);
+      old.basicCancel(oldConsumer);
+      String direct = "amq.rabbitmq.reply-to";
+      old.basicConsume(direct, true, (tag, one) -> {}, tag -> {});
+      old.basicPublish(
+          "", "listener", new AMQP.BasicProperties.Builder().replyTo(direct).build(), new byte[1]);
+      await("the lost reply is named", () -> status().contains("direct reply-to"));
+      sendUntilBound(old, new AtomicInteger(), "quorate.migration.listener.reserve");
+      failTheBridges();
+      await("the deletion is named", () -> status().contains("is auto-delete"));
+    }
+    quorate.call("POST", "migration/finish", "{'force':true}");
+    await("the finish waits", () -> status().contains("finish --now"));
+    quorate.call("POST", "migration/finish", "{'now':true}");
+    await("it has ended", () -> status().contains("\"finished\""));
+    assertThat(status()).contains("does not balance", "direct reply-to", "is auto-delete");
   }
 
   private static String listen(Channel channel, List<String> got) throws Exception {

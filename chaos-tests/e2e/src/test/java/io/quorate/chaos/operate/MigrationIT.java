@@ -191,6 +191,28 @@ class MigrationIT {
     assertAFinishTakesTheRest(vhost);
   }
 
+  @Test
+  void aSecondStartReplacesAQueueAndTheAccountNamesWhatItCannotCount() throws Exception {
+    rabbit.addVhost("frail");
+    rabbit.call("PUT", "queues/frail/changed", "{'durable':true}");
+    startMigration();
+    quorate.call("POST", "migration/abort", "{'now':true}");
+    awaitPhase("aborted");
+    rabbit.call("DELETE", "queues/frail/changed", "");
+    rabbit.call("PUT", "queues/frail/changed", "{'durable':true,'arguments':{'x-max-length':7}}");
+    assertThat(
+            quorate.call("PUT", "migration", "{'url':'%s'}".formatted(rabbitMq.api())).toString())
+        .contains("removes or replaces")
+        .doesNotContain("the existing one stays");
+    assertThat(quorate.call("GET", "queues/frail/changed", "").toString()).contains("x-max-length");
+
+    FragileQueues fragile = new FragileQueues(rabbitMq, quorate, "frail");
+    fragile.assertABacklogFollowsAConsumerThatMovesBack();
+    assertThat(status().toString()).doesNotContain("does not balance");
+    fragile.assertUncountedLossesHoldTheFinishBack();
+    rabbit.call("DELETE", "vhosts/frail", "");
+  }
+
   /** RabbitMQ shows such a queue as running and empty. */
   private static void stopAQuorumQueue() throws Exception {
     String version =

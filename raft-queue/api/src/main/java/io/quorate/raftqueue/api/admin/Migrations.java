@@ -105,9 +105,20 @@ public interface Migrations {
    * What the catalog stores of a migration.
    *
    * @param source the addresses of the management API, without secrets
+   * @param losses why messages may be missing that the account could not count
    */
   record State(
-      String source, Phase phase, long startedAtMs, List<String> vhosts, List<Tally> account) {}
+      String source,
+      Phase phase,
+      long startedAtMs,
+      List<String> vhosts,
+      List<Tally> account,
+      List<String> losses) {
+    /** With an empty account. */
+    public State(String source, Phase phase, long startedAtMs, List<String> vhosts) {
+      this(source, phase, startedAtMs, vhosts, List.of(), List.of());
+    }
+  }
 
   /**
    * The account of a queue. One without a name sums the queues for which the account has no room.
