@@ -17,6 +17,11 @@ final class AutoDeletion {
     return needsAnchor;
   }
 
+  /** For a queue whose consumers may move back sooner than the next look at RabbitMQ shows. */
+  void anchorAhead(Counts here) {
+    needsAnchor |= here.consumers() > 0;
+  }
+
   /** Whether a failure of this node would delete messages. */
   boolean dependsOnNode() {
     return dependsOnNode;

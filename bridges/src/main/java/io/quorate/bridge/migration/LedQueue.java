@@ -211,6 +211,9 @@ final class LedQueue {
     lane.decide(there, nowMs);
     if (!isGone) {
       lane.endUnusedOriginal(nowMs);
+      if (needsReserve()) { // moving the bindings can delay a round by seconds
+        autoDeletion.anchorAhead(lane.here());
+      }
     }
     if (there != null && lane.direction() == Direction.PULL) {
       largestBacklog = Math.max(largestBacklog, there.ready());
@@ -320,7 +323,9 @@ final class LedQueue {
       Blocking.await(openGate(), REPLY_SECONDS);
     } else if (gate == null) {
       gate = isAnchor ? Gate.anchor(broker, queue.ref()) : Gate.close(broker, queue.ref());
-      Blocking.await(gate, REPLY_SECONDS);
+      // An exclusive consumer allows no anchor.
+      CompletableFuture<?> placed = isAnchor ? gate.handle((handle, refused) -> true) : gate;
+      Blocking.await(placed, REPLY_SECONDS);
     }
   }
 
@@ -356,7 +361,7 @@ final class LedQueue {
   CompletableFuture<Void> openGate() {
     CompletableFuture<ConsumerHandle> closed = gate;
     gate = null;
-    return closed == null
+    return closed == null || closed.isCompletedExceptionally()
         ? CompletableFuture.completedFuture(null)
         : closed.thenCompose(ConsumerHandle::cancel);
   }

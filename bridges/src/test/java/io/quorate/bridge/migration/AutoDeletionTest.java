@@ -35,4 +35,12 @@ class AutoDeletionTest {
     queue.observe(new Counts(5, 1), 2, true, false, false);
     assertThat(queue.observe(new Counts(5, 0), 1, false, false, true)).isTrue();
   }
+
+  @ParameterizedTest
+  @CsvSource({"2, true", "1, false"})
+  void anEarlyAnchorStaysIfTheConsumerHasMovedBackBetweenTwoLooks(int there, boolean stays) {
+    queue.anchorAhead(new Counts(5, 1));
+    queue.observe(new Counts(5, 0), there, true, true, false);
+    assertThat(queue.needsAnchor()).isEqualTo(stays);
+  }
 }
