@@ -17,7 +17,7 @@ final class StreamProtocolCases {
       List.of(
           new Difference(
               "In a message from another protocol, a short list or map has a size of one byte, a header that is a boolean takes two bytes, and empty properties are left out.",
-              "The size has four bytes, a boolean takes one, and the properties are an empty list. All other values have the same bytes.",
+              "The size field of a list or map takes four bytes, a boolean header takes one byte, and empty properties are encoded as an empty list. All other values are encoded as in RabbitMQ.",
               "AMQP 1.0 allows both forms.",
               m ->
                   m.is(".* form", "45|c0", "d0")
@@ -28,7 +28,7 @@ final class StreamProtocolCases {
           new Difference(
                   "Storing a consumer's offset can use up an offset of the stream.",
                   "The offsets of messages have no gaps.",
-                  "Stored offsets are kept beside the messages.",
+                  "Quorate keeps the offsets of consumers separately, whereas RabbitMQ writes them into the stream.",
                   m ->
                       m.follows("store an offset")
                           && m.is(Case.OUTCOME, "read up to .*", "read up to .*"))
