@@ -126,6 +126,25 @@ class ShardPagingTest {
   }
 
   @Test
+  void thePageThatIsDeliveredBehindUnacknowledgedMessagesStaysInMemory() {
+    long position = 1;
+    store.pageOut(LIMIT);
+    runTasks();
+    while (queue.get(position) != null) {
+      position++;
+    }
+    store.load(queue, position, () -> {});
+    store.readAhead(queue, position);
+    runTasks();
+
+    store.pageOut(LIMIT);
+    runTasks();
+
+    assertThat(store.pagedMessages()).isPositive();
+    assertThat(queue.get(position)).isNotNull();
+  }
+
+  @Test
   void entriesWaitForTheLoopAndAfterAHugeOneForTheDisk() {
     ShardPaging paging =
         createPaging(

@@ -448,7 +448,9 @@ public final class QueueMessages {
 
   /**
    * The next chunk to be paged out, or null. It is the first in memory after {@code sparedBytes};
-   * if there is none, the last.
+   * if there is none, the last. As many bytes are spared where the queue delivers, which is far
+   * behind the head if many messages are unacknowledged. Otherwise each delivery would read its
+   * page again.
    */
   @Nullable Chunk nextToPageOut(long sparedBytes) {
     long spared = 0;
@@ -456,6 +458,9 @@ public final class QueueMessages {
     for (Chunk chunk : index.resident()) {
       if (chunk.writing) {
         continue;
+      }
+      if (chunk.first == readAheadFrom) {
+        spared = 0;
       }
       if (spared >= sparedBytes) {
         return chunk;

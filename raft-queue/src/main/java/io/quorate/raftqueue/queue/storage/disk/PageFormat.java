@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.log.v1.PageRecord;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Pages;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,6 +17,8 @@ final class PageFormat {
 
   /** Bytes of length and checksum. */
   static final int HEADER = 8;
+
+  private static final int LARGE_BYTES = 1 << 20;
 
   private PageFormat() {}
 
@@ -68,7 +71,8 @@ final class PageFormat {
   }
 
   /**
-   * Verifies and parses a record. Its messages refer to {@code bytes}, without a copy.
+   * Verifies and parses a record. A large message that takes most of {@code bytes} refers to them.
+   * Others are copied, since each would keep the whole array in memory.
    *
    * @throws IOException if it is damaged, or of a later format version
    */
@@ -76,14 +80,27 @@ final class PageFormat {
     check(bytes);
     CodedInputStream in =
         UnsafeByteOperations.unsafeWrap(bytes, HEADER, bytes.length - HEADER).newCodedInput();
-    in.enableAliasing(true);
+    boolean isLarge = bytes.length >= LARGE_BYTES;
+    in.enableAliasing(isLarge);
     PageRecord record = PageRecord.parseFrom(in);
     if (record.getVersion() > Pages.FORMAT_VERSION) {
       throw new IOException(
           "unknown format: expected version %d, got %d"
               .formatted(Pages.FORMAT_VERSION, record.getVersion()));
     }
-    return record;
+    return isLarge ? copySmallMessages(record, bytes.length / 2) : record;
+  }
+
+  private static PageRecord copySmallMessages(PageRecord record, int belowBytes)
+      throws IOException {
+    PageRecord.Builder copy = record.toBuilder();
+    for (int i = 0; i < record.getMessagesCount(); i++) {
+      Message message = record.getMessages(i);
+      if (message.getSerializedSize() < belowBytes) {
+        copy.setMessages(i, Message.parseFrom(message.toByteArray()));
+      }
+    }
+    return copy.build();
   }
 
   private static int crc(byte[] bytes, int offset, int length) {
