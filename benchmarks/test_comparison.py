@@ -1,5 +1,7 @@
 """Tests of what needs no broker: python3 -m unittest discover -s benchmarks."""
+import os
 import socket
+import socketserver
 import struct
 import subprocess
 import sys
@@ -8,11 +10,12 @@ import threading
 import unittest
 from html.parser import HTMLParser
 from pathlib import Path
+from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from comparison import generator, goals, options, page, releases, summary, table  # noqa: E402
+from comparison import generator, goals, options, page, paired, ratios, releases, summary, table  # noqa: E402
 from comparison.amqp import frame, short, table as field_table  # noqa: E402
 from comparison.nats import load_arguments  # noqa: E402
 from comparison.perftest import Interval, parse_line, summarize  # noqa: E402
@@ -144,6 +147,65 @@ class Ratios(unittest.TestCase):
         self.assertIn("| start | three nodes are ready, s | 1,000 | 400 | 2.50 |", with_earlier)
 
 
+class Paired(unittest.TestCase):
+    def results(self, *flags):
+        """The machine's speed drifts by a factor of 9, and Quorate's figures are 1 to 5 times those of RabbitMQ."""
+        rounds = [{"rabbitmq": speed, "quorate": speed * times, "control": speed * times * 1.02}
+                  for speed, times in ((900, 1), (100, 2), (100, 3), (500, 4), (200, 5))]
+        runs = [{"workload": work.name, "ended_s": 1,
+                 "rounds": [{name: dict.fromkeys([*work.goals, "other_cores"], value) for name, value in each.items()} for each in rounds]}
+                for work in paired.WORKS]
+        return {"machine": {"cores": 2, "cpu": "x", "memory_gib": 1}, "options": vars(options.parse(["--paired", *flags])), "runs": runs,
+                "versions": {"rabbitmq": "4.2.4 on Erlang", "quorate": "9.9 on Java 25", "control": "9.9 on Java 25"}}
+
+    def test_ratios_are_taken_within_a_round(self):
+        text = ratios.all_figures("9.9", self.results())
+        self.assertIn("| messages of 64 KiB | messages per second | 200 | 900 | 3.00 (2.00–4.00) | 0.98 (0.98–0.98) |", text)
+        self.assertIn("| idle, 120 s after load | CPU time per second, ms | 200 | 900 | 0.33 (0.25–0.50) | 1.02 (1.02–1.02) |", text)
+        self.assertIn("| 3.00 (2.00–4.00) |\n", ratios.headlines("9.9", self.results()))
+        command = text.split("```")[1].split()[1:]
+        self.assertEqual(options.parse(command), options.parse(["--paired"]))
+
+    def test_a_missed_goal_and_an_uneven_control_are_marked(self):
+        results = self.results()
+        self.assertNotIn("UNEVEN", ratios.render(results))
+        for each in results["runs"][1]["rounds"]:
+            each["control"]["rate"] *= 1.05
+        self.assertRegex(ratios.render(results), "goal 6 MISSED .* UNEVEN")
+        self.assertIn("in 18 of the 19 rows", ratios.all_figures("9.9", results))
+
+    def test_only_a_whole_run_with_defaults_is_released(self):
+        failed = self.results()
+        failed["runs"][-1] = {"workload": "after-load", "error": "no luck"}
+        self.assertIn("no luck", ratios.render(failed))
+        for results in (failed, self.results("--quick"), self.results("--java-options=-Xint")):
+            with self.assertRaisesRegex(Failure, "no figures for a release"):
+                ratios.all_figures("9.9", results)
+
+    def test_six_rounds_have_every_order(self):
+        self.assertEqual(len({tuple(paired.order("abc", number)) for number in range(6)}), 6)
+
+    def test_the_clusters_follow_from_the_options(self):
+        for flags, names in (("", "rabbitmq control quorate"), ("--brokers quorate", "control quorate"), ("--no-control", "rabbitmq quorate"),
+                             ("--java-options=-Xint", "before quorate"),
+                             ("--key-cost --control --brokers rabbitmq", "rabbitmq before control quorate")):
+            self.assertEqual(options.parse(["--paired", *flags.split()]).brokers, names.split())
+
+    def ports_of_turn(self, leaders):
+        broker = mock.Mock(nodes=3, port=int, numbers=lambda: (1, 2, 3), leader_of_new=mock.Mock(side_effect=leaders))
+        with mock.patch.object(paired, "generator") as load, mock.patch.object(paired, "amqp"), mock.patch("os.sync"):
+            load.summarize.return_value = {}
+            paired.Turns([], Path(), options.parse(["--paired"])).turn(broker, paired.ELSEWHERE)
+        return [call.args[1][0] for call in load.run.call_args_list]
+
+    def test_a_turn_is_repeated_if_the_leader_came_to_the_client(self):
+        self.assertEqual(self.ports_of_turn([1, 1]), ["-p2"])
+        self.assertEqual(self.ports_of_turn([1, 2, 2, 1, 1]), ["-p2", "-p2"])
+        self.assertEqual(self.ports_of_turn([2, 2, 2]), ["-p3"])
+        with self.assertRaisesRegex(Failure, "changed in 3 turns"):
+            self.ports_of_turn([1, 2] * 3)
+
+
 class Options(unittest.TestCase):
     def test_the_default_run_needs_no_java_client(self):
         parsed = options.parse([])
@@ -207,6 +269,34 @@ class ScriptedBroker(threading.Thread):
                     client.sendall(method(*reply))
 
 
+class RelayNode(socketserver.StreamRequestHandler):
+    """Confirms each message and hands it to the consumer of its queue. `server.seen` gets what was done to which queue at which node."""
+
+    REPLIES = {**ScriptedBroker.REPLIES, (60, 10): (60, 11), (60, 20): (60, 21), (50, 40): (50, 41), (10, 50): (10, 51)}
+    disable_nagle_algorithm = True
+
+    def handle(self):
+        server, published = self.server, 0
+        self.rfile.read(8)
+        self.wfile.write(method(10, 10))
+        while head := self.rfile.read(7):
+            kind, _, length = struct.unpack(">BHI", head)
+            payload = self.rfile.read(length + 1)[:-1]
+            called = struct.unpack(">HH", payload[:4]) if kind == 1 else None
+            if action := {(50, 10): "declare", (60, 20): "consume", (60, 40): "publish"}.get(called):
+                at = 7 if action == "publish" else 6
+                queue = payload[at + 1:at + 1 + payload[at]].decode()
+                server.seen[queue, action] = server.node
+                if action == "consume":
+                    server.consumers[queue] = self.wfile
+            if kind == 3:
+                published += 1
+                self.wfile.write(confirm(published))
+                server.consumers[queue].write(method(60, 60, bytes(9)) + frame(2, 1, struct.pack(">IQ", 0, 8)) + frame(3, 1, payload[:8]))
+            elif reply := self.REPLIES.get(called):
+                self.wfile.write(method(*reply, bytes(8)))
+
+
 def method(class_id, method_id, arguments=b""):
     return frame(1, 1, struct.pack(">HH", class_id, method_id) + arguments)
 
@@ -231,6 +321,31 @@ class Generator(unittest.TestCase):
         broker = ScriptedBroker({4: confirm(3) + confirm(1), 6: confirm(4, is_multiple=True) + confirm(3)})
         self.assertEqual(self.publish(broker)["confirmed"], 4)
         self.assertEqual(broker.published, 8)
+
+    def relay_cluster(self, seen):
+        ports, consumers = {}, {}
+        for node in (1, 2, 3):
+            server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), RelayNode)
+            server.node, server.seen, server.consumers = node, seen, consumers
+            ports[node] = server.server_address[1]
+            threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+            self.addCleanup(server.server_close)
+            self.addCleanup(server.shutdown)
+        return mock.Mock(nodes=3, port=ports.get, numbers=ports.keys, leader_of_new=lambda _: 1, queue_arguments=dict, pids=lambda: [os.getpid()])
+
+    def test_the_application_has_clients_and_queues_on_all_nodes(self):
+        seen = {}
+        with mock.patch("os.sync"):
+            paired.Turns([self.relay_cluster(seen)], self.program, options.parse(["--paired", "--quick"])).measure(paired.APPLICATION)
+        places = [[seen[queue, action] for action in ("declare", "publish", "consume")] for queue in paired.APPLICATION.queue_names()]
+        self.assertEqual(len({(publisher, consumer) for _, publisher, consumer in places}), 9)
+        self.assertEqual([sum(place[0] == place[client] for place in places) for client in (1, 2)], [21, 20])
+
+    def test_a_warm_up_needs_no_message_in_its_window(self):
+        seen, parsed = {}, options.parse(["--paired"])
+        parsed.broker_warm_up = 1e-6
+        paired.Turns([self.relay_cluster(seen)], self.program, parsed).warm_up()
+        self.assertEqual((seen["one-by-one", "consume"], seen["other-node", "consume"]), (1, 2))
 
     def test_a_refusal_is_an_error(self):
         refusals = {

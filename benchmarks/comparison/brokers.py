@@ -36,6 +36,8 @@ class Broker(ABC):
     title: str
     # Whether the runtime becomes faster under load, so that it needs a long warm-up.
     compiles_hot_code = False
+    # Whether a queue can get another leader without a failure.
+    moves_leaders = False
 
     def __init__(self, directory, nodes, port_offset):
         self.directory = directory

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .perftest import BENCHMARKS
-from .processes import CpuSample, Failure, cpu_sample, spawn, stop
+from .processes import CpuSample, Failure, cpu_sampler, spawn, stop
 
 SOURCES = BENCHMARKS / "load"
 
@@ -28,6 +28,7 @@ def build(directory: Path) -> Path:
 
 def run(program: Path, arguments: Sequence[object], broker_pids: Sequence[int]) -> tuple[dict[str, float], CpuSample, CpuSample]:
     """Returns what the generator has counted, and the CPU time at the start and at the end of its window."""
+    sample = cpu_sampler(broker_pids)
     process = spawn([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, text=True, errors="replace")
     samples: list[CpuSample] = []
     told = ""
@@ -35,7 +36,7 @@ def run(program: Path, arguments: Sequence[object], broker_pids: Sequence[int]) 
         with process.stdout as lines:
             for line in lines:
                 if line in ("begin\n", "end\n"):
-                    samples.append(cpu_sample(broker_pids))
+                    samples.append(sample())
                 else:
                     told += line
         status = process.wait()

@@ -50,6 +50,7 @@ FIGURES = {
     "status_s": "`quorate cluster status`, s",
     "idle_ms_per_s": "CPU time per second, ms",
     "largest_rss_mib": "resident memory of a node, MiB",
+    "rss_mib": "resident memory of three nodes, MiB",
     "gap_ms": "longest pause of confirms, ms",
 }
 

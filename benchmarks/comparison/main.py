@@ -1,4 +1,4 @@
-"""Runs the rounds. Each broker in turn is started, warmed up, measured and stopped, so that only one runs at a time."""
+"""Runs the rounds. Either all brokers stay up and take turns, or each is started, warmed up, measured and stopped before the next."""
 import datetime
 import json
 import os
@@ -7,9 +7,10 @@ import shutil
 import subprocess
 import tempfile
 import time
+from contextlib import ExitStack
 from pathlib import Path
 
-from . import everyday, generator, goals, machine, page, perftest, releases, streams, summary, table
+from . import everyday, generator, goals, machine, page, paired, perftest, ratios, releases, streams, summary, table
 from .amqp import AmqpError
 from .context import Context
 from .nats import Nats
@@ -20,7 +21,9 @@ from .quorate import EncryptedQuorate, Quorate
 from .rabbitmq import RabbitMq
 from .workloads import BALANCED, BULK, COLD, EVERYDAY, GENERATOR, STREAM_LOADS, WORKLOADS, LoadWork
 
-KINDS = {"rabbitmq": RabbitMq, "earlier": Quorate, "before": Quorate, "quorate": Quorate, "nats": Nats}
+KINDS = {"rabbitmq": RabbitMq, "earlier": Quorate, "before": Quorate, "quorate": Quorate, "control": Quorate, "nats": Nats}
+# Added to the ports of clusters that run beside Quorate in a paired run.
+PAIRED_OFFSETS = {"before": 400, "control": 800}
 ERRORS = (Failure, AmqpError, OSError, subprocess.SubprocessError)
 
 
@@ -29,6 +32,10 @@ def main(arguments):
 
 
 def _run_options(options):
+    if options.list and options.paired:
+        for work in paired.WORKS:
+            print(f"{work.name:20} {work.title.format(rest=options.rest)}")
+        return 0
     if options.list:
         for work in WORKLOADS:
             print(f"{'*' if work in EVERYDAY else ' '} {work.name:20} {work.title}")
@@ -53,11 +60,9 @@ def compare(options):
     clients = ["benchmarks/load"] if program else []
     if options.has_java_client:
         clients.append(f"RabbitMQ PerfTest 2.16.0{' or stream-client 1.13.1' if options.has_streams else ''} on Java {java_version}")
-    started_s = time.monotonic()
     began = datetime.datetime.now().astimezone()
     output = options.output or BENCHMARKS / "target" / f"results-{began:%Y%m%d-%H%M%S}"
-    logs = output / "logs"
-    logs.mkdir(parents=True, exist_ok=True)
+    (output / "logs").mkdir(parents=True, exist_ok=True)
     data_parent = options.data or BENCHMARKS / "target"
     data_parent.mkdir(parents=True, exist_ok=True)
     data = Path(tempfile.mkdtemp(prefix="data-", dir=data_parent))
@@ -69,19 +74,15 @@ def compare(options):
         "state": state,
         "client": " and ".join(clients),
         "options": {name: getattr(options, name) for name in ("rounds", "window", "warm_up", "broker_warm_up", "first_load", "rest",
-                                                              "backlog", "queues", "connections", "stream_mib", "quick")},
+                                                              "backlog", "queues", "connections", "stream_mib", "quick", "paired", "java_options")},
         "versions": {},
         "runs": [],
     }
     try:
-        for number in range(1, options.rounds + 1):
-            for name in brokers:
-                for nodes in (3, 1):
-                    _suite(name, nodes, number, options, program, PerfTest(java_home), data, logs, results)
-                    _save(results, output)
-            print(f"Round {number} ended after {time.monotonic() - started_s:.0f} s in all.", flush=True)
-            if number < options.rounds:
-                print(f"\n{_write_reports(results, output)}", flush=True)
+        if options.paired:
+            _run_paired(brokers, options, program, data, output, results)
+        else:
+            _run_one_at_a_time(brokers, options, program, PerfTest(java_home), data, output, results)
     finally:
         if results["runs"]:
             _save(results, output)
@@ -91,6 +92,49 @@ def compare(options):
         else:
             shutil.rmtree(data, ignore_errors=True)
     return 1 if any("error" in run for run in results["runs"]) else 0
+
+
+def _run_one_at_a_time(names, options, program, perf_test, data, output, results):
+    started_s = time.monotonic()
+    for number in range(1, options.rounds + 1):
+        for name in names:
+            for nodes in (3, 1):
+                _suite(name, nodes, number, options, program, perf_test, data, output / "logs", results)
+                _save(results, output)
+        print(f"Round {number} ended after {time.monotonic() - started_s:.0f} s in all.", flush=True)
+        if number < options.rounds:
+            print(f"\n{_write_reports(results, output)}", flush=True)
+
+
+def _run_paired(names, options, program, data, output, results):
+    started_s = time.monotonic()
+    brokers = [_create(name, data / name, 3, options) for name in names]
+    with ExitStack() as running:
+        running.callback(_keep_logs, data, output / "logs")
+        for broker in brokers:
+            broker.directory.mkdir()
+            running.callback(broker.stop)
+            broker.start()
+            results["versions"][broker.name] = broker.version()
+            print(f"Started {broker.name} after {time.monotonic() - started_s:.0f} s, processes {broker.pids()}: "
+                  f"{results['versions'][broker.name]}", flush=True)
+        turns, is_warm = paired.Turns(brokers, program, options), False
+        for work in (work for work in paired.WORKS if work.name in options.only):
+            run = {"workload": work.name}
+            try:
+                if not is_warm and work.name != paired.FIRST_MINUTE:
+                    turns.warm_up()
+                    is_warm = True
+                    print(f"The warm-up ended after {time.monotonic() - started_s:.0f} s.", flush=True)
+                run["rounds"] = turns.measure(work)
+            except ERRORS as failure:
+                run["error"] = str(failure)
+            run["ended_s"] = round(time.monotonic() - started_s)
+            results["runs"].append(run)
+            _save(results, output)
+            print(ratios.render_run(results, run), flush=True)
+            if not is_warm and work.name != paired.FIRST_MINUTE:
+                raise Failure("the warm-up failed")
 
 
 def _installed(options):
@@ -111,7 +155,7 @@ def _installed(options):
 
 
 def _distribution(name, options):
-    return {"quorate": options.dist, "before": options.before or options.dist, "earlier": options.earlier}[name]
+    return {"quorate": options.dist, "control": options.dist, "before": options.before or options.dist, "earlier": options.earlier}[name]
 
 
 def _prepare_distributions(brokers, options):
@@ -134,7 +178,11 @@ def _create(name, directory, nodes, options):
         return KINDS[name](directory, nodes, options.port_offset)
     kind = EncryptedQuorate if options.encrypted and name == "quorate" else Quorate
     has_key = not options.encrypted and not (options.key_cost and name == "before")
-    broker = kind(directory, nodes, options.port_offset, _distribution(name, options), has_key=has_key)
+    offset = options.port_offset + (PAIRED_OFFSETS.get(name, 0) if options.paired else 0)
+    environment = {}
+    if options.java_options and name in ("quorate", "control"):
+        environment["QUORATE_JAVA_OPTS"] = f"{os.environ.get('QUORATE_JAVA_OPTS', '')} {options.java_options}"
+    broker = kind(directory, nodes, offset, _distribution(name, options), environment, has_key=has_key)
     broker.name = name
     return broker
 
@@ -253,9 +301,17 @@ def _write_reports(results, output):
 
 def report(results, output, release=None):
     """Prints the tables and writes them beside the JSON. The figures of a release go into the manual."""
+    if results["options"].get("paired"):
+        text = ratios.render(results)
+        (output / "report.txt").write_text(text, encoding="utf-8")
+        print(f"\n{text}\n{output}/report.txt, results.json")
+        if release:
+            releases.write(ratios.all_figures(release, results), ratios.headlines(release, results))
+        return
     markdown = _write_reports(results, output)
     print((output / "report.txt").read_text(encoding="utf-8"))
     print(markdown)
     print(f"{output}/goals.md, report.html, report.txt, results.json")
     if release:
-        releases.write(release, results, summary.summarize(results, WORKLOADS))
+        compared = summary.summarize(results, WORKLOADS)
+        releases.write(releases.all_figures(release, results, compared), releases.headlines(release, results, compared))

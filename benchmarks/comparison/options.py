@@ -3,6 +3,7 @@ import argparse
 import os
 from pathlib import Path
 
+from . import paired
 from .processes import Failure
 from .workloads import EVERYDAY, GENERATOR_ONLY, PERF_TEST, STREAM_LOADS, STREAMS, WORKLOADS
 
@@ -17,13 +18,18 @@ def parse(arguments):
         epilog="docs/benchmarks.md has the results, and docs/contributing/benchmarking.md the method.",
     )
     add = parser.add_argument
+    add("--paired", action="store_true", help="keep all clusters up and let them take short turns, which shows smaller differences; it has "
+        "its own --list, and the defaults --rounds 12 --window 1 --warm-up 0.2 --broker-warm-up 60 --rest 120")
+    add("--control", action=argparse.BooleanOptionalAction,
+        help="with --paired: also run a second cluster of the same build; default: unless Quorate is compared with a variant of itself")
+    add("--java-options", metavar="OPTIONS", help="compare Quorate with and without these options of the JVM; write --java-options='-X...'")
     add("--list", action="store_true", help="list the workloads")
     add("--only", metavar="NAME,...", help="run these workloads, 'streams' or 'all'; default: the everyday workloads, which --list marks")
     add("--brokers", metavar="NAME,...", help=f"from {', '.join(BROKERS)}; default: rabbitmq,quorate")
     add("--quick", action="store_true", help="one round with short windows and small counts, for a quick check")
     add("--rounds", type=_positive, metavar="N", help="number of rounds, in which the brokers alternate; default 3")
     add("--window", type=_positive, metavar="SECONDS", help="time measured per workload; default 5 or 15")
-    add("--warm-up", type=_positive, metavar="SECONDS", help="before each window; default 1 or 5")
+    add("--warm-up", type=_seconds, metavar="SECONDS", help="before each window; default 1 or 5")
     add("--broker-warm-up", type=_positive, metavar="SECONDS", help="load after each start of a broker; default 30 or 90")
     add("--rest", type=_positive, metavar="SECONDS", help="idle time of the workload after-load; default 60")
     add("--backlog", type=_positive, metavar="N", help="messages of the workload drain; default 400000")
@@ -51,9 +57,15 @@ def parse(arguments):
 
 def _fill_in(options):
     options.brokers_given = options.brokers is not None
-    is_against_itself = options.before or options.encrypted or options.key_cost
+    is_against_itself = options.before or options.encrypted or options.key_cost or options.java_options
+    named = options.brokers
     options.brokers = ["before", "quorate"] if is_against_itself else _names("broker", options.brokers or "rabbitmq,quorate", BROKERS)
-    options.only = _workloads(options)
+    if options.paired:
+        _fill_in_paired(options, _names("broker", named or "", BROKERS))
+    elif options.control or isinstance(options.warm_up, float):
+        raise Failure("--control and a --warm-up with a fraction need --paired")
+    else:
+        options.only = _workloads(options)
     if options.earlier and "start" in options.only and "quorate" in options.brokers:
         options.brokers.insert(options.brokers.index("quorate"), "earlier")
     warm_ups = {work.warm_up for work in WORKLOADS if work.name in options.only}
@@ -67,6 +79,16 @@ def _fill_in(options):
             setattr(options, name, file.resolve())
             if not file.is_file():
                 raise Failure(f"{file}: file not found")
+
+
+def _fill_in_paired(options, named):
+    if options.encrypted or options.earlier or "nats" in named:
+        raise Failure("--paired cannot run with --encrypted, --earlier or nats")
+    has_control = "before" not in options.brokers if options.control is None else options.control
+    others = [name for name in ("rabbitmq", "before") if name in options.brokers + named]
+    options.brokers = [*others, *(["control"] if has_control else []), "quorate"]
+    known = [work.name for work in paired.WORKS]
+    options.only = known if options.only in (None, "all") else _names("workload", options.only, known)
 
 
 def _workloads(options):
@@ -87,7 +109,11 @@ def _fill_in_amounts(options):
         "rounds": 3, "window": 5, "warm_up": 1, "broker_warm_up": 30, "rest": 60, "backlog": 400_000, "queues": 1000, "connections": 2000,
         "stream_mib": 5120,
     }
-    if options.quick:
+    if options.paired:
+        amounts.update(rounds=12, window=1, warm_up=0.2, broker_warm_up=60, rest=120)
+        if options.quick:
+            amounts.update(rounds=1, broker_warm_up=5, rest=4)
+    elif options.quick:
         amounts.update(rounds=1, window=4, warm_up=2, broker_warm_up=5, rest=12, backlog=60_000, queues=100, connections=300, stream_mib=200)
     elif options.has_java_client:
         amounts.update(window=15, warm_up=5, broker_warm_up=90)
@@ -111,6 +137,13 @@ def _positive(text):
     if value < 1:
         raise argparse.ArgumentTypeError(f"{value} is not above 0")
     return value
+
+
+def _seconds(text):
+    value = float(text)
+    if not 0 < value < float("inf"):
+        raise argparse.ArgumentTypeError(f"{text} is not a time above 0")
+    return int(value) if value.is_integer() else value
 
 
 def _port_offset(text):

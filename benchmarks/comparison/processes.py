@@ -146,9 +146,14 @@ class CpuSample:
     machine_s: float
 
 
+def cpu_sampler(broker_pids, client_pid=None):
+    """A function that takes a sample. The search for helpers is done once, because it would disturb a short measurement."""
+    pids = _with_helpers(broker_pids)
+    return lambda: CpuSample(time.monotonic(), sum(map(_cpu_s, pids)), _cpu_s(client_pid) if client_pid else 0.0, machine_busy_s())
+
+
 def cpu_sample(broker_pids, client_pid=None):
-    broker_s = sum(_cpu_s(pid) for pid in _with_helpers(broker_pids))
-    return CpuSample(time.monotonic(), broker_s, _cpu_s(client_pid) if client_pid else 0.0, machine_busy_s())
+    return cpu_sampler(broker_pids, client_pid)()
 
 
 def machine_busy_s():

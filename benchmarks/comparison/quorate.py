@@ -1,9 +1,12 @@
 """Quorate with the defaults of deploy/local/cluster."""
+import base64
 import hashlib
+import http.client
 import os
 import re
 import subprocess
 import time
+from contextlib import closing
 from pathlib import Path
 
 from .brokers import Broker, require_free
@@ -17,6 +20,7 @@ class Quorate(Broker):
     name = "quorate"
     title = "Quorate"
     compiles_hot_code = True
+    moves_leaders = True
 
     def __init__(self, directory, nodes, port_offset, distribution=None, environment=None, has_key=False):
         super().__init__(directory, nodes, port_offset)
@@ -129,6 +133,13 @@ class Quorate(Broker):
         if not found:
             raise Failure(f"{self.title}: expected the leader of {queue}, got {told.strip()[:400]}")
         return int(found[1])
+
+    def leader_of_new(self, queue):
+        """Asks over HTTP, because the command line would start a JVM just before a measurement."""
+        with closing(http.client.HTTPConnection("127.0.0.1", 15672 + self.port_offset, timeout=30)) as connection:
+            connection.request("GET", f"/api/queues/%2F/{queue}", headers={"Authorization": f"Basic {base64.b64encode(b'guest:guest').decode()}"})
+            found = re.search(rb'"leader": ?"quorate-(\d+)@', connection.getresponse().read())
+        return int(found[1]) if found else self.leader_of(queue)
 
     def version(self):
         if self.distribution:

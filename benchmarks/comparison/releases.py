@@ -17,8 +17,8 @@ HEADLINES = (
 )
 
 
-def write(release, results, compared):
-    for path, text in ((PAGE, all_figures(release, results, compared)), (README, headlines(release, results, compared))):
+def write(manual, readme):
+    for path, text in ((PAGE, manual), (README, readme)):
         path.write_text(replace(path.read_text(encoding="utf-8"), text), encoding="utf-8")
 
 

@@ -3,7 +3,7 @@ import statistics
 from dataclasses import dataclass
 from typing import Any
 
-BASELINE, EARLIER, BEFORE, SUBJECT = "rabbitmq", "earlier", "before", "quorate"
+BASELINE, EARLIER, BEFORE, SUBJECT, CONTROL = "rabbitmq", "earlier", "before", "quorate", "control"
 
 
 @dataclass(frozen=True)
@@ -113,7 +113,10 @@ HONESTY = (
     "PerfTest's latencies are the median of the percentiles of one-second intervals. Ratios say how many times better Quorate "
     "is: above 1 is better, whether more or less is wanted."
 )
-TITLES = {"rabbitmq": "RabbitMQ", "earlier": "Earlier release", "before": "Quorate before", "quorate": "Quorate", "nats": "NATS JetStream"}
+TITLES = {
+    "rabbitmq": "RabbitMQ", "earlier": "Earlier release", "before": "Quorate before", "quorate": "Quorate", "nats": "NATS JetStream",
+    "control": "Quorate as the control",
+}
 
 
 def conditions(results):
