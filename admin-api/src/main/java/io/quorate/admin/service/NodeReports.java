@@ -157,7 +157,17 @@ public final class NodeReports {
   private static ByteString encode(Object value) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (Writer out = new OutputStreamWriter(new GZIPOutputStream(bytes), StandardCharsets.UTF_8)) {
-      out.write(Json.of(value).toString());
+      if (value instanceof List<?> items) { // the tree of a long list would fill a small heap
+        String separator = "";
+        out.write('[');
+        for (Object item : items) {
+          out.write(separator + Json.of(item));
+          separator = ",";
+        }
+        out.write(']');
+      } else {
+        out.write(Json.of(value).toString());
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
