@@ -416,6 +416,11 @@ public final class LocalCatalog implements Catalog {
     return read(s -> s.moves().underWay());
   }
 
+  /** Moves that ended below level 3 do not count. */
+  public boolean wasMovedByOperator(long queueId) {
+    return read(s -> s.moves().wasMovedByOperator(queueId));
+  }
+
   @Override
   public @Nullable QueuePlace place(long queueId) {
     return this.<@Nullable QueuePlace>read(

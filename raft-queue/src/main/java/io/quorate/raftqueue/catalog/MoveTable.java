@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.QueuePlace;
 import io.quorate.raftqueue.api.QueuePlaces;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,6 +44,9 @@ final class MoveTable {
 
   /** The last finished move of each queue that has had one. */
   private final Map<Long, Long> placedBy = new TreeMap<>();
+
+  /** Those of {@link #placedBy} that an operator has ever moved, from level 3 on. */
+  private final Set<Long> movedByOperator = new TreeSet<>();
 
   // No part of the replicated state.
   private final Set<Long> changed = new TreeSet<>();
@@ -101,6 +105,7 @@ final class MoveTable {
       // Also without a record: a catalog that has lost its majority may have forgotten the move.
       underWay.remove(change.id());
       placedBy.put(change.id(), finish.number());
+      noteOperator(known, state.membership());
       mark(queue.ref().shard(), finish.shard(), index);
       state.requireVhost(queue.vhost()).relocate(destination, queue.withShard(finish.shard()));
       state.queues().onRelocated(destination, queue);
@@ -108,6 +113,18 @@ final class MoveTable {
     }
     changed.add(change.id());
     return CommandResult.DONE;
+  }
+
+  private void noteOperator(@Nullable QueueMove finished, Membership membership) {
+    if (finished != null
+        && finished.reason().equals(QueueMove.BY_OPERATOR)
+        && membership.level() >= Release.LEVEL_3) {
+      movedByOperator.add(finished.queueId());
+    }
+  }
+
+  boolean wasMovedByOperator(long id) {
+    return movedByOperator.contains(id);
   }
 
   private CommandResult start(
@@ -170,6 +187,7 @@ final class MoveTable {
   }
 
   void onQueueDeleted(long id) {
+    movedByOperator.remove(id);
     boolean wasMoving = underWay.remove(id) != null;
     if (placedBy.remove(id) != null || wasMoving) {
       changed.add(id);
@@ -217,7 +235,11 @@ final class MoveTable {
   List<StoredMove> capture() {
     List<StoredMove> records = new ArrayList<>();
     for (long id : queueIds()) {
-      StoredMove.Builder record = StoredMove.newBuilder().setQueueId(id).setPlacedBy(placedBy(id));
+      StoredMove.Builder record =
+          StoredMove.newBuilder()
+              .setQueueId(id)
+              .setPlacedBy(placedBy(id))
+              .setWasMovedByOperator(wasMovedByOperator(id));
       QueueMove move = underWay.get(id);
       if (move != null) {
         record
@@ -237,6 +259,9 @@ final class MoveTable {
     for (StoredMove record : records) {
       if (record.getPlacedBy() != 0) {
         placedBy.put(record.getQueueId(), record.getPlacedBy());
+      }
+      if (record.getWasMovedByOperator()) {
+        movedByOperator.add(record.getQueueId());
       }
       if (record.getNumber() != 0) {
         underWay.put(

@@ -48,6 +48,7 @@ final class EntryApplier {
   }
 
   private void apply(Run run) {
+    state.setSendingNode(run.getSession().getNode());
     if (!run.hasSession()) {
       run.getOperationsList().forEach(this::apply);
       return;

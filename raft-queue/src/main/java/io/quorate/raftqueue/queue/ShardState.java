@@ -66,6 +66,9 @@ public final class ShardState {
   /** No part of the state: it only tells the operator where an entry has failed. */
   private long reachedQueueId;
 
+  /** No part of the state either: it tells the leader where its traffic comes from. */
+  private int sendingNode;
+
   /** A state whose messages stay in memory. */
   public ShardState() {
     this(Pages.NONE);
@@ -203,6 +206,15 @@ public final class ShardState {
   /** The queue at which {@link #apply} has thrown an exception; empty if it was at none. */
   public List<Long> reachedQueueIds() {
     return reachedQueueId == 0 ? List.of() : List.of(reachedQueueId);
+  }
+
+  /** The node that has sent the operation that is being applied; 0 for one of the leader. */
+  public int sendingNode() {
+    return sendingNode;
+  }
+
+  void setSendingNode(int node) {
+    sendingNode = node;
   }
 
   void reachNoQueue() {

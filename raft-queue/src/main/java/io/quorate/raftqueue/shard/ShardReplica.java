@@ -23,6 +23,7 @@ import io.quorate.raftqueue.raft.SnapshotAbandonedException;
 import io.quorate.raftqueue.raft.SnapshotPrelude;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.BatchPipeline.Proposal;
+import io.quorate.raftqueue.thread.CpuShare;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -65,6 +66,7 @@ public final class ShardReplica implements ReplicatedState {
 
   private final int shard;
   private final EventLoop loop;
+  private final CpuShare loopUsage = CpuShare.ofThread();
   private final ReplicaServices services;
   private final ShardLeadership leadership;
   private final CatalogWatcher catalog;
@@ -287,7 +289,9 @@ public final class ShardReplica implements ReplicatedState {
     return CompletableFuture.supplyAsync(
         () -> {
           LeadingReplica leader = leadership.leader();
-          return leader == null ? null : leader.leader().reportCost();
+          ShardCost cost = leader == null ? null : leader.leader().reportCost();
+          double usage = loopUsage.take();
+          return cost == null ? null : cost.toBuilder().setThreadUsage(usage).build();
         },
         loop::execute);
   }

@@ -17,6 +17,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -85,6 +86,32 @@ class MoveTableTest {
 
     assertThat(catalog.moves()).containsExactly(restarted);
     assertThat(apply(new CancelMove(1))).isEqualTo(CommandResult.DONE);
+  }
+
+  @Test
+  void remembersFromLevel3OnThatAnOperatorHasMovedAQueue() throws IOException {
+    for (int seed = 0; seed < 40; seed++) {
+      new MoveTableTest().moveAtRandom(seed, 2 + seed % 2);
+    }
+  }
+
+  private void moveAtRandom(int seed, int level) throws IOException {
+    Random random = new Random(seed);
+    found(level);
+    boolean expected = false;
+    for (int step = 0; step < 10; step++) {
+      boolean isByHand = random.nextInt(3) == 0;
+      int to = 1 - catalog.queue(1).ref().shard();
+      apply(new MoveQueue(1, to, isByHand ? QueueMove.BY_OPERATOR : "why"));
+      if (random.nextBoolean()) {
+        byte[] snapshot = CatalogModelTest.written(catalog.capture());
+        catalog.restore(CatalogSnapshot.readFrom(new ByteArrayInputStream(snapshot)));
+      }
+      boolean arrives = random.nextBoolean();
+      apply(arrives ? new FinishMove(1, catalog.moves().get(0).number(), to) : new CancelMove(1));
+      expected |= arrives && isByHand && level == 3;
+      assertThat(catalog.wasMovedByOperator(1)).as("seed %d", seed).isEqualTo(expected);
+    }
   }
 
   private CommandResult declareTransit(int shard) {

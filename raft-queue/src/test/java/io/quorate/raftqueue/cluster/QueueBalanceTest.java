@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,13 +42,19 @@ class QueueBalanceTest {
   private final Set<String> remarks = ConcurrentHashMap.newKeySet();
   private int rounds;
 
+  /** Every node counts as near its capacity. */
   private TestCluster start(int nodes, Duration interval) throws Exception {
+    return start(nodes, interval, 0);
+  }
+
+  private TestCluster start(int nodes, Duration interval, int threshold) throws Exception {
     return new TestCluster(directory.resolve("every" + interval.toMillis()), nodes)
         .configure(
             config ->
                 config
                     .with(ClusterSettings.SHARDS, 0)
                     .with(ClusterSettings.LEADS, 1)
+                    .with(ClusterSettings.BALANCE_THRESHOLD, threshold)
                     .with(ClusterSettings.BALANCE_INTERVAL, interval))
         .startAll();
   }
@@ -90,6 +97,45 @@ class QueueBalanceTest {
   /** So large that a few of them a second are a load, also on a slow machine. */
   private static String text(int round) {
     return round + " ".repeat(8 << 10);
+  }
+
+  @Test
+  void aQueueGoesToItsClientsUnlessItsPlaceWasChosen() throws Exception {
+    try (TestCluster cluster = start(2, Duration.ofSeconds(1), 100)) {
+      Broker broker = cluster.broker(1);
+      QueueRef byHand = ClusterMemberTest.declare(broker, "by-hand", 0);
+      broker
+          .changeCatalog(new CatalogChange.MoveQueue(byHand.id(), 1, QueueMove.BY_OPERATOR))
+          .get(60, TimeUnit.SECONDS);
+      TestCluster.await(LIMIT, () -> current(cluster, byHand).shard() == 1);
+      Map<String, Object> locator = Map.of("x-queue-leader-locator", "balanced");
+      broker
+          .changeCatalog(
+              new CatalogChange.DeclareQueue("/", "spread", true, false, false, null, 1, locator))
+          .get(60, TimeUnit.SECONDS);
+      QueueRef shared = ClusterMemberTest.declare(broker, "shared", 1);
+      cluster
+          .broker(2)
+          .consume(
+              shared,
+              new ConsumerOptions(true, false, 0, 10_000),
+              new ClusterMemberTest.Collector())
+          .get(60, TimeUnit.SECONDS);
+      QueueRef free = ClusterMemberTest.declare(broker, "free", 1);
+      queues.addAll(
+          List.of(byHand, cluster.member(1).catalog().queue("/", "spread").ref(), shared, free));
+
+      // The remark ends with the first plan that has no moves.
+      publishUntil(
+          cluster,
+          () ->
+              current(cluster, free).shard() == 0
+                  && IntStream.of(1, 2)
+                      .allMatch(node -> cluster.member(node).status().balance().isEmpty()));
+
+      assertThat(countIn(cluster, 1)).isEqualTo(3);
+      assertThat(remarks).anyMatch(text -> text.endsWith("since the clients are at node 1"));
+    }
   }
 
   @Test

@@ -374,4 +374,11 @@ public enum QueueArgument {
     String text = texts.substring(0, last) + " or " + texts.substring(last + 2);
     return new Values(Object.class, 0, 0, List.of(choices), text);
   }
+
+  /** Whether a queue with these arguments is to be placed without regard to its clients. */
+  public static boolean asksForBalance(Map<String, Object> arguments) {
+    // RabbitMQ takes the values of its older releases, such as least-leaders, for balanced.
+    Object locator = arguments.get(LEADER_LOCATOR.label());
+    return locator != null && !locator.equals("client-local");
+  }
 }

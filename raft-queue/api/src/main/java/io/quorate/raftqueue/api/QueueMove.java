@@ -17,6 +17,9 @@ public record QueueMove(
   /** In the whole cluster. It decides the replicated state: another value needs a feature level. */
   public static final int MAX_UNDER_WAY = 16;
 
+  /** The reason of a move by hand. It decides the replicated state too. */
+  public static final String BY_OPERATOR = "an operator has asked for it";
+
   /** Why a queue cannot move; null if it can. */
   public static @Nullable String obstacle(
       QueueDefinition queue, List<QueueDefinition> transitQueues) {

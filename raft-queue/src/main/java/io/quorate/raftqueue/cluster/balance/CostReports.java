@@ -5,12 +5,15 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.CostReport;
 import io.quorate.link.v1.ShardCost;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.shard.ShardReplica;
+import io.quorate.raftqueue.thread.CpuShare;
 import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -33,6 +36,7 @@ final class CostReports {
   private final ClusterStatus status;
   private final LocalCatalog catalog;
   private final ShardReplicas replicas;
+  private final CpuShare processUsage = CpuShare.ofProcess();
 
   CostReports(ClusterStatus status, LocalCatalog catalog, ShardReplicas replicas) {
     this.status = status;
@@ -47,7 +51,12 @@ final class CostReports {
   private CompletableFuture<ByteString> reply() {
     return NodeRpc.gather(catalog.membership().shards().keySet(), this::report)
         .thenApply(
-            shards -> CostReport.newBuilder().addAllShards(shards.values()).build().toByteString());
+            shards ->
+                CostReport.newBuilder()
+                    .addAllShards(shards.values())
+                    .setProcessUsage(processUsage.take())
+                    .build()
+                    .toByteString());
   }
 
   private CompletableFuture<@Nullable ShardCost> report(int shard) {
@@ -66,7 +75,7 @@ final class CostReports {
                 for (ShardCost shard : report.getShardsList()) {
                   List<Integer> nodes = current.shards().get(shard.getShard());
                   if (nodes != null) {
-                    loads.put(shard.getShard(), load(shard, nodes.get(0)));
+                    loads.put(shard.getShard(), load(shard, nodes.get(0), usage(report)));
                   }
                 }
               }
@@ -82,11 +91,22 @@ final class CostReports {
     }
   }
 
-  private ShardLoad load(ShardCost shard, int node) {
+  /** A node can run out of processors, or of threads for the shards that it leads. */
+  private static double usage(CostReport report) {
+    return Math.max(
+        report.getProcessUsage(),
+        report.getShardsList().stream().mapToDouble(ShardCost::getThreadUsage).average().orElse(0));
+  }
+
+  private ShardLoad load(ShardCost shard, int node, double usage) {
+    Map<Long, Integer> clientNodes = new HashMap<>();
     Map<Long, Double> movable = new HashMap<>();
     for (ShardCost.Queue queue : shard.getQueuesList()) {
       if (queue.getBytes() <= MAX_QUEUE_BYTES && canMove(queue.getId(), shard.getShard())) {
         movable.put(queue.getId(), queue.getCost());
+        if (queue.getClientNode() != 0 && followsClients(queue.getId())) {
+          clientNodes.put(queue.getId(), queue.getClientNode());
+        }
       }
     }
     return new ShardLoad(
@@ -94,7 +114,18 @@ final class CostReports {
         node,
         shard.getCost(),
         catalog.countQueues(id -> id == shard.getShard()),
-        movable);
+        movable,
+        clientNodes,
+        usage);
+  }
+
+  /** Not if somebody has chosen its place. Below level 3, the catalog would not know of that. */
+  private boolean followsClients(long queueId) {
+    QueueDefinition queue = catalog.queue(queueId);
+    return queue != null
+        && catalog.membership().level() >= Release.LEVEL_3
+        && !catalog.wasMovedByOperator(queueId)
+        && !QueueArgument.asksForBalance(queue.arguments());
   }
 
   /** Whether a queue is still in a shard, and of a kind that can leave it. */

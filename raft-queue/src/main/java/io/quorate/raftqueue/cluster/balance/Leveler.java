@@ -52,6 +52,10 @@ final class Leveler {
     double lowest;
     double highest;
     boolean mayReceive = true;
+
+    /** It gives only while it carries more. */
+    double keeps;
+
     private int moves;
 
     Bin(String name, List<Slot> slots, double lowest, double highest) {
@@ -106,7 +110,7 @@ final class Leveler {
   List<Bin> hot() {
     double least = bins.stream().mapToDouble(bin -> bin.highest).min().orElse(0);
     return heaviestFirst().stream()
-        .filter(bin -> isHot(bin) && bin.lowest - least >= minGap)
+        .filter(bin -> bin.lowest > bin.keeps && isHot(bin) && bin.lowest - least >= minGap)
         .toList();
   }
 
@@ -134,7 +138,8 @@ final class Leveler {
       if (gap < minGap || !(isHot(giver) || isCold(receiver))) {
         return null;
       }
-      Choice choice = giver.moves < QueuePlanner.MAX_MOVES ? choose(giver, to, gap) : null;
+      boolean mayGive = giver.moves < QueuePlanner.MAX_MOVES && giver.lowest > giver.keeps;
+      Choice choice = mayGive ? choose(giver, to, gap) : null;
       if (choice != null) {
         // A bin that is only cold because another one is hot is not the cause.
         String reason =

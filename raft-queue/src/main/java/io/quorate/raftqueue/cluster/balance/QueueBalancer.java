@@ -57,7 +57,7 @@ public final class QueueBalancer {
   private final CatalogReplica changes;
   private final BooleanSupplier areReplicasAtRest;
   private final CostReports reports;
-  private final QueuePlanner planner = new QueuePlanner();
+  private final QueuePlanner planner;
 
   /** The moves of the last plan that have not begun. */
   private final List<Move> planned = new ArrayList<>();
@@ -86,6 +86,8 @@ public final class QueueBalancer {
       ShardReplicas replicas,
       BooleanSupplier areReplicasAtRest) {
     this.intervalNanos = config.settings().get(ClusterSettings.BALANCE_INTERVAL).toNanos();
+    this.planner =
+        new QueuePlanner(config.settings().get(ClusterSettings.BALANCE_THRESHOLD) / 100.0);
     this.status = status;
     this.leaders = leaders;
     this.catalog = catalog;

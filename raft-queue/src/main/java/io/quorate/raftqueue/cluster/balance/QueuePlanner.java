@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * one thread.
  *
  * <p>Each plan follows from {@value #INTERVALS} measurements in a row, and does the first of these
- * that is needed: it evens out the load of the nodes, the load of the shards of each node, or the
- * nodes' numbers of queues. Only idle queues move for the last, so it does not undo the others.
+ * that is needed: it relieves the nodes that are near their capacity, takes queues to their
+ * clients, evens out the load of the shards of each node, or evens out the nodes' numbers of
+ * queues. Only idle queues move for the last, so it does not undo the others.
  */
 final class QueuePlanner {
 
@@ -32,6 +33,18 @@ final class QueuePlanner {
 
   private static final double MIN_SHARD_COST = 1_000;
   private static final double MIN_QUEUES = 10;
+
+  /** A node that has reached the threshold gives load until it is at this part of it. */
+  private static final double RELIEVED = 0.9;
+
+  /**
+   * A node takes the queues of its clients up to this part of the threshold, so not those that it
+   * has given.
+   */
+  private static final double COMFORT = 0.8;
+
+  /** Idle queues take memory and no processor time, so their number is a capacity of its own. */
+  static final int MANY_QUEUES = 10_000;
 
   /**
    * @param reason a clause for the operator
@@ -53,6 +66,15 @@ final class QueuePlanner {
 
   /** As {@link #intervals}, scaled to the same total: a load that rises everywhere is no noise. */
   private List<Map<Integer, ShardLoad>> scaled = List.of();
+
+  private final double threshold;
+
+  /**
+   * @param threshold the usage from which a node is near its capacity, from 0 to 1
+   */
+  QueuePlanner(double threshold) {
+    this.threshold = threshold;
+  }
 
   /** The measurements so far do not show the cluster as it is now. */
   void forgetMeasurements() {
@@ -106,8 +128,11 @@ final class QueuePlanner {
 
   private Plan plan(Map<Integer, List<ShardLoad>> nodes) {
     List<Bin> byCost = new ArrayList<>();
-    nodes.forEach((node, shards) -> byCost.add(costBin("node " + node, shards)));
+    nodes.forEach((node, shards) -> byCost.add(nodeBin(node, shards)));
     List<Move> moves = level("nodes", byCost, "load", MIN_NODE_COST);
+    if (moves.isEmpty()) {
+      moves = new ClientAffinity(intervals, history).plan(COMFORT * threshold);
+    }
     if (!moves.isEmpty()) {
       return new Plan(moves, "");
     }
@@ -146,6 +171,22 @@ final class QueuePlanner {
     return moves;
   }
 
+  private Bin nodeBin(int node, List<ShardLoad> shards) {
+    Bin bin = costBin("node " + node, shards);
+    double usage = lowestUsage(shards);
+    if (usage < threshold) {
+      bin.keeps = Double.POSITIVE_INFINITY;
+    } else if (usage > 0) {
+      bin.keeps = bin.lowest * RELIEVED * threshold / usage;
+    }
+    return bin;
+  }
+
+  /** Of the node that leads these shards. */
+  private double lowestUsage(List<ShardLoad> shards) {
+    return sums(shards, ShardLoad::usage).getMin() / shards.size();
+  }
+
   private Bin costBin(String name, List<ShardLoad> shards) {
     List<Slot> slots = new ArrayList<>();
     for (ShardLoad shard : shards) {
@@ -180,7 +221,9 @@ final class QueuePlanner {
           });
       slots.add(slot(shard, ShardLoad::queues, idle));
     }
-    return bin(name, shards, slots, ShardLoad::queues);
+    Bin bin = bin(name, shards, slots, ShardLoad::queues);
+    bin.keeps = lowestUsage(shards) < threshold ? MANY_QUEUES : 0;
+    return bin;
   }
 
   private Slot slot(

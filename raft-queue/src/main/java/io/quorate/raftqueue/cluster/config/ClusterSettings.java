@@ -81,9 +81,18 @@ public final class ClusterSettings {
           "cluster.balance-interval",
           ValueTypes.duration(Duration.ZERO, Duration.ofDays(1)),
           "30s",
-          "How often the cluster measures the load of its nodes. If it is uneven three times in a"
-              + " row, queues move to other shards. With 0s, no queue moves by itself. Use the same"
-              + " value on every node.");
+          "How often the cluster measures the load of its nodes. After three measurements,"
+              + " queues can move to their clients or away from a busy node. With 0s, no queue moves"
+              + " by itself. Use the same value on every node.");
+
+  public static final Setting<Integer> BALANCE_THRESHOLD =
+      GROUP.declare(
+          "cluster.balance-threshold",
+          ValueTypes.integer(0, 100, "percent"),
+          "75",
+          "A node that uses this much of its processor capacity gives queues to other nodes. With 0,"
+              + " the cluster always evens out the load, and queues do not follow their clients. Use"
+              + " the same value on every node.");
 
   public static final Setting<String> RESTORE =
       GROUP.declare(

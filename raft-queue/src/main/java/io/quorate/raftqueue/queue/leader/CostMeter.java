@@ -29,15 +29,34 @@ final class CostMeter {
   /** Further queues count for the shard only. The busiest come early in each interval. */
   private static final int MAX_ACCOUNTS = 32 << 10;
 
+  /** A node with 80 % of a queue's messages always leads by this part; one below 60 % never. */
+  private static final double CLEAR_LEAD = 0.6;
+
   /** The cost of one queue in one interval. The queue keeps it, to save a look-up. */
   static final class Account {
     private final long queueId;
     private final int interval;
     private long cost;
+    private long messages;
+    private int favourite;
+    private long lead;
 
     private Account(long queueId, int interval) {
       this.queueId = queueId;
       this.interval = interval;
+    }
+
+    /** The majority vote of Boyer and Moore, which needs no counter for each node. */
+    void vote(int node) {
+      messages++;
+      if (lead == 0) {
+        favourite = node;
+      }
+      lead += node == favourite ? 1 : -1;
+    }
+
+    int clientNode() {
+      return lead >= CLEAR_LEAD * messages ? favourite : 0;
     }
   }
 
@@ -60,7 +79,7 @@ final class CostMeter {
   /**
    * @param known what the last call for this queue has returned
    */
-  @Nullable Account add(long queueId, @Nullable Account known, long cost) {
+  @Nullable Account add(long queueId, @Nullable Account known, long cost, int clientNode) {
     if (interval == 0) {
       return null;
     }
@@ -73,6 +92,7 @@ final class CostMeter {
       account = accounts.computeIfAbsent(queueId, id -> new Account(id, interval));
     }
     account.cost += cost;
+    account.vote(clientNode);
     return account;
   }
 
@@ -100,7 +120,8 @@ final class CostMeter {
         }
       }
     }
-    busiest.forEach(account -> addQueue(report, account.queueId, account.cost * factor));
+    busiest.forEach(
+        account -> addQueue(report, account.queueId, account.cost * factor, account.clientNode()));
     List<QueueDefinition> sample =
         context.definitions().queuesOf(context.shard(), lastSampledId, REPORTED);
     lastSampledId = sample.size() < REPORTED ? 0 : sample.get(REPORTED - 1).ref().id();
@@ -108,18 +129,19 @@ final class CostMeter {
       sample.stream()
           .map(queue -> queue.ref().id())
           .filter(id -> !accounts.containsKey(id))
-          .forEach(id -> addQueue(report, id, 0));
+          .forEach(id -> addQueue(report, id, 0, 0));
     }
     return report.build();
   }
 
-  private void addQueue(ShardCost.Builder report, long id, double cost) {
+  private void addQueue(ShardCost.Builder report, long id, double cost, int clientNode) {
     QueueState state = context.state().queue(id);
     if (!context.state().quarantines().has(id)) {
       report
           .addQueuesBuilder()
           .setId(id)
           .setCost(cost)
+          .setClientNode(clientNode)
           .setBytes(state == null ? 0 : state.messages().bytes());
     }
   }

@@ -297,7 +297,7 @@ final class Deliverer {
         queue.watermark.isRedelivered(message.position(), message.deliveryCount());
     boolean isAutoAck = get == null ? consumer.autoAck() : get.autoAck();
     queue.statistics().onDelivered(MessageEvent.ofDelivery(get != null, isAutoAck), redelivered);
-    queue.charge(CostMeter.MESSAGE);
+    queue.charge(CostMeter.MESSAGE, consumer.frontend().node());
     Delivery delivery =
         Delivery.newBuilder()
             .setPosition(message.position())

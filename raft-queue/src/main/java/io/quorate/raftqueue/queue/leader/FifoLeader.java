@@ -386,7 +386,7 @@ final class FifoLeader extends ScheduledQueue
   @Override
   public void onEnqueued(QueueState state, long position) {
     statistics.onPublished();
-    charge(CostMeter.MESSAGE + state.messages().payload(position));
+    charge(CostMeter.MESSAGE + state.messages().payload(position), context.state().sendingNode());
     states.onEnqueued(state.messages(), position);
     promised.onEnqueued(state.messages(), position);
     rules.onEnqueued(state.messages(), position);

@@ -72,8 +72,8 @@ abstract class ScheduledQueue implements QueueListener {
   }
 
   /** Counts work for this queue, in the units of {@link CostMeter}. */
-  final void charge(long cost) {
-    account = leaders.costs.add(id, account, cost);
+  final void charge(long cost, int clientNode) {
+    account = leaders.costs.add(id, account, cost, clientNode);
   }
 
   /** Also if the queue has rested meanwhile: it is not this leader's any more. */

@@ -232,7 +232,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   @Override
   public void onAppended(QueueState state, int records, long bytes) {
     statistics.onAppended(records);
-    charge((long) records * CostMeter.RECORD + bytes);
+    charge((long) records * CostMeter.RECORD + bytes, context.state().sendingNode());
     context.announceCommit();
     QueueSettings limits = settings();
     if (Math.min(limits.maxBytes(), limits.maxAgeMs()) != QueueSettings.UNLIMITED) {

@@ -24,7 +24,13 @@ class QueuePlannerTest {
 
   private static final int REPORTED = 64;
 
-  private final QueuePlanner planner = new QueuePlanner();
+  /** The cost that takes all of a node. */
+  private static final double CAPACITY = 10_000;
+
+  /** Unless a test sets a threshold, every node counts as near its capacity. */
+  private QueuePlanner planner = new QueuePlanner(0);
+
+  private final Map<Long, Integer> clientNodes = new HashMap<>();
   private final List<Move> moves = new ArrayList<>();
   private final Map<Long, Set<Integer>> leftShards = new HashMap<>();
   private final Map<Long, Set<Integer>> leftNodes = new HashMap<>();
@@ -73,9 +79,18 @@ class QueuePlannerTest {
     }
     List<ShardLoad> loads = new ArrayList<>();
     for (int shard = 0; shard < count; shard++) {
+      int first = shard - shard % shardsPerNode;
+      double usage =
+          Math.min(1, Arrays.stream(sums, first, first + shardsPerNode).sum() / CAPACITY);
       loads.add(
           new ShardLoad(
-              shard, shard / shardsPerNode, sums[shard], queues[shard], movable.get(shard)));
+              shard,
+              shard / shardsPerNode,
+              sums[shard],
+              queues[shard],
+              movable.get(shard),
+              Map.copyOf(clientNodes),
+              usage));
     }
     return loads;
   }
@@ -92,7 +107,10 @@ class QueuePlannerTest {
     Map<Long, Double> movable = new HashMap<>(shard.movable());
     movable.replaceAll((id, cost) -> cost * (0.8 + 0.4 * random.nextDouble()));
     double rest = (shard.cost() - sum(shard.movable())) * (0.95 + 0.1 * random.nextDouble());
-    return new ShardLoad(shard.shard(), shard.node(), rest + sum(movable), shard.queues(), movable);
+    double cost = rest + sum(movable);
+    double usage = shard.usage() * (shard.cost() == 0 ? 1 : cost / shard.cost());
+    return new ShardLoad(
+        shard.shard(), shard.node(), cost, shard.queues(), movable, shard.clientNodes(), usage);
   }
 
   private static double sum(Map<Long, Double> queues) {
@@ -141,6 +159,90 @@ class QueuePlannerTest {
 
   private double busiest() {
     return Arrays.stream(shares()).max().orElseThrow();
+  }
+
+  private void startThreeNodes(int seed) {
+    planner = new QueuePlanner(0.75);
+    random = new Random(seed);
+    nodes = 3;
+    shardsPerNode = 1 + seed % 2;
+  }
+
+  private void connect(IntUnaryOperator node) {
+    for (int queue = 0; queue < costs.length; queue++) {
+      clientNodes.put((long) queue, node.applyAsInt(queue));
+    }
+    exact = null;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void queuesGoToTheirClientsOnceAndStay(int seed) {
+    startThreeNodes(seed);
+    declare(60, queue -> 2 + random.nextInt(20), queue -> random.nextInt(3 * shardsPerNode));
+    connect(queue -> random.nextInt(4) / 3);
+
+    assertThat(run(QueuePlanner.INTERVALS - 1)).isZero();
+    assertThat(run(1)).isPositive();
+    clientNodes.forEach(
+        (id, node) -> assertThat(shards[id.intValue()] / shardsPerNode).isEqualTo(node));
+    assertThat(run(2 * MoveHistory.NO_RETURN)).isZero();
+    assertThat(remark).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void clientsThatWanderDoNotDragTheirQueuesBackAndForth(int seed) {
+    startThreeNodes(seed);
+    declare(10, queue -> 20, queue -> 0);
+    for (int turn = 0; turn < 50; turn++) {
+      int node = turn % 3;
+      connect(queue -> node);
+      assertThat(run(1 + random.nextInt(QueuePlanner.INTERVALS - 1))).isZero();
+    }
+    for (int turn = 0; turn < 50; turn++) {
+      connect(queue -> random.nextInt(3));
+      run(10); // fails if a queue goes back
+    }
+    assertThat(moves).hasSizeBetween(10, 20);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void aNodeNearItsCapacityGivesWhatItMustAndDoesNotTakeItBack(int seed) {
+    startThreeNodes(seed);
+    declare(40, queue -> 0.7 * CAPACITY / 40, queue -> queue % shardsPerNode);
+    connect(queue -> 0);
+    assertThat(run(20)).isZero();
+
+    declare(40, queue -> 0.95 * CAPACITY / 40, queue -> queue % shardsPerNode);
+    run(30);
+    assertThat(exact()).allMatch(shard -> shard.usage() > 0 && shard.usage() < 0.75);
+    assertThat(exact().get(0).usage()).isGreaterThan(0.5);
+    assertThat(run(2 * MoveHistory.NO_RETURN)).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void clientsDrawNoMoreQueuesThanTheirNodeCanCarry(int seed) {
+    startThreeNodes(seed);
+    declare(60, queue -> CAPACITY / 60, queue -> queue % (3 * shardsPerNode));
+    connect(queue -> 0);
+    run(2 * MoveHistory.NO_RETURN);
+
+    assertThat(exact().get(0).usage()).isBetween(0.45, 0.7);
+    assertThat(moves).allMatch(move -> move.toNode() == 0 || move.toNode() == move.fromNode());
+  }
+
+  @Test
+  void idleQueuesStayUnlessTheyAreVeryMany() {
+    startThreeNodes(2);
+    declare(600, queue -> queue < 5 ? 0.5 : 0, queue -> 0);
+    connect(queue -> 1);
+    assertThat(run(20)).isZero();
+
+    declare(QueuePlanner.MANY_QUEUES + 100, queue -> 0, queue -> 0);
+    assertThat(run(20)).isEqualTo(100);
   }
 
   /** Zipf's law, half of the queues idle, and three times as many on a third of the nodes. */

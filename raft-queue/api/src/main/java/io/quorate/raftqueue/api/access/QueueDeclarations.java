@@ -57,9 +57,7 @@ public final class QueueDeclarations {
    */
   public DeclareQueue place(String vhost, NewQueue queue, @Nullable String connection) {
     String owner = queue.exclusive() ? connection : null;
-    // RabbitMQ takes the values of its older releases, such as least-leaders, for balanced.
-    Object locator = queue.arguments().get(QueueArgument.LEADER_LOCATOR.label());
-    boolean isBalanced = connection == null || (locator != null && !locator.equals("client-local"));
+    boolean isBalanced = connection == null || QueueArgument.asksForBalance(queue.arguments());
     return new DeclareQueue(
         vhost,
         queue.name(),
