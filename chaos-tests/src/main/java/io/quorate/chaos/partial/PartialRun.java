@@ -59,6 +59,8 @@ final class PartialRun {
             .withNodes(fault.has(Trait.FIVE_NODES) ? 5 : 3)
             .withCapabilities(capabilities())
             .with("disk.free-limit", "256MiB")
+            // A probe's queue must stay at another node than its client, however long the run is.
+            .with("cluster.balance-interval", "0s")
             .withProvider(provider);
     if (fault == PartialFault.OVERLOAD) {
       // Both JIT compilers and a heap as in production. With 512 MiB the JVM stops for full
