@@ -4,6 +4,7 @@ import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.QueueState;
@@ -157,10 +158,11 @@ final class Expiry {
 
   /** Whether the consumer gets an expired message again. The settings of the queue go first. */
   private boolean isOwed(int deliveryCount) {
-    return deliveryCount > 0
+    QueueDefinition definition = deliveryCount > 0 ? queue.definition() : null;
+    return definition != null
         && queue.settings().messageTtl() == QueueSettings.UNLIMITED
         && queue.settings().deadLetterExchange() == null
-        && queue.definition().leavesExpiryToConsumer();
+        && definition.leavesExpiryToConsumer();
   }
 
   /** What has expired while the queue could not deliver still goes to a waiting consumer. */
