@@ -361,6 +361,9 @@ public final class RatisNode implements RaftNode {
 
   @Override
   public void reachable(int node, boolean reachable) {
+    if (reachable) {
+      channels.reconnect(PeerIds.peerId(node));
+    }
     pings.setReachable(node, reachable);
     electionTimer.wake();
     wakeGroups();

@@ -167,6 +167,17 @@ final class VoteChannels implements AutoCloseable {
         : reopen(peer, route, System.nanoTime() - RECONNECT_NANOS);
   }
 
+  /**
+   * Lets the next request resolve the name of a node and connect again. A container returns with
+   * another address. gRPC would stay with the former one, where requests get no answer.
+   */
+  synchronized void reconnect(RaftPeerId peer) {
+    Connection connection = connections.get(peer);
+    if (connection != null) {
+      connection.channel.enterIdle(); // unlike a new channel, this fails no request
+    }
+  }
+
   /** Several groups may fail on the same connection: it is replaced once. */
   private synchronized void onFailure(RaftPeerId peer, Connection connection, Throwable failure) {
     long now = System.nanoTime();

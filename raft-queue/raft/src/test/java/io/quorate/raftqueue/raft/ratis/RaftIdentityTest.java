@@ -11,7 +11,10 @@ import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -131,6 +134,26 @@ class RaftIdentityTest {
 
       cluster.clusterIds.put(2, "two");
       assertCommitsNothing(cluster.running.get(1));
+    }
+  }
+
+  /** The silent socket stands for the former address of a container. */
+  @Test
+  void requestsForVotesReachANodeThatHasReturnedElsewhere() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 2)) {
+      cluster.ownLimits.put(2, TestCluster.NEVER_A_CANDIDATE);
+      Socket silent;
+      try (ServerSocket former =
+          new ServerSocket(cluster.port(2), 1, InetAddress.getByName(HOST))) {
+        former.setSoTimeout(30_000);
+        cluster.start(1);
+        silent = former.accept();
+      }
+      try (silent) {
+        cluster.start(2);
+        cluster.running.get(1).node.reachable(2, true);
+        await(() -> cluster.tryPropose("elected"));
+      }
     }
   }
 
