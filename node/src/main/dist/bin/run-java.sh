@@ -13,8 +13,25 @@ trap 'report_unexpected_exit $?' EXIT
 # shellcheck source=find-java.sh
 . "$QUORATE_HOME/bin/find-java.sh"
 
+# Adds options to USER_OPTIONS, and those in the files that they name. Java reports a file that cannot be read.
+note_user_options() {
+  for _option in $1; do
+    case $_option in
+      @*) _option=$(sed 's/#.*//' "${_option#@}" 2>/dev/null) || true ;;
+      -XX:VMOptionsFile=*) _option=$(cat "${_option#*=}" 2>/dev/null) || true ;;
+    esac
+    USER_OPTIONS="$USER_OPTIONS $_option"
+  done
+}
+
+USER_OPTIONS=''
 # Java reads these variables by itself.
-USER_OPTIONS="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+note_user_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+
+# Without a locale, or with one that is not installed, Java would misread arguments and file names beyond ASCII.
+case $(locale charmap 2>&1) in
+  *ANSI_X3.4* | *LC_ALL*) export LC_ALL=C.UTF-8 ;;
+esac
 
 # Prints those of the options that the user has not set: on the command line they would override the variables above.
 unless_given() {
@@ -103,6 +120,10 @@ run_java() {
   if [ "$JAVA_VERSION_FOUND" -ge 25 ]; then
     # A cache would otherwise hold machine code for the processor that made it, and Java 25 runs that code on older processors too.
     set -- -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching "$@"
+    # Java refuses these options beside an AOT cache.
+    case $USER_OPTIONS in
+      *-Xshare:* | *SharedArchiveFile=* | *SharedClassListFile=* | *DumpLoadedClassList=*) AOT_CACHE='' ;;
+    esac
   fi
   # A JVM that cannot use the cache starts without it, and would say so on the standard output.
   if [ -s "$AOT_CACHE" ] && [ "$JAVA_VERSION_FOUND" -ge 25 ]; then

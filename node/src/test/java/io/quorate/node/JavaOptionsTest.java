@@ -52,6 +52,49 @@ class JavaOptionsTest {
         .anyMatch(line -> line.matches(".* " + flag + " += " + value + " .*"));
   }
 
+  @ParameterizedTest
+  @CsvSource({"QUORATE_JAVA_OPTS, @", "JAVA_TOOL_OPTIONS, -XX:VMOptionsFile="})
+  void theOptionsInAFileWinToo(String variable, String prefix) throws Exception {
+    Path file = Files.writeString(home.resolve("options"), "-XX:+UseSerialGC\n");
+    theOptionsOfTheUserWin(variable, prefix + file, "UseSerialGC", "true");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-Xshare:off", "-XX:SharedArchiveFile=own.jsa"})
+  void theCacheGivesWayToTheUsersClassSharing(String option) throws Exception {
+    Path cache = Files.writeString(home.resolve("cache.aot"), "of an earlier start");
+    String script =
+        "QUORATE_HOME=src/main/dist; . $QUORATE_HOME/bin/run-java.sh;"
+            + " choose_java; AOT_CACHE=$0; run_java -version";
+    ProcessBuilder builder = new ProcessBuilder("sh", "-euc", script, cache.toString());
+    builder.environment().putAll(Map.of("QUORATE_AOT_CACHE", "off", "JAVA_TOOL_OPTIONS", option));
+    assertThat(builder.start().waitFor()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"C", "xx_XX.UTF-8"})
+  void argumentsAndFileNamesAreUtf8WithoutALocale(String locale) throws Exception {
+    assertThat(
+            flagsOfRealJava(
+                "quorate",
+                "JDK_JAVA_OPTIONS",
+                "-XshowSettings:properties",
+                Map.of("LC_ALL", locale)))
+        .anyMatch(line -> line.endsWith("sun.jnu.encoding = UTF-8"));
+  }
+
+  @Test
+  void aNodeLearnsItsHostNameOutsideOfContainers() throws Exception {
+    Files.writeString(home.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+    Path java = Files.createDirectory(home.resolve("bin")).resolve("java");
+    Files.writeString(java, "#!/bin/sh\ntest \"$(printenv HOSTNAME)\" = \"$(uname -n)\"\n");
+    assertThat(java.toFile().setExecutable(true)).isTrue();
+    ProcessBuilder builder = new ProcessBuilder("sh", "src/main/dist/bin/quorate-node");
+    builder.environment().remove("HOSTNAME");
+    builder.environment().putAll(Map.of("QUORATE_AOT_CACHE", "off", "JAVA_HOME", home.toString()));
+    assertThat(builder.start().waitFor()).isZero();
+  }
+
   @Test
   void theCommandLineStartsWithTheOptionsOfANode() throws Exception {
     assertThat(flagsOfRealJava("quorate", "JAVA_TOOL_OPTIONS", "-Xms512m -XX:+UseSerialGC"))
