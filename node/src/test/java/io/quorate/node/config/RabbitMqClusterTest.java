@@ -48,6 +48,27 @@ class RabbitMqClusterTest {
   }
 
   @Test
+  void podsThatAreNamedByTheirAddressesKeepTheirOrder() throws Exception {
+    environment.put("RABBITMQ_NODENAME", "rabbit@10.1.2.3");
+    write(BACKEND + "k8s");
+    runAsPod("mq-0");
+    assertAlone();
+    write(BACKEND + "k8s", SIZE + 1);
+    runAsPod("mq-1");
+    follow(refusal());
+    assertThat(load().thisNode().id()).isEqualTo(2);
+  }
+
+  @Test
+  void aServerFindsItsEntryByItsShortNameOrInItsFileOfVariables() throws Exception {
+    write(NODES + "1 = rabbit@a", NODES + "2 = rabbit@b");
+    environment.putAll(Map.of("QUORATE_CLUSTER_KEY", "cluster.pem", "HOSTNAME", "b.example"));
+    assertThat(load().thisNode()).hasToString("2@b:6671");
+    Files.writeString(directory.resolve("rabbitmq-env.conf"), "NODENAME=rabbit@a\n");
+    assertThat(load().thisNode()).hasToString("1@a:6671");
+  }
+
+  @Test
   void thePodsOfADeploymentHaveNoFirstOne() throws Exception {
     write(BACKEND + "k8s");
     runAsPod("mq-5d8f7c-24567");

@@ -30,7 +30,9 @@ final class RabbitMqCluster {
 
   private final Translation to;
   private final boolean isInKubernetes;
-  private final String host;
+
+  /** The host in the node's name, which can be a pod's passing address, and then the machine's. */
+  private final List<String> ownHosts;
 
   /** The number of nodes that the file expects; 0 if it does not say. */
   private final int size;
@@ -41,7 +43,8 @@ final class RabbitMqCluster {
     String name =
         environment.getOrDefault(
             "RABBITMQ_NODENAME", environment.getOrDefault("RABBITMQ_NODE_NAME", "")); // Bitnami's
-    host = name.contains("@") ? hostOf(name) : environment.getOrDefault("HOSTNAME", "");
+    String machine = environment.getOrDefault("HOSTNAME", "");
+    ownHosts = name.contains("@") ? List.of(hostOf(name), machine) : List.of(machine);
     size = number(SIZE);
   }
 
@@ -66,9 +69,11 @@ final class RabbitMqCluster {
     Entry first = nodes.get(0);
     List<String> hosts = nodes.stream().map(node -> hostOf(node.value())).sorted().toList();
     List<String> own =
-        hosts.contains(host)
-            ? List.of(host)
-            : hosts.stream().filter(one -> one.startsWith(host + ".")).toList();
+        ownHosts.stream()
+            .map(host -> entriesOf(host, hosts))
+            .filter(entries -> !entries.isEmpty())
+            .findFirst()
+            .orElse(List.of());
     if (own.size() == 1) {
       to.set("node.id", Integer.toString(hosts.indexOf(own.get(0)) + 1), first);
       to.set(
@@ -83,15 +88,25 @@ final class RabbitMqCluster {
       to.refuse(
           first,
           "the nodes lack this host, '%s'. Name its entry in RABBITMQ_NODENAME. %s"
-              .formatted(host, IF_ALONE));
+              .formatted(ownHosts.get(0), IF_ALONE));
     }
+  }
+
+  /** Either the host or its entry may lack the domain. */
+  private static List<String> entriesOf(String host, List<String> hosts) {
+    return hosts.contains(host)
+        ? List.of(host)
+        : hosts.stream()
+            .filter(one -> one.startsWith(host + ".") || host.startsWith(one + "."))
+            .toList();
   }
 
   private void translateDiscovery(Entry backend) {
     boolean asksKubernetes = backend.value().matches(".*(k8s|kubernetes)");
-    Matcher pod = POD.matcher(host);
-    if (asksKubernetes && pod.matches() && isInKubernetes) {
-      translatePod(backend, pod);
+    Optional<Matcher> pod =
+        ownHosts.stream().map(POD::matcher).filter(Matcher::matches).findFirst();
+    if (asksKubernetes && pod.isPresent() && isInKubernetes) {
+      translatePod(backend, pod.get());
     } else if (size == 1 || (asksKubernetes && !isInKubernetes)) {
       startAlone(backend);
     } else {

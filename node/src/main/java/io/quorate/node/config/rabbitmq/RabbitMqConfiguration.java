@@ -66,10 +66,10 @@ public final class RabbitMqConfiguration {
       Predicate<String> isSet,
       boolean isUpgraded) {
     Translation to = new Translation(isSet, isUpgraded);
-    RabbitMqFiles.read(directory, environment, to);
+    Map<String, String> variables = RabbitMqFiles.read(directory, environment, to);
     RabbitMqConfiguration configuration = new RabbitMqConfiguration(to);
     configuration.translate(environment.containsKey(IN_CONTAINER));
-    new RabbitMqCluster(to, environment).translate();
+    new RabbitMqCluster(to, variables).translate();
     return to;
   }
 

@@ -58,8 +58,11 @@ final class RabbitMqFiles {
     this.to = to;
   }
 
-  static void read(Path directory, Map<String, String> environment, Translation to) {
-    new RabbitMqFiles(directory, environment, to).readAll();
+  /** Returns the environment together with the variables of rabbitmq-env.conf. */
+  static Map<String, String> read(Path directory, Map<String, String> environment, Translation to) {
+    RabbitMqFiles files = new RabbitMqFiles(directory, environment, to);
+    files.readAll();
+    return files.environment;
   }
 
   private void readAll() {
