@@ -193,7 +193,7 @@ spec:
             - {name: amqps, containerPort: 5671}
             - {name: raft, containerPort: 6671}
             - {name: admin, containerPort: 7671}
-            - {name: api, containerPort: 15672}
+            - {name: api, containerPort: {{ get (.Values.settings | default dict) "api.port" | default 15672 }}}
             - {name: http, containerPort: 15692}
           # The node answers during the recovery of its data. A new one may need a minute to join before.
           livenessProbe:

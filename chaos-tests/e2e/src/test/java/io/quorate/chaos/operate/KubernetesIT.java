@@ -227,6 +227,12 @@ class KubernetesIT {
         .isNotEqualTo(before);
   }
 
+  @Test
+  void theServiceAndTheIngressFollowThePortOfTheConsole() {
+    assertThat(helm(REQUIRED + ",settings.api\\.port=8080").out())
+        .contains("{name: api, containerPort: 8080}");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
