@@ -62,6 +62,7 @@ final class RabbitMqCluster {
     } else {
       nodes.forEach(
           only -> to.warn(only, "has no effect here: a cluster needs all its nodes in this list"));
+      to.take(SIZE).ifPresent(this::startAlone);
     }
   }
 
