@@ -130,8 +130,10 @@ class SlipsTest {
     List<Server> real = startAll();
     publish(real.get(0));
     String incarnation = Files.readString(directory.resolve("1/cluster/incarnation"));
-    Path runs = directory.resolve("2/cluster/runs");
-    await(() -> Files.exists(runs) && Files.readString(runs).contains(incarnation));
+    for (String witness : List.of("2", "3")) {
+      Path runs = directory.resolve(witness + "/cluster/runs");
+      await(() -> Files.exists(runs) && Files.readString(runs).contains(incarnation));
+    }
     real.get(0).close();
 
     for (int attempt = 0; attempt < 2; attempt++) { // a service manager starts it again

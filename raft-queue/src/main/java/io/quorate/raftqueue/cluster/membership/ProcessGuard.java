@@ -141,22 +141,31 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
     return refusal;
   }
 
-  /**
-   * The settings of the first node of a grown cluster name no other node. With an empty disk it
-   * founds a second cluster, and only the calls of the others show that.
-   */
   @Override
   public void onOtherCluster(Hello other) {
-    boolean hasAlwaysBeenAlone =
-        membership.get().nodes().size() == 1 && RunHistory.isNew(history.own());
-    if (hasAlwaysBeenAlone
-        && other.hasReceiverRun()
-        && config.settings().get(ClusterSettings.RESTORE).isEmpty()
-        && System.nanoTime() - startNanos < STARTING_NANOS) {
-      stop(
-          "node %d has founded a second cluster: node %d at %s runs one of the same name, and expects a member at this address. Start this node with its former data directory, or replace it by a node with cluster.join. If the other cluster is given up, stop its nodes first"
-              .formatted(config.nodeId(), other.getNode(), other.getAddress()));
+    checkSecondCluster(other.getNode(), other.getReceiverRun());
+  }
+
+  /**
+   * The settings of the first node of a grown cluster name no other node. With an empty disk it
+   * founds a second cluster, and only the calls of the others show that. It must not take their
+   * entries even before it has a cluster id: its own ones have the same terms and indexes.
+   */
+  private @Nullable String checkSecondCluster(int witness, NodeRun known) {
+    if (known.getTicks() == 0
+        || !RunHistory.isNew(history.own())
+        || config.joins()
+        || membership.get().nodes().size() > 1) {
+      return null;
     }
+    String reason =
+        "node %d has founded a second cluster: node %d runs one of the same name, and expects a member at this address. Start this node with its former data directory, or replace it by a node with cluster.join. If the other cluster is given up, stop its nodes first"
+            .formatted(config.nodeId(), witness);
+    if (config.settings().get(ClusterSettings.RESTORE).isEmpty()
+        && System.nanoTime() - startNanos < STARTING_NANOS) {
+      stop(reason);
+    }
+    return reason;
   }
 
   private @Nullable ProcessRefusal findWrongNumber(Hello other) {
@@ -296,6 +305,10 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
    * Ends this process if its data is outdated. Returns a reason if the witness is refused instead.
    */
   private @Nullable String checkOwnDirectory(int witness, NodeRun known) {
+    String secondCluster = checkSecondCluster(witness, known);
+    if (secondCluster != null) {
+      return secondCluster;
+    }
     List<NodeRun> runs = history.own();
     if (ownRefusal != null || RunHistory.covers(runs, known)) {
       return null;

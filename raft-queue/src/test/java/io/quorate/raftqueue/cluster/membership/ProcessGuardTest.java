@@ -30,10 +30,14 @@ class ProcessGuardTest {
     String end = "";
 
     Run(int node, long incarnation) throws IOException {
+      this(node, incarnation, NODES);
+    }
+
+    Run(int node, long incarnation, List<ClusterConfig.Node> nodes) throws IOException {
       this.node = node;
       ClusterConfig config =
           ClusterConfig.of(
-              "c", node, NODES, Files.createDirectories(directory.resolve("node" + node)));
+              "c", node, nodes, Files.createDirectories(directory.resolve("node" + node)));
       guard =
           new ProcessGuard(
               config,
@@ -111,6 +115,20 @@ class ProcessGuardTest {
       }
       assertThat(witness.end).isEmpty();
     }
+  }
+
+  @Test
+  void aLoneFounderTakesNothingFromItsFormerClusterBeforeItHasAnId() throws IOException {
+    Run witness = new Run(2, 1);
+    new Run(1, 1).tickFor(witness);
+    Files.delete(file());
+
+    Run byRaft = new Run(1, 2, NODES.subList(0, 1));
+    assertThat(byRaft.admitsRaft(witness)).isFalse();
+    Run byLink = new Run(1, 2, NODES.subList(0, 1));
+    assertThat(byLink.admitsLink(witness, false)).isFalse();
+
+    assertThat(List.of(byRaft.end, byLink.end)).allMatch(end -> end.contains("second cluster"));
   }
 
   @Test
