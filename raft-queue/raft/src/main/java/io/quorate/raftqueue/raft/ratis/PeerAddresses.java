@@ -44,6 +44,10 @@ final class PeerAddresses {
     earlier.forEach(Route::abandon);
   }
 
+  boolean has(RaftPeerId peer) {
+    return routes.containsKey(peer);
+  }
+
   private RaftPeer get(RaftPeerId peer) {
     return Objects.requireNonNull(peers.get(peer), () -> peer + " has no address, see addPeer");
   }

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -362,7 +363,11 @@ public final class RatisNode implements RaftNode {
   @Override
   public void reachable(int node, boolean reachable) {
     if (reachable) {
-      channels.reconnect(PeerIds.peerId(node));
+      try {
+        background.execute(() -> channels.reconnect(PeerIds.peerId(node)));
+      } catch (RejectedExecutionException e) {
+        // This node has stopped.
+      }
     }
     pings.setReachable(node, reachable);
     electionTimer.wake();

@@ -168,13 +168,14 @@ final class VoteChannels implements AutoCloseable {
   }
 
   /**
-   * Lets the next request resolve the name of a node and connect again. A container returns with
-   * another address. gRPC would stay with the former one, where requests get no answer.
+   * Resolves the name of a node and connects again. A container returns with another address. gRPC
+   * would stay with the former one, where requests get no answer.
    */
   synchronized void reconnect(RaftPeerId peer) {
-    Connection connection = connections.get(peer);
-    if (connection != null) {
-      connection.channel.enterIdle(); // unlike a new channel, this fails no request
+    if (!closed && addresses.has(peer)) {
+      ManagedChannel channel = connection(peer).channel;
+      channel.enterIdle(); // unlike a new channel, this fails no request
+      channel.getState(true); // connects now, so that a failover does not wait for the handshakes
     }
   }
 
