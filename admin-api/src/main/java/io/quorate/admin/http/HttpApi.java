@@ -74,7 +74,8 @@ public final class HttpApi implements AutoCloseable {
   private final Executor executor;
   private final HttpLogin login;
   private final Semaphore permits;
-  private final BulkyCalls lists = new BulkyCalls(Runtime.getRuntime().maxMemory());
+  // As a tree of JSON, a list takes more memory than in the gRPC API.
+  private final BulkyCalls lists = new BulkyCalls(Runtime.getRuntime().maxMemory() / 2);
   private final WebServer server = new WebServer();
   private final List<Endpoint> endpoints;
   private int port;
@@ -258,9 +259,7 @@ public final class HttpApi implements AutoCloseable {
     CompletableFuture<Reply> work =
         CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
             .thenCompose(Function.identity())
-            .thenComposeAsync(
-                found -> isBulky ? lists.run(action, ended, timeoutMs(), executor) : action.get(),
-                executor)
+            .thenComposeAsync(found -> isBulky ? listInTurn(action, ended) : action.get(), executor)
             .orTimeout(endpoint.isFile() ? FILE_TIMEOUT_MS : timeoutMs(), TimeUnit.MILLISECONDS);
     context.put(WORK, work);
     work.whenComplete(
@@ -278,6 +277,20 @@ public final class HttpApi implements AutoCloseable {
                 }
               });
         });
+  }
+
+  /** A list stays in memory while its parts are sent, so its turn lasts until the response ends. */
+  private CompletableFuture<Reply> listInTurn(
+      Supplier<CompletableFuture<Reply>> action, CompletableFuture<Boolean> ended) {
+    CompletableFuture<Reply> reply = new CompletableFuture<>();
+    lists
+        .run(
+            () -> action.get().thenApply(reply::complete).thenCompose(made -> ended),
+            ended,
+            timeoutMs(),
+            executor)
+        .exceptionally(reply::completeExceptionally);
+    return reply;
   }
 
   private Call call(RoutingContext context, Endpoint endpoint) {
