@@ -356,6 +356,13 @@ class WebhookTest {
     publish(null, "slow", "a", "b", "c");
 
     awaitForwarded(3);
-    await(() -> channel.messageCount(dead) == 1);
+    // Only messages that pass between its refusals show that the receiver is not down. The first
+    // three may all have passed at once.
+    await(
+        () -> {
+          publish(null, "later");
+          return channel.messageCount(dead) == 1;
+        });
+    assertThat(channel.basicGet(dead, true).getBody()).asString(UTF_8).isEqualTo("slow");
   }
 }
