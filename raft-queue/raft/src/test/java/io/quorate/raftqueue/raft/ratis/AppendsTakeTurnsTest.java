@@ -66,25 +66,33 @@ class AppendsTakeTurnsTest {
       TestCluster.Member follower = cluster.start(1);
       int port = cluster.config(1).self().port();
       RatisGroup group = (RatisGroup) follower.group();
+      InetSocketAddress address = new InetSocketAddress("127.0.0.1", port);
       List<Replies> answers = new ArrayList<>();
       List<LeaderStream> streams = new ArrayList<>();
       for (int i = 0; i < STREAMS; i++) {
         answers.add(new Replies());
-        InetSocketAddress address = new InetSocketAddress("127.0.0.1", port);
         streams.add(LeaderStream.open(address, null, "old and new", answers.get(i)));
       }
-      // The first append loads classes, which takes longer than another stream's append waits.
-      streams.get(0).send(append(group, 0));
-      assertThat(answers.get(0).received.poll(20, TimeUnit.SECONDS)).isInstanceOf(Long.class);
+
       for (long first = 0; first < ENTRIES; first += ENTRIES_PER_APPEND) {
+        AppendEntriesRequestProto request = append(group, first);
         for (LeaderStream stream : streams) {
-          stream.send(append(group, first));
+          stream.send(request);
         }
-      }
-      for (Replies replies : answers) {
-        for (long first = 0; first < ENTRIES; first += ENTRIES_PER_APPEND) {
-          assertThat(replies.received.poll(20, TimeUnit.SECONDS)).isInstanceOf(Long.class);
+        int replied = 0;
+        for (int i = 0; i < STREAMS; i++) {
+          Object reply = answers.get(i).received.poll(20, TimeUnit.SECONDS);
+          if (reply instanceof String end) {
+            // The thread that had the turn got no processor. A leader opens a new stream then.
+            assertThat(end).contains("append of another stream not complete");
+            answers.set(i, new Replies());
+            streams.set(i, LeaderStream.open(address, null, "new", answers.get(i))).close();
+          } else {
+            assertThat(reply).isEqualTo(first);
+            replied++;
+          }
         }
+        assertThat(replied).isPositive();
       }
       streams.forEach(LeaderStream::close);
     }
