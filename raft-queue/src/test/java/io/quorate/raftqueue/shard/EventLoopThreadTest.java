@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.shard;
 
+import static io.quorate.testing.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.ref.WeakReference;
@@ -8,11 +9,17 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class EventLoopThreadTest {
 
   private final EventLoopThread loop = new EventLoopThread("test-loop");
+
+  @AfterEach
+  void close() {
+    loop.close();
+  }
 
   @Test
   void executeSoonWaitsForTheExpectedWake() throws Exception {
@@ -24,7 +31,6 @@ class EventLoopThreadTest {
     assertThat(ran).isEmpty();
     onLoop(() -> ran.add("wake"));
     assertThat(ran).containsExactly("soon", "wake");
-    loop.close();
   }
 
   @Test
@@ -35,7 +41,6 @@ class EventLoopThreadTest {
     CountDownLatch ran = new CountDownLatch(1);
     loop.executeSoon(ran::countDown);
     assertThat(ran.await(5, TimeUnit.SECONDS)).isTrue();
-    loop.close();
   }
 
   /** Defect: the entry that the loop expected as its wake waited for room in the full queue. */
@@ -49,10 +54,9 @@ class EventLoopThreadTest {
     }
     assertThat(ran).hasValue(0);
     loop.awaitRoom();
-    assertThat(ran.get()).isPositive();
+    await(() -> ran.get() > 0);
     onLoop(() -> {});
     assertThat(ran).hasValue(5_000);
-    loop.close();
   }
 
   /** The loop may wait for a lock that the caller holds. */
@@ -74,7 +78,6 @@ class EventLoopThreadTest {
     loop.awaitRoom();
     assertThat(System.nanoTime() - before).isLessThan(TimeUnit.SECONDS.toNanos(5));
     release.countDown();
-    loop.close();
   }
 
   /** Tasks arrive while the loop changes whether it expects a wake. */
@@ -92,7 +95,6 @@ class EventLoopThreadTest {
         Thread.onSpinWait();
       }
     }
-    loop.close();
   }
 
   private void onLoop(Runnable task) throws InterruptedException {
@@ -105,16 +107,8 @@ class EventLoopThreadTest {
     assertThat(done.await(5, TimeUnit.SECONDS)).isTrue();
   }
 
-  private static void awaitParked() throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(5);
-    while (Thread.getAllStackTraces().keySet().stream()
-        .noneMatch(
-            thread ->
-                thread.getName().equals("test-loop")
-                    && thread.getState() == Thread.State.WAITING)) {
-      assertThat(System.nanoTime()).isLessThan(end);
-      Thread.sleep(1);
-    }
+  private void awaitParked() {
+    await(() -> loop.thread().getState() == Thread.State.WAITING);
   }
 
   @Test
