@@ -18,6 +18,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -26,10 +27,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
-import java.util.function.LongSupplier;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,9 +80,7 @@ class LinkPressureTest {
     PeerLink link = startLink(events, PATIENT);
     StalledSocket<ToNode> peer = acceptLink(events);
 
-    int sent =
-        sendUntilFull(
-            () -> link.takesMore(() -> {}), i -> link.send(operation(i)), link::queuedBytes);
+    int sent = sendUntilFull(link);
     CompletableFuture<Void> resumed = new CompletableFuture<>();
     assertThat(link.takesMore(() -> resumed.complete(null))).isFalse();
 
@@ -116,7 +115,7 @@ class LinkPressureTest {
     RecordingListener events = new RecordingListener();
     PeerLink link = startLink(events, PATIENT);
     acceptLink(events);
-    sendUntilFull(() -> link.takesMore(() -> {}), i -> link.send(operation(i)), link::queuedBytes);
+    sendUntilFull(link);
 
     long highest = 0;
     for (int i = 0; i <= 2 * LinkBudget.OVERFLOW_FACTOR * LIMIT / MESSAGE; i++) {
@@ -167,23 +166,40 @@ class LinkPressureTest {
     return peer.next(ToNode::hasToShard).getToShard().getWork().getOperations(0).getSequence();
   }
 
+  private static int sendUntilFull(PeerLink link) throws Exception {
+    return sendUntilFull(
+        field(link, "stream"), () -> link.takesMore(() -> {}), i -> link.send(operation(i)));
+  }
+
   /** Sends until the network accepts no more and the queue stays full. */
-  private static int sendUntilFull(
-      BooleanSupplier hasRoom, IntConsumer send, LongSupplier queuedBytes) {
+  private static int sendUntilFull(Object queueOwner, BooleanSupplier hasRoom, IntConsumer send)
+      throws Exception {
+    SendQueue<?> queue = (SendQueue<?>) field(queueOwner, "queue");
+    Channel channel = ((ChannelHandlerContext) field(queue, "connection")).channel();
     int sent = 0;
     while (true) {
       if (hasRoom.getAsBoolean()) {
         send.accept(sent++);
         assertThat(sent).as("messages accepted by a stalled node").isLessThan(ENDLESS);
-      } else {
-        long queued = queuedBytes.getAsLong();
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
-        assertThat(Thread.currentThread().isInterrupted()).isFalse();
-        if (queuedBytes.getAsLong() == queued && !hasRoom.getAsBoolean()) {
+      } else if (isBlocked(channel)) {
+        long queued = queue.queuedBytes();
+        Thread.sleep(100); // the buffers of the sockets may still grow
+        if (isBlocked(channel) && queue.queuedBytes() == queued && !hasRoom.getAsBoolean()) {
           return sent;
         }
       }
     }
+  }
+
+  /** Asks the event loop, because a queue also stays full while that thread gets no processor. */
+  private static boolean isBlocked(Channel channel) throws Exception {
+    return !channel.eventLoop().submit(channel::isWritable).get();
+  }
+
+  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(owner);
   }
 
   /** A queue that is full once may still drain into the sockets, and then is not stalled. */
@@ -222,8 +238,8 @@ class LinkPressureTest {
     return client;
   }
 
-  private static int deliverUntilFull(InboundLink link) {
-    return sendUntilFull(() -> link.hasRoom(0), i -> link.send(reply(i)), link::queuedBytes);
+  private static int deliverUntilFull(InboundLink link) throws Exception {
+    return sendUntilFull(link, () -> link.hasRoom(0), i -> link.send(reply(i)));
   }
 
   @Test
@@ -253,7 +269,10 @@ class LinkPressureTest {
     connect(serving, HELLO);
     InboundLink link = events.awaitInbound();
 
-    deliverUntilFull(link);
+    // Deliveries overflow no link, so only the timeout can close this one.
+    for (int i = 0; i < NETWORK_BYTES / MESSAGE; i++) {
+      link.send(reply(i));
+    }
 
     events.await("inbound closed");
     assertThat(link.queuedBytes()).isZero();
