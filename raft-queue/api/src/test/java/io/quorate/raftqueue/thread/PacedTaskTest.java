@@ -23,7 +23,9 @@ class PacedTaskTest {
       for (int round = 0; round < 3; round++) {
         assertThat(runs.tryAcquire(5, 30, TimeUnit.SECONDS)).isTrue();
 
-        nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(Activity.IDLE_MS + 1));
+        // Between two runs, so that the next one is due before the question below.
+        long idleNanos = TimeUnit.MILLISECONDS.toNanos(Activity.IDLE_MS + 1);
+        executor.submit(() -> nanos.addAndGet(idleNanos)).get();
         assertThat(executor.schedule(task::periodMs, 20, TimeUnit.MILLISECONDS).get())
             .isEqualTo(NEVER_MS);
         runs.drainPermits();
