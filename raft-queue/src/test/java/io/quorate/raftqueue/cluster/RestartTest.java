@@ -34,8 +34,10 @@ class RestartTest {
           new PolicyDefinition("/", "limit", false, ".*", "queues", 0, Map.of("max-length", 1L));
       await(broker.changeCatalog(new CatalogChange.PutPolicy(limit)));
       RaftGroup catalog = cluster.member(1).groups.get(RaftGroup.CATALOG);
+      long logged = catalog.bytesSinceSnapshot();
       catalog.takeSnapshot();
-      TestCluster.await(() -> catalog.bytesSinceSnapshot() == 0);
+      // The planner of a new cluster may add an entry behind the snapshot.
+      TestCluster.await(() -> catalog.bytesSinceSnapshot() < logged);
       await(broker.changeCatalog(new CatalogChange.DeletePolicy("/", "limit", false)));
       for (int i = 0; i < MESSAGES; i++) {
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
