@@ -80,6 +80,8 @@ class LostNodesTest {
       QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
       List<String> sent = new ArrayList<>();
       publish(cluster, 2, queue, sent);
+      // The two that will be lost can confirm without node 1.
+      TestCluster.await(() -> cluster.member(1).replicas.get(0).stats().messages() == sent.size());
       String clusterId = membership(cluster, 1).clusterId();
       for (int node : List.of(1, 2, 3)) {
         cluster.stop(node);
