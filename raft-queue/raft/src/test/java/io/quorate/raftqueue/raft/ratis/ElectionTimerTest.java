@@ -6,6 +6,7 @@ import io.quorate.raftqueue.raft.ratis.TestCluster.Member;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,11 +37,8 @@ class ElectionTimerTest {
       cluster.propose("before", null);
       cluster.awaitSizeEverywhere(1);
       cluster.stop(dead);
-      long stopped = System.nanoTime();
       cluster.running.values().forEach(member -> member.node.reachable(dead, false));
-      cluster.leader();
-      assertThat(Duration.ofNanos(System.nanoTime() - stopped))
-          .isLessThan(Duration.ofMillis(MIN_MS + 2_500));
+      assertThat(runningMsUntilALeader(cluster)).isLessThan(MIN_MS + 2_500);
       cluster.propose("after", null);
       cluster.awaitSizeEverywhere(2);
     }
@@ -53,10 +51,7 @@ class ElectionTimerTest {
       cluster.propose("before", null);
       cluster.awaitSizeEverywhere(1);
       cluster.stop(dead);
-      long stopped = System.nanoTime();
-      cluster.leader();
-      assertThat(Duration.ofNanos(System.nanoTime() - stopped))
-          .isLessThan(Duration.ofMillis(MAX_MS + 2_500));
+      assertThat(runningMsUntilALeader(cluster)).isLessThan(MAX_MS + 2_500);
     }
   }
 
@@ -73,6 +68,20 @@ class ElectionTimerTest {
       assertThat(cluster.leader()).isEqualTo(leader);
       assertThat(cluster.leading().group().status().term()).isEqualTo(term);
     }
+  }
+
+  /** Leaves out the pauses of this process, as the clock of the elections does. */
+  private static long runningMsUntilALeader(TestCluster cluster) {
+    AtomicLong lastLookMs = new AtomicLong(ElectionTimer.nowMs());
+    AtomicLong runningMs = new AtomicLong();
+    TestCluster.await(
+        () -> {
+          long now = ElectionTimer.nowMs();
+          runningMs.addAndGet(
+              Math.min(now - lastLookMs.getAndSet(now), 2L * ElectionTimer.TICK_MS));
+          return cluster.leaderOrZero() != 0;
+        });
+    return runningMs.get();
   }
 
   private static int awaitFirstLeader(TestCluster cluster) {

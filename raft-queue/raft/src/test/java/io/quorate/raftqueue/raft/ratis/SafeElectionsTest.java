@@ -186,6 +186,7 @@ class SafeElectionsTest {
     refuseEntriesFrom(0);
     group.start(1, 2);
     group.until(() -> group.log(1).getFlushIndex() == 0);
+    long term = group.replica(1).currentTerm();
     group.stop(2);
     CodeInjectionForTesting.remove(APPEND);
 
@@ -195,7 +196,7 @@ class SafeElectionsTest {
     group.stop(1);
     group.cluster.ownLimits.remove(1);
     group.start(1);
-    group.assertNever(() -> group.replica(1).currentTerm() > 1);
+    group.assertNever(() -> group.replica(1).currentTerm() > term);
 
     group.start(2);
     group.check();

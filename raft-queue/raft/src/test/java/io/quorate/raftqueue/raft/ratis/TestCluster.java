@@ -168,7 +168,7 @@ final class TestCluster implements AutoCloseable {
     return found.get();
   }
 
-  private int leaderOrZero() {
+  int leaderOrZero() {
     for (Map.Entry<Integer, Member> entry : running.entrySet()) {
       List<String> events = entry.getValue().state().events();
       if (events.lastIndexOf("ready") > events.lastIndexOf("lost")) {
