@@ -13,6 +13,7 @@ import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -74,12 +75,15 @@ class AuthenticatorTest {
     // A thousand guesses still wait at the end. With all iterations they would run for minutes.
     PasswordHash guessed = new PasswordHash(Algorithm.PBKDF2, HASH.salt(), 2_500, HASH.hash());
     AtomicInteger guesses = new AtomicInteger();
+    List<CompletableFuture<?>> slowChecks = new ArrayList<>();
+    authenticator.onSlowCheck(slowChecks::add);
     for (int i = 0; i < 2_000; i++) {
       check(guessed, "guess " + i, "flood")
           .whenComplete((isRight, refusal) -> guesses.incrementAndGet());
     }
     assertThat(check(HASH, "right", "other").join()).isTrue();
     assertThat(guesses.get()).as("answered before").isLessThan(1_100);
+    slowChecks.forEach(check -> check.cancel(false)); // they would run beside the next tests
   }
 
   @Test
