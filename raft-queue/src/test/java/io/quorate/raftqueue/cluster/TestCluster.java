@@ -33,6 +33,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Cluster members in one JVM, with real sockets and disks. */
 final class TestCluster implements AutoCloseable {
@@ -331,7 +332,7 @@ final class TestCluster implements AutoCloseable {
   void awaitOrTell(BooleanSupplier condition) {
     try {
       await(condition);
-    } catch (AssertionError e) {
+    } catch (AssertionError | ConditionTimeoutException e) {
       members.forEach((id, member) -> System.err.println("node " + id + ": " + member));
       throw e;
     }

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * One group on real nodes, with the steps that schedules are made of. Nodes 1 to 3 found it. It
@@ -213,7 +214,7 @@ final class CheckedGroup implements AutoCloseable {
             }
             return condition.getAsBoolean();
           });
-    } catch (AssertionError e) {
+    } catch (AssertionError | ConditionTimeoutException e) {
       throw new AssertionError(e.getMessage() + " with " + this, e);
     }
   }
