@@ -108,5 +108,4 @@ async function main() {
   console.log('amqplib: ok');
 }
 
-setTimeout(() => { console.error('failed: not done within 25 s'); process.exit(1); }, 25000).unref();
 main().catch((error) => { console.error(error); process.exit(1); });

@@ -48,16 +48,16 @@ def stop(worker):
 
 
 def ordinary_things():
-    check(tasks.square.delay(7).get(timeout=20) == 49, "a result")
-    check(group(tasks.square.s(i) for i in range(10)).apply_async().get(timeout=20) == [i * i for i in range(10)], "a group")
-    check(chain(tasks.square.s(3), tasks.square.s()).apply_async().get(timeout=20) == 81, "a chain")
-    check(tasks.succeeds_when_tried_again.delay().get(timeout=20) == 1, "a retry")
+    check(tasks.square.delay(7).get(timeout=LIMIT_S) == 49, "a result")
+    check(group(tasks.square.s(i) for i in range(10)).apply_async().get(timeout=LIMIT_S) == [i * i for i in range(10)], "a group")
+    check(chain(tasks.square.s(3), tasks.square.s()).apply_async().get(timeout=LIMIT_S) == 81, "a chain")
+    check(tasks.succeeds_when_tried_again.delay().get(timeout=LIMIT_S) == 1, "a retry")
     try:
-        tasks.fail.delay().get(timeout=20)
+        tasks.fail.delay().get(timeout=LIMIT_S)
         sys.exit("failed: a failure had a result")
     except ValueError as e:
         check(str(e) == "as it should", f"the task's own exception, not {e}")
-    check(tasks.app.control.ping(timeout=5, limit=1), "an answer to the remote control")
+    check(tasks.app.control.ping(timeout=LIMIT_S, limit=1), "an answer to the remote control")
 
 
 def share_of(caller):

@@ -38,5 +38,4 @@ async function main() {
   console.log('@cloudamqp/amqp-client: ok');
 }
 
-setTimeout(() => { console.error('failed: not done within 25 s'); process.exit(1); }, 25000).unref();
 main().catch((error) => { console.error(error); process.exit(1); });

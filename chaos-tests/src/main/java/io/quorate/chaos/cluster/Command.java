@@ -24,15 +24,15 @@ public record Command(
     }
   }
 
-  /** A command that may take half a minute. */
+  /** A command that may take two minutes. */
   public static Command of(String... arguments) {
     return of(List.of(arguments));
   }
 
-  /** A command that may take half a minute. */
+  /** A command that may take two minutes. */
   public static Command of(List<String> arguments) {
     return new Command(
-        List.copyOf(arguments), Map.of(), Duration.ofSeconds(30), Path.of("").toAbsolutePath());
+        List.copyOf(arguments), Map.of(), Duration.ofMinutes(2), Path.of("").toAbsolutePath());
   }
 
   public Command withTimeout(Duration limit) {

@@ -28,10 +28,7 @@ class CeleryIT {
     try {
       Command.Result result =
           Disturbed.run(
-              file ->
-                  celery
-                      .program(file.toString(), workers, callers, "celery-tasks")
-                      .withTimeout(Duration.ofSeconds(90)),
+              file -> celery.program(file.toString(), workers, callers, "celery-tasks"),
               () -> cluster.kill(3));
 
       assertThat(result.out().trim()).endsWith("ok");

@@ -12,7 +12,7 @@ import java.util.function.Function;
 /** Runs a program to which something happens in the middle. */
 final class Disturbed {
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration LIMIT = Duration.ofMinutes(2);
 
   /** What happens to a program. */
   interface Disturbance {

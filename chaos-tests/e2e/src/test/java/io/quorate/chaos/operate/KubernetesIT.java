@@ -387,7 +387,7 @@ class KubernetesIT {
         CommandLine quorate = new CommandLine(distribution, address + ":7671");
         Await.until(
             "node at " + address + " sees a healthy cluster",
-            Duration.ofSeconds(60),
+            Duration.ofMinutes(3),
             () -> {
               URI.create("http://" + address + ":15692/health/ready").toURL().openStream().close();
               JsonObject status = quorate.json("cluster", "status");

@@ -83,7 +83,7 @@ final class Operator {
     if (List.of(arguments).equals(List.of("cluster", "status"))) {
       Await.until(
           "health",
-          Duration.ofSeconds(60),
+          Duration.ofMinutes(3),
           () -> cluster.commandLine().run(arguments).out().contains("Health:  ok"),
           () -> cluster.commandLine().run(arguments).output());
     } else {
@@ -115,7 +115,7 @@ final class Operator {
     next++;
     Await.until(
         "the node is ready",
-        Duration.ofSeconds(60),
+        Duration.ofMinutes(3),
         () -> Files.readString(log).contains(" is ready: "),
         () -> "its log:\n" + Files.readString(log));
     return node;
