@@ -71,7 +71,7 @@ class RollingUpgradeIT {
       cluster.runSuccessfully("up", "--nodes", "" + NODES, "--dist", old.toString());
       declareAfterRefusals("before", 1);
       CompletableFuture<Integer> publisher = CompletableFuture.supplyAsync(this::publish);
-      CompletableFuture<Void> consumer = CompletableFuture.runAsync(this::consume);
+      CompletableFuture<Void> consumer = CompletableFuture.runAsync(() -> consume(publisher));
 
       change(next, 1, 2);
       declareAfterRefusals("at the new release", 1);
@@ -244,11 +244,11 @@ class RollingUpgradeIT {
   }
 
   /** Consumes until the publisher has ended and the queue is empty. */
-  private void consume() {
+  private void consume(CompletableFuture<?> publisher) {
     whileConnected(
         channel -> {
           while (true) {
-            boolean last = published.get();
+            boolean last = publisher.isDone();
             GetResponse message = channel.basicGet(QUEUE, false);
             if (message != null) {
               received.add(ByteBuffer.wrap(message.getBody()).getInt());
