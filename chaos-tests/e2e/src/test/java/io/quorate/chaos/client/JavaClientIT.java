@@ -107,10 +107,10 @@ class JavaClientIT {
               queue,
               false,
               (tag, delivery) -> {
+                channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
                 first.add(delivery.getProperties());
                 received.add(
                     new String(delivery.getBody(), java.nio.charset.StandardCharsets.UTF_8));
-                channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
               },
               tag -> {});
           Await.until("1000 deliveries", SOON, () -> received.size() == 1000);

@@ -15,8 +15,10 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -226,13 +228,21 @@ class OperationsIT {
   private static void assertNumbers(LaunchedCluster cluster, int node, int count) throws Exception {
     try (Connection connection = cluster.connect(node)) {
       BlockingQueue<Integer> received = new LinkedBlockingQueue<>();
-      connection
-          .createChannel()
-          .basicConsume(
-              "numbers",
-              true,
-              (tag, message) -> received.add(ByteBuffer.wrap(message.getBody()).getInt()),
-              tag -> {});
+      Channel channel = connection.createChannel();
+      assertThat(channel.messageCount("numbers")).isEqualTo(count);
+      Set<Integer> seen = ConcurrentHashMap.newKeySet();
+      // Leaders still move after a start, and a delivery without an ack could be lost then.
+      channel.basicConsume(
+          "numbers",
+          false,
+          (tag, message) -> {
+            channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
+            int number = ByteBuffer.wrap(message.getBody()).getInt();
+            if (seen.add(number) || !message.getEnvelope().isRedeliver()) {
+              received.add(number);
+            }
+          },
+          tag -> {});
       for (int number = 0; number < count; number++) {
         assertThat(received.poll(10, TimeUnit.SECONDS)).isEqualTo(number);
       }
