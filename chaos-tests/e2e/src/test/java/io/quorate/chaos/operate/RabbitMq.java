@@ -209,6 +209,7 @@ public final class RabbitMq implements AutoCloseable {
     processes.push(builder.start());
   }
 
+  /** RabbitMQ starts its HTTP API with the plugins, and opens its port for AMQP last. */
   private boolean isServing() throws InterruptedException {
     if (!processes.element().isAlive()) {
       throw new AssertionError("RabbitMQ has ended: see " + home.resolve("processes.log"));
@@ -216,7 +217,8 @@ public final class RabbitMq implements AutoCloseable {
     try {
       return client
               .send(
-                  HttpRequest.newBuilder(api().resolve("/api/health/checks/virtual-hosts"))
+                  HttpRequest.newBuilder(
+                          api().resolve("/api/health/checks/port-listener/" + amqpPort))
                       .header("Authorization", LOGIN)
                       .build(),
                   HttpResponse.BodyHandlers.discarding())

@@ -20,7 +20,6 @@ import io.quorate.chaos.cluster.Requirements;
 import io.quorate.chaos.operate.RightsClient.Ports;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.net.http.HttpResponse;
@@ -286,13 +285,7 @@ class RightsIT {
             Files.createDirectory(directory.resolve("rabbitmq")),
             plugins,
             listeners + configuration)) {
-      Await.until(
-          "RabbitMQ accepts clients",
-          LIMIT,
-          () -> {
-            new Socket("127.0.0.1", rabbit.amqpPort).close();
-            return true;
-          });
+
       return findTable(
           new Ports("127.0.0.1", rabbit.amqpPort, mqtt, stomp, stream, rabbit.api()), "rabbitmq");
     }
