@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.NodeMetrics.Replica;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,6 +32,19 @@ public record Replicas(Cluster cluster) {
       }
     }
     return replicas;
+  }
+
+  /** Waits for the answer of one node, whose first page of metrics can take over a second. */
+  public Replica at(int node, int shard) {
+    Map<String, Replica> said = new TreeMap<>();
+    Await.until(
+        "node " + node + " describes shard " + shard,
+        Duration.ofMinutes(1),
+        () -> {
+          said.putAll(cluster.metrics(node).replicas());
+          return !said.isEmpty();
+        });
+    return Objects.requireNonNull(said.get("" + shard), "no replica on node " + node);
   }
 
   /** The nodes that should have a replica of a shard. */

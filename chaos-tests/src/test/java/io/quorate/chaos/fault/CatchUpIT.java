@@ -57,7 +57,7 @@ class CatchUpIT {
       int other = cluster.nodesExcept(leader).get(1);
       cluster.kill(behind);
       int shard = cluster.admin(leader).queue(QUEUE).shard();
-      long missedFrom = cluster.replicas().of(shard).get(leader).applied();
+      long missedFrom = cluster.replicas().at(leader, shard).applied();
 
       load.consumer(leader).consumer(other);
       load.publisher(leader).publisher(other);
@@ -89,7 +89,8 @@ class CatchUpIT {
         Checks.assertValid("catch-up traffic", traffic.finish());
       }
       Checks.assertValid("catch-up", load.finish());
-      assertThat(cluster.replicas().agree(shard)).isTrue();
+      Await.until(
+          "the replicas agree", Duration.ofSeconds(60), () -> cluster.replicas().agree(shard));
 
       cluster.awaitReady();
       cluster.admin(leader).transferLeader(shard, behind);

@@ -6,6 +6,8 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.quorate.chaos.cluster.AdminApi;
+import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
 import io.quorate.chaos.cluster.Repository;
@@ -65,7 +67,7 @@ class OrderServiceIT {
         cluster.start(node);
         cluster.awaitReady();
       }
-      awaitEmpty(cluster, "orders");
+      awaitServed(cluster.admin(1));
     } finally {
       service.destroyForcibly().waitFor();
       cluster.heal();
@@ -110,18 +112,17 @@ class OrderServiceIT {
     }
   }
 
-  /** Ready and unacknowledged messages are gone: each order has been committed. */
-  private static void awaitEmpty(Cluster cluster, String queue) throws Exception {
-    Instant limit = Instant.now().plusSeconds(120);
-    try (Connection connection = connect(cluster, 1);
-        Channel channel = connection.createChannel()) {
-      int quiet = 0;
-      while (quiet < 10) { // an order can be unacknowledged for some time, or requeued
-        assertThat(Instant.now()).as("all orders are served").isBefore(limit);
-        Thread.sleep(200);
-        quiet = channel.messageCount(queue) == 0 ? quiet + 1 : 0;
-      }
-    }
+  /** The last transaction takes effect in the three shards one after the other. */
+  private static void awaitServed(AdminApi node) {
+    Await.until(
+        "all orders are served",
+        Duration.ofSeconds(120),
+        () ->
+            node.queue("orders").isEmpty()
+                && node.queue("invoices").ready() >= ORDERS
+                && node.queue("stock").unacked() == 0
+                && node.queue("stock").ready() > 0,
+        () -> node.queues().toString());
   }
 
   private static List<String> drain(Cluster cluster, String queue) throws Exception {

@@ -63,11 +63,11 @@ class ReturningNodeIT {
       cluster.kill(away);
 
       publish(cluster, leader, TRAFFIC_MB);
-      long missed = cluster.replicas().of(shard).get(leader).commit();
+      long missed = cluster.replicas().at(leader, shard).commit();
       cluster.stop(leader);
       cluster.start(leader, away);
       Await.until("node " + away + " is ready", Duration.ofMinutes(5), () -> cluster.isReady(away));
-      assertThat(cluster.replicas().of(shard).get(away).applied()).isGreaterThanOrEqualTo(missed);
+      assertThat(cluster.replicas().at(away, shard).applied()).isGreaterThanOrEqualTo(missed);
       cluster.awaitReady();
       awaitAgreement(cluster, shard);
 
