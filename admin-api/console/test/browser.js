@@ -108,6 +108,7 @@ assert.deepEqual([state.messages_ready, state.messages_unacknowledged, state.mes
 // ---- live: a new message comes, and one that a consumer takes is gone
 await page.getByRole('searchbox').fill('order')
 await page.getByLabel('Live').check()
+await page.locator('summary').nth(1).filter({ hasText: '{"order": 1}' }).waitFor() // only the live list has the oldest one last
 await text('2 matches in 2 messages')
 await api('POST', 'exchanges/%2F/amq.default/publish', { routing_key: queue, payload: '{"order": 3}', payload_encoding: 'string', properties: {} })
 await api('POST', `queues/%2F/${queue}/get`, { count: 1, ackmode: 'ack_requeue_false', encoding: 'auto' })
@@ -122,6 +123,9 @@ await api('PUT', 'queues/%2F/console.dead', {})
 const letter = { routing_key: dying, payload: 'x', payload_encoding: 'string', properties: {} }
 await Promise.all(Array.from({ length: 51 }, () => api('POST', 'exchanges/%2F/amq.default/publish', letter)))
 await api('POST', `queues/%2F/${dying}/get`, { count: 51, ackmode: 'reject_requeue_false', encoding: 'auto' })
+while ((await api('GET', 'queues/%2F/console.dead')).messages !== 51) {
+  await page.waitForTimeout(100) // dead letters arrive after the reply, and the screen reads its list only once
+}
 await page.goto(`${address}/#/queues/%2F/console.dead/messages`)
 await text('the first 50 of 51 messages')
 await page.locator('summary').first().click()
