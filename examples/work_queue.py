@@ -14,22 +14,25 @@ done_lock = threading.Lock()
 all_done = threading.Event()
 
 
-def worker(name, url):
-    connection = pika.BlockingConnection(pika.URLParameters(url))
-    channel = connection.channel()
-    channel.queue_declare("tasks", durable=True)
-    channel.basic_qos(prefetch_count=10)  # so that both workers get tasks
-    # Every 0.2 s without a task the loop checks whether all tasks are done.
-    for method, properties, body in channel.consume("tasks", inactivity_timeout=0.2):
-        if method is None:
-            if all_done.is_set():
-                break
-            continue
+def subscribe(name, url):
+    def on_task(channel, method, properties, body):
         with done_lock:
             done[int(body)] = name
             if len(done) == TASKS:
                 all_done.set()
         channel.basic_ack(method.delivery_tag)  # the broker deletes the task
+
+    connection = pika.BlockingConnection(pika.URLParameters(url))
+    channel = connection.channel()
+    channel.queue_declare("tasks", durable=True)
+    channel.basic_qos(prefetch_count=10)  # so that both workers get tasks
+    channel.basic_consume("tasks", on_task)
+    return connection
+
+
+def work(connection):
+    while not all_done.is_set():
+        connection.process_data_events(time_limit=0.2)
     connection.close()
 
 
@@ -45,7 +48,9 @@ def publish(url):
 
 
 publish(urls[0])
-workers = [threading.Thread(target=worker, args=(f"worker {i}", urls[i % len(urls)])) for i in range(2)]
+# Both subscribe before either works, or the first could do all tasks alone.
+connections = [subscribe(f"worker {i}", urls[i % len(urls)]) for i in range(2)]
+workers = [threading.Thread(target=work, args=(connection,)) for connection in connections]
 for thread in workers:
     thread.start()
 for thread in workers:
