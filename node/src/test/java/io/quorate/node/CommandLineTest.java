@@ -295,7 +295,9 @@ class CommandLineTest {
     assertThat(done("message", "get", "gotten", "--ack"))
         .isEqualTo("Message 1, requeued 1 time, key gotten, 1 byte\na\n");
     assertThat(done("message", "get", "gotten", "--reject")).contains("\nb\n");
-    assertThat(done("queue", "peek", "gotten")).startsWith("Message 3, ready");
+    // A dead letter is shown in its queue until its target has confirmed it.
+    NodeFixture.awaitAsserted(
+        () -> assertThat(done("queue", "peek", "gotten")).startsWith("Message 3, ready"));
     while (channel.messageCount("dead") == 0) {
       Thread.onSpinWait();
     }
