@@ -39,7 +39,7 @@ class ClusterLimitsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of("cluster.name", "shop"));
+    nodes = TestNodes.startSteady(directory, Map.of("cluster.name", "shop"));
     guest = new Login(nodes.node(1), "guest");
   }
 

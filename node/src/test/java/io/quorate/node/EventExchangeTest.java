@@ -55,7 +55,8 @@ class EventExchangeTest {
   @BeforeAll
   static void start() throws Exception {
     // Events and arrival times are off by default.
-    nodes = TestNodes.start(directory, 3, Map.of("events.vhost", "/", "amqp.timestamps", "keep"));
+    nodes =
+        TestNodes.startSteady(directory, Map.of("events.vhost", "/", "amqp.timestamps", "keep"));
   }
 
   @AfterAll

@@ -65,7 +65,7 @@ class HttpApiTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.startSteady(directory);
+    nodes = TestNodes.startSteady(directory, Map.of());
     client = client(1);
     other = client(2);
   }

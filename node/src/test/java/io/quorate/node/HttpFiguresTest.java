@@ -46,7 +46,7 @@ class HttpFiguresTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.startSteady(directory);
+    nodes = TestNodes.startSteady(directory, Map.of());
     api = new ApiCalls(nodes.api(1), "guest:guest");
   }
 

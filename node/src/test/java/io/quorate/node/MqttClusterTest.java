@@ -47,7 +47,7 @@ class MqttClusterTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of("mqtt.qos0-backlog-bytes", "1MiB"));
+    nodes = TestNodes.startSteady(directory, Map.of("mqtt.qos0-backlog-bytes", "1MiB"));
   }
 
   @AfterAll

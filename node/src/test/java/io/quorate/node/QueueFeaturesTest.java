@@ -58,7 +58,7 @@ class QueueFeaturesTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of());
+    nodes = TestNodes.startSteady(directory, Map.of());
     guest = new Login(nodes.node(1), "guest");
   }
 

@@ -35,7 +35,7 @@ class QueueMoveTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of());
+    nodes = TestNodes.startSteady(directory, Map.of());
   }
 
   @AfterAll

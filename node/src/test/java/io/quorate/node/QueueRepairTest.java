@@ -47,7 +47,7 @@ class QueueRepairTest {
   @BeforeAll
   static void start() throws Exception {
     // The test waits for the next sample.
-    nodes = TestNodes.start(directory, 3, Map.of("metrics.interval", "1s"));
+    nodes = TestNodes.startSteady(directory, Map.of("metrics.interval", "1s"));
     connection = nodes.connect(1);
     channel = connection.createChannel();
     channel.confirmSelect();
@@ -123,6 +123,7 @@ class QueueRepairTest {
     assertThat(quorate.succeed("queue resume paused")).contains("is running");
     assertThat(got.poll(60, SECONDS)).isEqualTo("one");
     assertThat(api.status("PUT", "queues/%2F/missing/pause")).isEqualTo(404);
+    nodes.placeLeaders(); // or the shard would go back during another test
   }
 
   @Test
@@ -320,6 +321,7 @@ class QueueRepairTest {
                 == 0);
     await(() -> got.size() >= all.size());
     assertThat(got.stream().sorted().toList()).isEqualTo(all.stream().sorted().toList());
+    nodes.placeLeaders(); // or the shard would go back during another test
   }
 
   private static void consume(Channel on, String queue, BlockingQueue<String> bodies)

@@ -48,7 +48,7 @@ class StreamAdministrationTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of());
+    nodes = TestNodes.startSteady(directory, Map.of());
     connection = nodes.connect(1);
     channel = connection.createChannel();
     channel.confirmSelect();

@@ -45,21 +45,20 @@ final class TestNodes implements AutoCloseable {
   }
 
   /**
-   * Starts three nodes whose shards keep their leaders, for tests of counts: those of a queue begin
-   * again with each leader.
+   * Starts three nodes that keep their links, and whose shards keep their leaders. With another
+   * leader, the counts of a queue begin again, and a delivery without an ack can be lost.
    */
-  static TestNodes startSteady(Path directory) throws Exception {
+  static TestNodes startSteady(Path directory, Map<String, String> settings) throws Exception {
     // A stall must not cost a leader or a link, or let a change return before all nodes have it.
-    TestNodes nodes =
-        start(
-            directory,
-            3,
-            Map.of(
-                "raft.election-timeout-max", "4s",
-                "link.timeout", "10s",
-                "catalog.propagation-timeout", "10s"));
+    Map<String, String> all = new HashMap<>(settings);
+    all.put("raft.election-timeout-max", "4s");
+    all.put("link.timeout", "10s");
+    all.put("catalog.propagation-timeout", "10s");
+    TestNodes nodes = start(directory, 3, all);
     // Nodes accept clients before all links are up and all replicas have caught up.
-    nodes.repeat("GET", "health/checks/node-is-quorum-critical", "");
+    for (int node = 1; node <= 3; node++) {
+      nodes.repeat(node, "GET", "health/checks/node-is-quorum-critical", "");
+    }
     nodes.placeLeaders();
     return nodes;
   }
@@ -67,13 +66,14 @@ final class TestNodes implements AutoCloseable {
   /** Gives each of three shards to its preferred node, as the nodes would do some seconds later. */
   void placeLeaders() throws Exception {
     for (int node = 1; node <= 3; node++) {
-      repeat("PUT", "quorate/v1/groups/%d/leader".formatted(node - 1), "{\"node\":" + node + "}");
+      repeat(
+          1, "PUT", "quorate/v1/groups/%d/leader".formatted(node - 1), "{\"node\":" + node + "}");
     }
   }
 
   /** Sends a request until it succeeds, for at most a minute. */
-  private void repeat(String method, String path, String json) throws Exception {
-    ApiCalls api = new ApiCalls(api(1), "guest:guest");
+  private void repeat(int node, String method, String path, String json) throws Exception {
+    ApiCalls api = new ApiCalls(api(node), "guest:guest");
     long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
     while (api.send(method, path, json).statusCode() != 200) {
       if (System.nanoTime() - deadline > 0) {
