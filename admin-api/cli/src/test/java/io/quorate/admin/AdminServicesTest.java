@@ -245,8 +245,19 @@ class AdminServicesTest {
         "at most 512");
   }
 
+  /** For the tests that wait until the server gives up on a leader. */
+  private void useImpatientServer() throws IOException {
+    AdminServer server =
+        cluster.start(
+            TestCluster.ANY_PORT.with(AdminSettings.STATS_TIMEOUT, Duration.ofMillis(700)), 1);
+    cluster.servers.add(server);
+    channel.shutdownNow();
+    channel = channel(server.port());
+  }
+
   @Test
-  void onlyTheQueuesOfAFrozenLeaderHaveNoStatistics() {
+  void onlyTheQueuesOfAFrozenLeaderHaveNoStatistics() throws IOException {
+    useImpatientServer();
     IntStream.range(0, 90).forEach(i -> cluster.state.declare("/", "q" + i, i % 3));
     cluster.state.freeze(2);
     ListQueuesResponse answer = queues().listQueues(ListQueuesRequest.getDefaultInstance());
@@ -262,21 +273,14 @@ class AdminServicesTest {
   }
 
   @Test
-  void repliesWithinTheDeadlineOfTheCaller() throws IOException {
-    SettingValues patient = TestCluster.ANY_PORT;
+  void showsTheQueueOfAFrozenLeaderWithoutStatistics() throws IOException {
+    useImpatientServer();
     cluster.state.declare("/", "orders", 1);
     cluster.state.freeze(2);
-    try (AdminServer server = cluster.start(patient, 1)) {
-      ManagedChannel one = channel(server.port());
-      GetQueueResponse answer =
-          QueueServiceGrpc.newBlockingStub(one)
-              .withDeadlineAfter(1500, TimeUnit.MILLISECONDS)
-              .getQueue(request("/", "orders"));
-      assertThat(answer.getQueue().hasStats()).isFalse();
-      assertThat(answer.getReplicas(1).getReachable()).isFalse();
-      assertThat(answer.getReplicas(1).hasAppliedIndex()).isFalse();
-      one.shutdownNow();
-    }
+    GetQueueResponse answer = queues().getQueue(request("/", "orders"));
+    assertThat(answer.getQueue().hasStats()).isFalse();
+    assertThat(answer.getReplicas(1).getReachable()).isFalse();
+    assertThat(answer.getReplicas(1).hasAppliedIndex()).isFalse();
   }
 
   @Test

@@ -14,7 +14,6 @@ import java.io.StringWriter;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,13 +44,9 @@ final class TestCluster implements AutoCloseable {
   final Path key = Files.createTempFile("operator", ".key");
 
   TestCluster() throws IOException {
-    this(ANY_PORT.with(AdminSettings.STATS_TIMEOUT, Duration.ofMillis(300)));
-  }
-
-  TestCluster(SettingValues settings) throws IOException {
     Files.writeString(key, "secret");
     for (int node : InMemoryCluster.NODES) {
-      servers.add(start(settings, node));
+      servers.add(start(ANY_PORT, node));
     }
   }
 

@@ -155,7 +155,7 @@ final class Replies {
   }
 
   /** Statistics get three quarters of the deadline; the rest is for the reply. */
-  private Call newCall() {
+  Call newCall() {
     Deadline deadline = Context.current().getDeadline();
     long callMs = settings.millis(AdminSettings.REQUEST_TIMEOUT);
     if (deadline != null) {
