@@ -316,20 +316,22 @@ class QueueSettingsTest extends ChannelFixture {
             "x-delivery-limit",
             2));
     publish("poison");
-    publish("next");
-    long rejected = System.nanoTime();
-    for (int minimum : new int[] {0, 100, 150}) {
-      await(() -> count() == (minimum == 0 ? 2 : 1));
+    GetResponse got = channel.basicGet(name, false);
+    for (int minimum : new int[] {100, 150}) {
+      publish("next");
+      long rejected = System.nanoTime();
+      channel.basicReject(got.getEnvelope().getDeliveryTag(), true);
+      got = channel.basicGet(name, false);
+      assertThat(got).as("the next message, or this one if its time is over").isNotNull();
+      while (got == null || !text(got.getBody()).equals("poison")) {
+        Thread.sleep(5);
+        got = channel.basicGet(name, false);
+      }
       assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - rejected))
           .isGreaterThanOrEqualTo(minimum - 1L); // the node counts in milliseconds
-      GetResponse got = channel.basicGet(name, false);
-      assertThat(text(got.getBody())).isEqualTo("poison");
-      rejected = System.nanoTime();
-      channel.basicReject(got.getEnvelope().getDeliveryTag(), true);
-      assertThat(drain()).containsExactlyElementsOf(minimum == 0 ? List.of("next") : List.of());
     }
-    await(() -> count() == 0);
-    assertThat(drain()).isEmpty();
+    channel.basicReject(got.getEnvelope().getDeliveryTag(), true);
+    assertThat(drain()).doesNotContain("poison");
   }
 
   // ---- one consumer

@@ -178,7 +178,8 @@ class QueuesTest extends ChannelFixture {
     Set<String> received = new HashSet<>();
     try (Connection other = broker.connect()) {
       Channel deleting = other.createChannel();
-      for (int i = 0; i < 150; i++) {
+      // Rounds in which the publisher gets no processor store nothing.
+      for (int i = 0; i < 150 || (i < 3_000 && safe.size() - returned.size() <= 100); i++) {
         GetResponse got = take(deleting);
         for (int gets = 1; got != null; gets++) {
           received.add(new String(got.getBody(), StandardCharsets.UTF_8));

@@ -67,6 +67,8 @@ class PahoTest {
   private static MqttConnectOptions options(boolean isClean) {
     MqttConnectOptions options = new MqttConnectOptions();
     options.setCleanSession(isClean);
+    // Paho counts a message as in flight until another of its threads has seen the answer.
+    options.setMaxInflight(100);
     options.setUserName("guest");
     options.setPassword("guest".toCharArray());
     return options;

@@ -212,6 +212,9 @@ class StompTest {
                     + " reply-to:/temp-queue/t requeue:false prefetch-count:1 x-priority:-1 x-delay:1"
                     + " destination:/topic/random destination:/exchange/amq.direct/random")
                 .split(" "));
+    try (RawStompClient client = connect("")) {
+      client.call(send); // with some seeds, no random frame declares the queue
+    }
     for (int connection = 0; connection < 30; connection++) {
       try (RawStompClient client = connect("")) {
         StringBuilder frames = new StringBuilder();
