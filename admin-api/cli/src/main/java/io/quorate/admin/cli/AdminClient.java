@@ -22,9 +22,9 @@ import io.quorate.admin.Credentials;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends calls to the first node that replies, and later calls to the same node. Each endpoint has
- * an equal share of the timeout. For one thread.
+ * an equal share of the timeout, and a slow one then gets what the others have left. For one
+ * thread.
  */
 final class AdminClient implements AutoCloseable {
 
@@ -85,11 +86,17 @@ final class AdminClient implements AutoCloseable {
    */
   <T> T stream(BiFunction<Channel, Long, T> call) {
     long end = System.nanoTime() + timeout.toNanos();
-    List<String> unreachable = new ArrayList<>();
+    Map<Endpoint, String> unreachable = new LinkedHashMap<>();
+    Deque<Endpoint> attempts = new ArrayDeque<>(endpoints);
+    Endpoint slow = null;
     String refusal = null;
-    for (int left = endpoints.size(); left > 0; left--) {
-      Endpoint endpoint = endpoints.element();
-      long shareMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime()) / left);
+    while (!attempts.isEmpty()) {
+      long shareMs =
+          Math.max(1, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime()) / attempts.size());
+      Endpoint endpoint = attempts.remove();
+      while (!endpoints.element().equals(endpoint)) {
+        endpoints.add(endpoints.remove());
+      }
       try {
         return call.apply(channel(endpoint), shareMs);
       } catch (StatusRuntimeException e) {
@@ -100,9 +107,16 @@ final class AdminClient implements AutoCloseable {
             throw AdminException.failed(refusal);
           }
         } else {
-          unreachable.add(endpoint + " " + reason(e, shareMs));
+          unreachable.put(endpoint, endpoint + " " + reason(e, shareMs));
+          if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            slow = attempts.isEmpty() ? null : endpoint; // the last one had all the time left
+          }
         }
         endpoints.add(endpoints.remove());
+        if (attempts.isEmpty() && slow != null && end - System.nanoTime() > 0) {
+          attempts.add(slow);
+          slow = null;
+        }
       }
     }
     if (refusal != null) {
@@ -110,7 +124,7 @@ final class AdminClient implements AutoCloseable {
     }
     throw AdminException.unreachable(
         "no node replied: "
-            + String.join("; ", unreachable)
+            + String.join("; ", unreachable.values())
             + "; set the addresses with --endpoint or QUORATE_ADMIN");
   }
 
