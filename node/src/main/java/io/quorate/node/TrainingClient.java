@@ -42,9 +42,6 @@ final class TrainingClient implements FrameHandler {
   private static final int CHANNEL = 1;
   private static final int PREFETCH = 100;
 
-  /** Ends the run if the node blocks publishers, for example since its disk is full. */
-  private static final int SILENCE_LIMIT_MS = 10_000;
-
   /** Properties with delivery mode 2 alone. */
   private static final byte[] PERSISTENT = {0x10, 0, 2};
 
@@ -69,13 +66,15 @@ final class TrainingClient implements FrameHandler {
     this.body = new byte[bodyBytes];
   }
 
-  /** Runs for some time, at least until a confirm, and returns the number of confirmed messages. */
+  /**
+   * Runs for some time, at least until a confirm, and returns the number of confirmed messages. On
+   * a busy machine a confirm can take long, so only {@link TrainingRun} limits the time.
+   */
   long run(Duration load) throws IOException {
     endNanos = System.nanoTime() + load.toNanos();
     FrameDecoder decoder = FrameDecoder.forClient(1 << 20);
     byte[] buffer = new byte[64 << 10];
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      socket.setSoTimeout(SILENCE_LIMIT_MS);
       socket.setTcpNoDelay(true);
       FrameWriter.protocolHeader(out);
       while (!closed) {
