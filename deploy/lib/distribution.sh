@@ -156,3 +156,6 @@ jdk_package() {
   done
   printf 'openjdk-%s-jdk-headless' "$JAVA_OLDEST"
 }
+
+# has_aot_cache IMAGE: the cache of the command line exists only beside that of the node.
+has_aot_cache() { docker run --rm --network none --entrypoint sh "$1" -c 'test -s /opt/quorate/cache/*-commands.aot'; }
