@@ -128,10 +128,16 @@ final class ConfigurationFile {
       }
       return whole;
     }
-    if (!quoted.matches()) {
+    if (!quoted.matches() && !hasOwnSyntax(setting)) {
       refuseForeignSyntax(value, source + ": " + setting.name());
     }
     return value;
+  }
+
+  /** Whether brackets, quotes or semicolons belong to the value, which its own parser checks. */
+  private static boolean hasOwnSyntax(Setting<?> setting) {
+    String form = setting.type().description();
+    return form.contains("Erlang term") || form.endsWith("; ...");
   }
 
   /** What other formats permit would become a part of a path or of a user's name. */

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.raftqueue.settings.Setting;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +60,33 @@ class ConfigurationFileTest {
   void readsTheValueThatTheAuthorMeans(String line, String expected) throws Exception {
     Object value = load(line).get(Settings.named(line.replaceAll("[^a-z.-].*", "")));
     assertThat(value).hasToString(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "ldap.vhost-query|{in_group, \"cn=${vhost},dc=example\"}",
+        "ldap.resource-query|{'not', {constant, false}}",
+        "ldap.tag-queries|[{administrator, {in_group, \"cn=ops,dc=example\"}}]",
+        "ldap.roles|cn=ops,dc=example -> operators ; * -> readers",
+        "oauth.scope-aliases|ops -> tag:administrator ; shop -> tag:management",
+      })
+  void aValueKeepsItsOwnBracketsQuotesAndSemicolons(String name, String text) throws Exception {
+    Setting<?> setting = Settings.named(name);
+    Object value = load(name + " = " + text + " # a comment").get(setting);
+    assertThat(value).isEqualTo(setting.type().parse(text));
+  }
+
+  @Test
+  void everyDefaultCanBeWrittenInTheFile() throws Exception {
+    Configuration configuration =
+        load(
+            Settings.all().stream()
+                .map(setting -> setting.name() + " = " + setting.defaultText())
+                .collect(Collectors.joining("\n")));
+    assertThat(Settings.all()).allMatch(configuration::isSet);
   }
 
   @Test
