@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 /** Starts and cancels the moves of queues between shards. The catalog has the rules. */
 public final class QueueMoves {
 
+  private static final String REASON = "an operator has asked for it";
+
   private final Services services;
 
   QueueMoves(Services services) {
@@ -58,9 +60,7 @@ public final class QueueMoves {
     response.setToShard(request.getShard());
     return services
         .changes()
-        .make(
-            new CatalogChange.MoveQueue(id, request.getShard(), QueueMove.BY_OPERATOR),
-            request.getPlan())
+        .make(new CatalogChange.MoveQueue(id, request.getShard(), REASON, true), request.getPlan())
         .thenCompose(
             done ->
                 request.getPlan()

@@ -84,7 +84,13 @@ final class MoveTable {
       underWay.put(
           change.id(),
           new QueueMove(
-              change.id(), known.number(), known.from(), known.to(), true, known.reason()));
+              change.id(),
+              known.number(),
+              known.from(),
+              known.to(),
+              true,
+              known.reason(),
+              known.isByOperator()));
       mark(known.from(), known.to(), index);
     } else if (change instanceof RestartMove restart
         && known != null
@@ -92,7 +98,14 @@ final class MoveTable {
       long number = Math.max(index, known.number() + 1);
       underWay.put(
           change.id(),
-          new QueueMove(change.id(), number, known.from(), known.to(), false, known.reason()));
+          new QueueMove(
+              change.id(),
+              number,
+              known.from(),
+              known.to(),
+              false,
+              known.reason(),
+              known.isByOperator()));
     } else if (change instanceof ResumeMove resume
         && resume.number() > placedBy(change.id())
         && (known == null || known.number() != resume.number() || !known.isCommitted())) {
@@ -105,7 +118,7 @@ final class MoveTable {
       // Also without a record: a catalog that has lost its majority may have forgotten the move.
       underWay.remove(change.id());
       placedBy.put(change.id(), finish.number());
-      noteOperator(known, state.membership());
+      noteOperator(known);
       mark(queue.ref().shard(), finish.shard(), index);
       state.requireVhost(queue.vhost()).relocate(destination, queue.withShard(finish.shard()));
       state.queues().onRelocated(destination, queue);
@@ -115,10 +128,8 @@ final class MoveTable {
     return CommandResult.DONE;
   }
 
-  private void noteOperator(@Nullable QueueMove finished, Membership membership) {
-    if (finished != null
-        && finished.reason().equals(QueueMove.BY_OPERATOR)
-        && membership.level() >= Release.LEVEL_3) {
+  private void noteOperator(@Nullable QueueMove finished) {
+    if (finished != null && finished.isByOperator()) {
       movedByOperator.add(finished.queueId());
     }
   }
@@ -148,10 +159,18 @@ final class MoveTable {
       return refuse(queue, "cannot move now: %d queues are moving".formatted(underWay.size()));
     }
     long number = Math.max(index, placedBy(start.id()) + 1);
+    // A replica of release 0.2.0 does not read the field, and all must have the same state.
+    boolean isByOperator = start.isByOperator() && membership.level() >= Release.LEVEL_3;
     underWay.put(
         start.id(),
         new QueueMove(
-            start.id(), number, queue.ref().shard(), start.shard(), false, start.reason()));
+            start.id(),
+            number,
+            queue.ref().shard(),
+            start.shard(),
+            false,
+            start.reason(),
+            isByOperator));
     changed.add(start.id());
     return CommandResult.DONE;
   }
@@ -247,7 +266,8 @@ final class MoveTable {
             .setFromShard(move.from())
             .setToShard(move.to())
             .setIsCommitted(move.isCommitted())
-            .setReason(move.reason());
+            .setReason(move.reason())
+            .setIsByOperator(move.isByOperator());
       }
       records.add(record.build());
     }
@@ -272,7 +292,8 @@ final class MoveTable {
                 record.getFromShard(),
                 record.getToShard(),
                 record.getIsCommitted(),
-                record.getReason()));
+                record.getReason(),
+                record.getIsByOperator()));
       }
     }
   }
@@ -280,7 +301,10 @@ final class MoveTable {
   static void encode(CatalogChange.Move change, CatalogOperation.Builder operation) {
     StoredMove.Builder move = StoredMove.newBuilder().setQueueId(change.id());
     if (change instanceof MoveQueue start) {
-      operation.setMoveQueue(move.setToShard(start.shard()).setReason(start.reason()));
+      operation.setMoveQueue(
+          move.setToShard(start.shard())
+              .setReason(start.reason())
+              .setIsByOperator(start.isByOperator()));
     } else if (change instanceof CommitMove commit) {
       operation.setCommitMove(move.setNumber(commit.number()));
     } else if (change instanceof RestartMove restart) {
@@ -297,7 +321,8 @@ final class MoveTable {
   static CatalogChange decode(CatalogOperation operation) {
     if (operation.hasMoveQueue()) {
       StoredMove move = operation.getMoveQueue();
-      return new MoveQueue(move.getQueueId(), move.getToShard(), move.getReason());
+      return new MoveQueue(
+          move.getQueueId(), move.getToShard(), move.getReason(), move.getIsByOperator());
     } else if (operation.hasCommitMove()) {
       StoredMove move = operation.getCommitMove();
       return new CommitMove(move.getQueueId(), move.getNumber());

@@ -102,7 +102,13 @@ class MoveTableTest {
     for (int step = 0; step < 10; step++) {
       boolean isByHand = random.nextInt(3) == 0;
       int to = 1 - catalog.queue(1).ref().shard();
-      apply(new MoveQueue(1, to, isByHand ? QueueMove.BY_OPERATOR : "why"));
+      apply(new MoveQueue(1, to, "why", isByHand));
+      if (random.nextBoolean()) {
+        long number = catalog.moves().get(0).number();
+        apply(new CommitMove(1, number));
+        apply(new CatalogChange.RestartMove(1, number));
+      }
+      assertThat(catalog.moves().get(0).isByOperator()).isEqualTo(isByHand && level == 3);
       if (random.nextBoolean()) {
         byte[] snapshot = CatalogModelTest.written(catalog.capture());
         catalog.restore(CatalogSnapshot.readFrom(new ByteArrayInputStream(snapshot)));

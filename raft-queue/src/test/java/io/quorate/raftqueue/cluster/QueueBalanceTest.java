@@ -105,7 +105,7 @@ class QueueBalanceTest {
       Broker broker = cluster.broker(1);
       QueueRef byHand = ClusterMemberTest.declare(broker, "by-hand", 0);
       broker
-          .changeCatalog(new CatalogChange.MoveQueue(byHand.id(), 1, QueueMove.BY_OPERATOR))
+          .changeCatalog(new CatalogChange.MoveQueue(byHand.id(), 1, "", true))
           .get(60, TimeUnit.SECONDS);
       TestCluster.await(LIMIT, () -> current(cluster, byHand).shard() == 1);
       Map<String, Object> locator = Map.of("x-queue-leader-locator", "balanced");

@@ -180,7 +180,13 @@ public sealed interface CatalogChange {
    * Starts to move a queue. Refused with PRECONDITION_FAILED if it cannot move, is in that shard,
    * or is moving to another.
    */
-  record MoveQueue(long id, int shard, String reason) implements Move {}
+  record MoveQueue(long id, int shard, String reason, boolean isByOperator) implements Move {
+
+    /** A move that the broker has chosen. */
+    public MoveQueue(long id, int shard, String reason) {
+      this(id, shard, reason, false);
+    }
+  }
 
   /** Refused with PRECONDITION_FAILED if the move is committed; without a move it is no error. */
   record CancelMove(long id) implements Move {}

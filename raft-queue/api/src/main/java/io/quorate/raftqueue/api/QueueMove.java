@@ -10,15 +10,25 @@ import org.jspecify.annotations.Nullable;
  * @param number higher than that of each earlier move of the queue
  * @param isCommitted whether the source may have sealed the queue: the move cannot be cancelled
  * @param reason for the operator
+ * @param isByOperator false for each move that began below level 3
  */
 public record QueueMove(
-    long queueId, long number, int from, int to, boolean isCommitted, String reason) {
+    long queueId,
+    long number,
+    int from,
+    int to,
+    boolean isCommitted,
+    String reason,
+    boolean isByOperator) {
 
   /** In the whole cluster. It decides the replicated state: another value needs a feature level. */
   public static final int MAX_UNDER_WAY = 16;
 
-  /** The reason of a move by hand. It decides the replicated state too. */
-  public static final String BY_OPERATOR = "an operator has asked for it";
+  /** A move that the broker has chosen. */
+  public QueueMove(
+      long queueId, long number, int from, int to, boolean isCommitted, String reason) {
+    this(queueId, number, from, to, isCommitted, reason, false);
+  }
 
   /** Why a queue cannot move; null if it can. */
   public static @Nullable String obstacle(
