@@ -139,7 +139,7 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
   }
 
   private void acceptHello(Hello hello) {
-    String mismatch = server.identity().findMismatch(hello, 0, server.listener());
+    LinkIdentity.Mismatch mismatch = server.identity().findMismatch(hello, 0, server.listener());
     Hello.Builder own = server.identity().hello(server.listener()).toBuilder();
     if (mismatch == null) {
       LinkGuard guard = server.listener().guard();
@@ -147,14 +147,14 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
       ProcessRefusal refusal = guard.check(hello, false);
       if (refusal != null) {
         own.setRefusal(refusal);
-        mismatch = refusal.getReason();
+        mismatch = new LinkIdentity.Mismatch(refusal.getReason(), false);
       }
-    } else if (mismatch.equals(LinkIdentity.findOtherCluster(hello, server.listener()))) {
+    } else if (mismatch.isOtherCluster()) {
       server.listener().guard().onOtherCluster(hello);
     }
     FromNode reply = FromNode.newBuilder().setHello(own).build();
     if (mismatch != null) {
-      server.logRejection(hello.getNode(), mismatch);
+      server.logRejection(hello.getNode(), mismatch.reason());
       queue.closeWith(reply);
       return;
     }

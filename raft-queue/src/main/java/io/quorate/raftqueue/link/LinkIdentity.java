@@ -39,31 +39,44 @@ public record LinkIdentity(String cluster, int node, long incarnation) {
   }
 
   /**
+   * Why a link is not possible.
+   *
+   * @param isOtherCluster whether {@link #findOtherCluster} gave the reason
+   */
+  record Mismatch(String reason, boolean isOtherCluster) {}
+
+  /**
    * Returns why a link to another node is not possible, or null if it is.
    *
    * @param expectedNode the node that this node wants to reach; 0 if the other one opened the link
    */
-  @Nullable String findMismatch(Hello other, int expectedNode, LinkListener own) {
+  @Nullable Mismatch findMismatch(Hello other, int expectedNode, LinkListener own) {
     if (!other.getCluster().equals(cluster)) {
-      return "wrong cluster: expected '" + cluster + "', got '" + other.getCluster() + "'";
+      return new Mismatch(
+          "wrong cluster: expected '" + cluster + "', got '" + other.getCluster() + "'", false);
     }
     String otherCluster = findOtherCluster(other, own);
     if (otherCluster != null) {
-      return otherCluster;
+      return new Mismatch(otherCluster, true);
     }
     if (expectedNode != 0 && other.getNode() != expectedNode) {
-      return "wrong node: expected node " + expectedNode + ", got node " + other.getNode();
+      return new Mismatch(
+          "wrong node: expected node " + expectedNode + ", got node " + other.getNode(), false);
     }
     if (other.getToNode() != 0 && other.getToNode() != node) {
-      return "wrong node: expected a link to node %d, got one to node %d"
-          .formatted(node, other.getToNode());
+      return new Mismatch(
+          "wrong node: expected a link to node %d, got one to node %d"
+              .formatted(node, other.getToNode()),
+          false);
     }
     if (other.getNode() == node) {
-      return "wrong node: expected another node, got node " + node + ", which is this node";
+      return new Mismatch(
+          "wrong node: expected another node, got node " + node + ", which is this node", false);
     }
     int level = own.level();
     if (level > 0 && !release(other).supports(level)) {
-      return "wrong release: expected support of level " + level + ", got " + release(other);
+      return new Mismatch(
+          "wrong release: expected support of level " + level + ", got " + release(other), false);
     }
     return null;
   }

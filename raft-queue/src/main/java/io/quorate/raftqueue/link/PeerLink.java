@@ -323,7 +323,8 @@ public final class PeerLink implements AutoCloseable {
   }
 
   private void streamOpened(Stream current, Hello hello) {
-    String mismatch = identity.findMismatch(hello, node, listener);
+    LinkIdentity.Mismatch found = identity.findMismatch(hello, node, listener);
+    String mismatch = found == null ? null : found.reason();
     if (mismatch == null) {
       ProcessRefusal refused = listener.guard().check(hello, true);
       mismatch = refused == null ? null : refused.getReason();

@@ -61,6 +61,20 @@ class LinkIdentityTest {
   }
 
   @Test
+  void onlyAnotherIdUnderTheSameNameShowsASecondCluster() {
+    events.clusterId = "one";
+    LinkIdentity own = new LinkIdentity("c", 1, 1);
+    assertThat(
+            List.of(
+                hello("c", 2).setClusterId("two"),
+                hello("other", 2).setClusterId("two"),
+                hello("c", 1).setClusterId("one")))
+        .map(other -> own.findMismatch(other.build(), 0, events))
+        .map(LinkIdentity.Mismatch::isOtherCluster)
+        .containsExactly(true, false, false);
+  }
+
+  @Test
   void aLinkSendsNothingButItsHelloUntilTheIntendedNodeAnswers() throws Exception {
     events.clusterId = "one";
     ToNode message =
