@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.log.v1.PageRecord;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.queue.storage.ArraySharing;
 import io.quorate.raftqueue.queue.storage.Pages;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -17,8 +18,6 @@ final class PageFormat {
 
   /** Bytes of length and checksum. */
   static final int HEADER = 8;
-
-  private static final int LARGE_BYTES = 1 << 20;
 
   private PageFormat() {}
 
@@ -71,8 +70,7 @@ final class PageFormat {
   }
 
   /**
-   * Verifies and parses a record. A large message that takes most of {@code bytes} refers to them.
-   * Others are copied, since each would keep the whole array in memory.
+   * Verifies and parses a record. A message may refer to {@code bytes}: see {@link ArraySharing}.
    *
    * @throws IOException if it is damaged, or of a later format version
    */
@@ -80,23 +78,23 @@ final class PageFormat {
     check(bytes);
     CodedInputStream in =
         UnsafeByteOperations.unsafeWrap(bytes, HEADER, bytes.length - HEADER).newCodedInput();
-    boolean isLarge = bytes.length >= LARGE_BYTES;
-    in.enableAliasing(isLarge);
+    boolean mayShare = ArraySharing.isWorthwhile(bytes.length - HEADER, bytes.length);
+    in.enableAliasing(mayShare);
     PageRecord record = PageRecord.parseFrom(in);
     if (record.getVersion() > Pages.FORMAT_VERSION) {
       throw new IOException(
           "unknown format: expected version %d, got %d"
               .formatted(Pages.FORMAT_VERSION, record.getVersion()));
     }
-    return isLarge ? copySmallMessages(record, bytes.length / 2) : record;
+    return mayShare ? copySmallMessages(record, bytes.length) : record;
   }
 
-  private static PageRecord copySmallMessages(PageRecord record, int belowBytes)
+  private static PageRecord copySmallMessages(PageRecord record, int arrayBytes)
       throws IOException {
     PageRecord.Builder copy = record.toBuilder();
     for (int i = 0; i < record.getMessagesCount(); i++) {
       Message message = record.getMessages(i);
-      if (message.getSerializedSize() < belowBytes) {
+      if (!ArraySharing.isWorthwhile(message.getSerializedSize(), arrayBytes)) {
         copy.setMessages(i, Message.parseFrom(message.toByteArray()));
       }
     }

@@ -29,5 +29,8 @@ class PageFormatTest {
     Arrays.fill(page, (byte) 1);
 
     assertThat(read.getMessages(0)).isEqualTo(small);
+    assertThat(read.getMessages(1).getBody().byteAt(0) == 1)
+        .as("refers to the page")
+        .isEqualTo(neighbourBytes > 1 << 20);
   }
 }
