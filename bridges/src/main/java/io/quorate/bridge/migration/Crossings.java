@@ -41,6 +41,7 @@ final class Crossings implements AutoCloseable {
 
   private static final int MAX_PROBLEMS = 50;
   private static final int STATS_SECONDS = 2;
+  private static final long START_NANOS = System.nanoTime();
 
   private final Context context;
   private final Migration first;
@@ -49,7 +50,6 @@ final class Crossings implements AutoCloseable {
   private final Probes probes;
   private final ReplyQueues replies;
   private final Account account;
-  private final long startNanos = System.nanoTime();
   private final Map<String, String> unreachable = new HashMap<>();
   private final Map<QueueName, LedQueue> queues = new HashMap<>();
   private long attempt;
@@ -89,8 +89,9 @@ final class Crossings implements AutoCloseable {
     replies.close();
   }
 
-  private long nowMs() {
-    return (System.nanoTime() - startNanos) / 1_000_000;
+  /** Never negative, which the first times of a {@link Lane} rely on. For any thread. */
+  static long nowMs() {
+    return (System.nanoTime() - START_NANOS) / 1_000_000;
   }
 
   Result update(Migration migration, @Nullable Map<QueueName, RabbitSide.Use> listed) {

@@ -1,5 +1,7 @@
 package io.quorate.bridge.migration;
 
+import static io.quorate.bridge.migration.Crossings.nowMs;
+
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
@@ -181,10 +183,6 @@ final class Landing implements Destination {
             },
             measurePauseMs,
             TimeUnit.MILLISECONDS);
-  }
-
-  private static long nowMs() {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
   }
 
   private boolean needsOtherProtocol(Parcel parcel, BasicProperties properties) {

@@ -56,7 +56,7 @@ final class Migrator implements AutoCloseable {
   private @Nullable Ledger ledger;
 
   private @Nullable Reading reading;
-  private Set<List<String>> downQueues = Set.of();
+  private Set<QueueName> downQueues = Set.of();
   private long readNanos;
 
   /** The revision of the migration in which the broker was found empty, and since when. */
@@ -158,10 +158,8 @@ final class Migrator implements AutoCloseable {
       downQueues = rabbit.downQueues(there);
       readNanos = System.nanoTime();
     }
-    for (List<String> queue : downQueues) {
-      problems.add(
-          "queue '%s' in vhost '%s' is down in RabbitMQ, so its messages cannot cross"
-              .formatted(queue.get(1), queue.get(0)));
+    for (QueueName queue : downQueues) {
+      problems.add(queue + " is down in RabbitMQ, so its messages cannot cross");
     }
     account.saveIfDue(left(figures, there), phase);
     if (phase != Phase.RUNNING) {
@@ -240,7 +238,7 @@ final class Migrator implements AutoCloseable {
       Topology.Queue queue =
           there.getOrDefault(one.vhost(), new Topology()).queues().get(one.name());
       boolean mayHaveMessages =
-          one.messages() > 0 || downQueues.contains(List.of(one.vhost(), one.name()));
+          one.messages() > 0 || downQueues.contains(new QueueName(one.vhost(), one.name()));
       if (mayHaveMessages && (queue == null || counts(queue))) {
         return messagesOf(one.vhost(), one.name());
       } else if (mayHaveMessages

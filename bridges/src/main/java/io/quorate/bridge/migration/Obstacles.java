@@ -66,7 +66,8 @@ final class Obstacles {
                   .filter(BindingDefinition::toQueue)
                   .forEach(binding -> unbound.remove(binding.destination()));
               for (Topology.Queue queue : unbound.values()) {
-                int consumers = clients.consumers().getOrDefault(List.of(vhost, queue.name()), 0);
+                int consumers =
+                    clients.consumers().getOrDefault(new QueueName(vhost, queue.name()), 0);
                 // RabbitMQ lists a consumer seconds late, but an exclusive queue proves its client.
                 if (queue.isTemporary()
                     && (queue.exclusive() || consumers > 0)

@@ -8,13 +8,13 @@ import java.util.Map;
  * The clients of RabbitMQ that a migration could harm. RabbitMQ does not show who uses direct
  * reply-to.
  *
- * @param consumers of clients, by virtual host and queue
+ * @param consumers of clients
  * @param uses of all queues
  */
 record RabbitClients(
     List<String> amqp10,
     List<String> mqtt,
-    Map<List<String>, Integer> consumers,
+    Map<QueueName, Integer> consumers,
     Map<QueueName, RabbitSide.Use> uses) {
 
   /** Blocks. */

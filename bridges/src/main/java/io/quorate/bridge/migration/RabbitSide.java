@@ -221,13 +221,13 @@ final class RabbitSide implements Side, AutoCloseable {
 
   /** The figures of these virtual hosts. */
   Reading figures(List<String> vhosts) throws IOException {
-    Map<List<String>, Integer> consumers = consumers();
+    Map<QueueName, Integer> consumers = consumers();
     List<RemoteQueue> queues = new ArrayList<>();
     for (JsonNode item : api.get("/queues?enable_queue_totals=true&columns=vhost,name,messages")) {
       String vhost = item.path("vhost").asText();
       String name = item.path("name").asText();
       if (vhosts.contains(vhost)) {
-        int count = consumers.getOrDefault(List.of(vhost, name), 0);
+        int count = consumers.getOrDefault(new QueueName(vhost, name), 0);
         queues.add(new RemoteQueue(vhost, name, item.path("messages").asLong(), count));
       }
     }
@@ -240,19 +240,19 @@ final class RabbitSide implements Side, AutoCloseable {
   }
 
   /**
-   * The virtual host and the name of each queue that does not work. A quorum queue without a leader
-   * looks empty and unused to every other question, also to a passive declaration.
+   * The queues that do not work. A quorum queue without a leader looks empty and unused to every
+   * other question, also to a passive declaration.
    */
-  Set<List<String>> downQueues(Map<String, Topology> all) {
-    Set<List<String>> down = new LinkedHashSet<>();
+  Set<QueueName> downQueues(Map<String, Topology> all) {
+    Set<QueueName> down = new LinkedHashSet<>();
     all.forEach(
         (vhost, topology) ->
             topology.queues().values().stream()
                 .filter(Topology.Queue::isDown)
-                .forEach(queue -> down.add(List.of(vhost, queue.name()))));
+                .forEach(queue -> down.add(new QueueName(vhost, queue.name()))));
     try {
       for (JsonNode item : api.check(WITHOUT_LEADERS).path("queues")) {
-        down.add(List.of(item.path("virtual_host").asText(), item.path("name").asText()));
+        down.add(new QueueName(item.path("virtual_host").asText(), item.path("name").asText()));
       }
     } catch (IOException | RefusedException e) {
       // The check is new in RabbitMQ 4.1, and a broker with very many processes refuses it.
@@ -261,9 +261,9 @@ final class RabbitSide implements Side, AutoCloseable {
     return down;
   }
 
-  /** Those of clients, by virtual host and queue. */
-  Map<List<String>, Integer> consumers() throws IOException {
-    Map<List<String>, Integer> counts = new HashMap<>();
+  /** Those of clients. */
+  Map<QueueName, Integer> consumers() throws IOException {
+    Map<QueueName, Integer> counts = new HashMap<>();
     JsonNode all;
     try {
       all = api.get("/consumers?columns=consumer_tag,queue.vhost,queue.name");
@@ -274,7 +274,9 @@ final class RabbitSide implements Side, AutoCloseable {
       if (!item.path("consumer_tag").asText().startsWith(Crossing.CONSUMER_TAG)) {
         JsonNode queue = item.path("queue");
         counts.merge(
-            List.of(queue.path("vhost").asText(), queue.path("name").asText()), 1, Integer::sum);
+            new QueueName(queue.path("vhost").asText(), queue.path("name").asText()),
+            1,
+            Integer::sum);
       }
     }
     return counts;

@@ -19,7 +19,7 @@ class ObstaclesTest {
   private static final List<BridgeUri> OLD = List.of(BridgeUri.parse("amqp://old.example"));
 
   private final Topology topology = new Topology();
-  private final Map<List<String>, Integer> consumers = new HashMap<>();
+  private final Map<QueueName, Integer> consumers = new HashMap<>();
   private final Map<QueueName, RabbitSide.Use> uses = new HashMap<>();
 
   private static JsonNode json(String text) throws IOException {
@@ -45,7 +45,7 @@ class ObstaclesTest {
   void aTemporaryQueueIsRefusedOnlyWithoutBindings(boolean isExclusive, int clients, int harms)
       throws IOException {
     topology.queues().put("q", new Topology.Queue("q", false, isExclusive, true, Map.of(), false));
-    consumers.put(List.of("/", "q"), clients);
+    consumers.put(new QueueName("/", "q"), clients);
     assertThat(find("{}", false).harms()).hasSize(harms).allMatch(text -> text.contains("'q'"));
 
     bind("q", "key");
