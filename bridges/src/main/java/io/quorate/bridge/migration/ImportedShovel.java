@@ -69,9 +69,4 @@ record ImportedShovel(JsonNode keys) {
     return Stream.of("src-delete-after", "delete-after")
         .anyMatch(key -> !keys.path(key).asText("never").equals("never"));
   }
-
-  /** Whether an end has an address of this RabbitMQ, as far as its name tells. */
-  boolean connectsTo(Rabbit rabbit) {
-    return rabbit.isAmong(keys.path("src-uri")) || rabbit.isAmong(keys.path("dest-uri"));
-  }
 }

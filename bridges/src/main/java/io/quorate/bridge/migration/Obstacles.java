@@ -1,6 +1,7 @@
 package io.quorate.bridge.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.bridge.net.BridgeUri;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
@@ -10,10 +11,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * Names what cannot cross between a RabbitMQ and this cluster. A <i>harm</i> loses or reorders the
@@ -37,7 +40,9 @@ final class Obstacles {
     addRoutes();
     addRoutesByName(clients);
     addBacklogs(clients);
+    addVoids();
     addBridges(migration);
+    addAddresses(migration.rabbit(), overview);
     addProtocols(migration, clients.amqp10());
     if (overview.path("listeners").findValuesAsText("protocol").stream()
         .anyMatch(name -> name.contains("mqtt"))) {
@@ -114,6 +119,20 @@ final class Obstacles {
         names,
         "RabbitMQ deletes the backlog of an auto-delete queue if the migration's connection fails after"
             + " its consumers have moved. Let the queue run empty first");
+  }
+
+  /** See {@link RabbitSide#restoreVoids}. */
+  private void addVoids() {
+    announce(
+        export.all().values().stream()
+            .flatMap(topology -> topology.bindings().stream())
+            .filter(one -> one.arguments().values().stream().anyMatch(Objects::isNull))
+            .map(one -> name(one.toQueue() ? "queue" : "exchange", one.vhost(), one.destination()))
+            .distinct()
+            .toList(),
+        "its binding has an argument that is void or the text 'undefined', which RabbitMQ shows alike."
+            + " The migration takes it for void, so that any value of the header matches."
+            + " If you meant the text, replace the binding in Quorate after the finish");
   }
 
   private void addRetained(boolean canRead, List<String> clients) {
@@ -205,10 +224,7 @@ final class Obstacles {
     refuse(
         shovels(ImportedShovel::endsByItself),
         "its copy would move as many messages again after the finish. Wait until it has ended in RabbitMQ");
-    refuse(
-        bridgesTo(migration.rabbit()),
-        "it names RabbitMQ by a host, so after the finish its copy would use the broker that you stop."
-            + " Give it URIs without a host, such as amqp:///VHOST");
+
     refuse(
         shovels(ImportedShovel::readsExchange),
         "a shovel from an exchange misses what is published between its deletion in RabbitMQ and"
@@ -248,8 +264,37 @@ final class Obstacles {
     }
   }
 
-  private List<String> bridgesTo(Rabbit rabbit) {
-    List<String> names = new ArrayList<>(shovels(one -> one.connectsTo(rabbit)));
+  private void addAddresses(Rabbit rabbit, JsonNode overview) {
+    refuse(
+        bridgesTo(uri -> rabbit.isAt(uri, overview)),
+        "it names RabbitMQ by a host, so after the finish its copy would use the broker that you stop."
+            + " Give it URIs without a host, such as amqp:///VHOST");
+    announce(
+        bridgesTo(uri -> Rabbit.isLoopback(uri) && !rabbit.isAt(uri, overview)),
+        "it names another broker by a loopback address, which for its copy means the host of a node"
+            + " of Quorate. Give it an address that all nodes reach");
+  }
+
+  /** For one URI, or a list of them. */
+  private static boolean hasUri(JsonNode uris, Predicate<BridgeUri> isAffected) {
+    if (uris.isArray()) {
+      return StreamSupport.stream(uris.spliterator(), false)
+          .anyMatch(one -> hasUri(one, isAffected));
+    }
+    try {
+      return isAffected.test(BridgeUri.parse(uris.asText()));
+    } catch (IllegalArgumentException reportedByTheImport) {
+      return false;
+    }
+  }
+
+  private List<String> bridgesTo(Predicate<BridgeUri> isAffected) {
+    List<String> names =
+        new ArrayList<>(
+            shovels(
+                one ->
+                    hasUri(one.keys().path("src-uri"), isAffected)
+                        || hasUri(one.keys().path("dest-uri"), isAffected)));
     Set<JsonNode> federated =
         export.section("policies").stream()
             .filter(Export::federates)
@@ -259,7 +304,7 @@ final class Obstacles {
         .filter(
             item ->
                 federated.contains(item.path("vhost"))
-                    && rabbit.isAmong(item.path("value").path("uri")))
+                    && hasUri(item.path("value").path("uri"), isAffected))
         .forEach(item -> names.add(name("upstream", item)));
     return names;
   }

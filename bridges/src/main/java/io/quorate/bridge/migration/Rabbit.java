@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.bridge.net.BridgeUri;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 
 /**
  * How to reach the RabbitMQ of a migration.
@@ -31,19 +30,19 @@ record Rabbit(
         .toList();
   }
 
-  /** Whether a URI in one of its own definitions, or one of a list, names this broker by a host. */
-  boolean isAmong(JsonNode uris) {
-    if (uris.isArray()) {
-      return StreamSupport.stream(uris.spliterator(), false).anyMatch(this::isAmong);
-    }
-    try {
-      BridgeUri uri = BridgeUri.parse(uris.asText());
-      boolean isLoopback = List.of("localhost", "127.0.0.1", "::1", "[::1]").contains(uri.host());
-      return urisOf(uri.vhost()).stream()
-          .anyMatch(one -> uri.isSamePlace(one) || (isLoopback && !one.host().equals(uri.host())));
-    } catch (IllegalArgumentException reportedByTheImport) {
-      return false;
-    }
+  /**
+   * Whether a URI in one of its own definitions names this broker by a host.
+   *
+   * @param overview has the ports on which it listens, which can differ from those that reach it
+   */
+  boolean isAt(BridgeUri uri, JsonNode overview) {
+    List<String> ports = overview.path("listeners").findValuesAsText("port");
+    return urisOf(uri.vhost()).stream().anyMatch(uri::isSamePlace)
+        || (isLoopback(uri) && ports.contains(String.valueOf(uri.portOrDefault())));
+  }
+
+  static boolean isLoopback(BridgeUri uri) {
+    return List.of("localhost", "127.0.0.1", "::1").contains(uri.host());
   }
 
   boolean sharesAddress(Rabbit other) {

@@ -102,7 +102,11 @@ final class RabbitSide implements Side, AutoCloseable {
     return all;
   }
 
-  /** RabbitMQ shows a void argument, which asks only for the presence of a header, as a text. */
+  /**
+   * RabbitMQ shows a void argument, which asks only for the presence of a header, as a text. The
+   * real text looks the same. Void matches that text too, so with this guess the destination misses
+   * no message.
+   */
   static void restoreVoids(JsonNode binding) {
     if (binding.path("arguments") instanceof ObjectNode table) {
       table.properties().stream()

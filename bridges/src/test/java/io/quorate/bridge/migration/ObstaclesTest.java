@@ -33,7 +33,7 @@ class ObstaclesTest {
         new Migration(rabbit, List.of("/"), List.of(), Phase.RUNNING, Force.NONE, 0, 0, terms),
         new Export(json(file), Map.of("/", topology)),
         new RabbitClients(List.of(), List.of(), consumers, uses),
-        json("{'listeners':[{'protocol':'mqtt'}]}"));
+        json("{'listeners':[{'protocol':'mqtt'},{'protocol':'amqp','port':5672},{'port':5680}]}"));
   }
 
   private void bind(String queue, String key) {
@@ -68,6 +68,31 @@ class ObstaclesTest {
   void aDeliveryLimitMustAllowOneReturn(int limit, int harms) throws IOException {
     String file = "{'policies':[{'name':'p','definition':{'delivery-limit':%d}}]}".formatted(limit);
     assertThat(find(file, false).harms()).hasSize(harms);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"localhost:5680, 1", "[::1]:5672, 1", "localhost:5673, 0", "127.0.0.1:5673, 0"})
+  void aLoopbackAddressIsRabbitMqOnlyWithOneOfItsPorts(String address, int harms)
+      throws IOException {
+    Obstacles found =
+        find(
+            "{'parameters':[{'component':'shovel','value':{'dest-uri':'amqp://%s'}}]}"
+                .formatted(address),
+            false);
+    assertThat(found.harms()).hasSize(harms);
+    assertThat(found.warnings())
+        .filteredOn(text -> text.contains("another broker by a loopback"))
+        .hasSize(1 - harms);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"undefined, 1", "defined, 0"})
+  void aBindingIsNamedIfItsArgumentMayBeVoid(String value, int warnings) throws IOException {
+    String listed = "{'destination':'q','destination_type':'queue','arguments':{'k':'%s'}}";
+    topology.bindings().add(RabbitSide.binding(json(listed.formatted(value))));
+    assertThat(find("{}", false).warnings())
+        .filteredOn(text -> text.contains("queue 'q'") && text.contains("void"))
+        .hasSize(warnings);
   }
 
   @Test
