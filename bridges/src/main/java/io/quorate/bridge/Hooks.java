@@ -62,6 +62,9 @@ public interface Hooks {
   /** Both ends are open. The URIs are those in use, without credentials. */
   default void onOpen(String sourceUri, String destinationUri) {}
 
+  /** An open source is closed, although nobody has stopped the bridge. */
+  default void onSourceInterrupted() {}
+
   /** The bridge stops, because its source fails at a message instead of delivering it. */
   default void onUndeliverable() {}
 

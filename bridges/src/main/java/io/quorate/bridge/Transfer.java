@@ -434,6 +434,9 @@ public final class Transfer implements Work {
     memory.releaseAllBut(returns.copy());
     queueCopy();
     if (from != null) {
+      if (from.isOpen && end != End.STOPPED) {
+        hooks.onSourceInterrupted();
+      }
       sourceClosed = from.source.close();
       sourceClosed.thenRun(wake);
     }

@@ -22,7 +22,7 @@ final class AutoDeletion {
     needsAnchor |= here.consumers() > 0;
   }
 
-  /** Whether a failure of this node would delete messages. */
+  /** Whether a failure of this node could delete messages. */
   boolean dependsOnNode() {
     return dependsOnNode;
   }
@@ -33,14 +33,9 @@ final class AutoDeletion {
    * @param here without the consumers of the migration
    * @param consumersThere with that of the bridge; 0 if RabbitMQ's queue is gone
    * @param isConsuming whether the bridge should be one of them
-   * @param isCovered whether all of RabbitMQ's messages go to the {@link Reserve}
    */
-  boolean observe(
-      Counts here,
-      int consumersThere,
-      boolean isConsuming,
-      boolean isCovered,
-      boolean isFinishing) {
+  boolean observe(Counts here, int consumersThere, boolean isConsuming, boolean isFinishing) {
+
     boolean hasClientsHere = here.consumers() > 0;
     boolean hasClientsThere = consumersThere > (isConsuming ? 1 : 0);
     boolean isOnlyAnchored = needsAnchor && hasClientsThere && !hasClientsHere;
@@ -49,8 +44,8 @@ final class AutoDeletion {
 
     // A finish would pull messages into a queue that ends with its anchor.
     needsAnchor = (hasClientsHere && hasClientsThere) || (isOnlyAnchored && !isFinishing);
-    isExposed = hasClientsHere && isConsuming && consumersThere > 0 && !isCovered;
-    dependsOnNode = holdsBacklog || (isExposed && !hasClientsThere);
+    isExposed = hasClientsHere && isConsuming && consumersThere > 0;
+    dependsOnNode = holdsBacklog || isExposed;
     return hasEndedThere || (holdsBacklog && isFinishing);
   }
 }

@@ -147,7 +147,6 @@ record Crossing(
 
   private final class Steps implements Hooks {
     private final Catalog catalog;
-    private boolean wasOpen;
 
     Steps(Catalog catalog) {
       this.catalog = catalog;
@@ -178,11 +177,10 @@ record Crossing(
     }
 
     @Override
-    public void onOpen(String sourceUri, String destinationUri) {
-      if (wasOpen && direction == Direction.PULL && protocol.isAmqp10()) {
-        traffic.hasReconnected.set(true);
+    public void onSourceInterrupted() {
+      if (direction == Direction.PULL && kind == Kind.AUTO_DELETE && !traffic.isPolling) {
+        traffic.hasLostConsumer.set(true);
       }
-      wasOpen = true;
     }
 
     @Override
@@ -207,9 +205,6 @@ record Crossing(
       if (direction == Direction.PULL) {
         traffic.largestProperties.accumulateAndGet(
             parcel.message().getProperties().size(), Math::max);
-        if (parcel.message().getExchange().isEmpty()) {
-          traffic.isAddressedByName = true;
-        }
         restoreRoute(parcel);
       }
       if (kind == Kind.TWIN) {

@@ -103,6 +103,8 @@ final class LedQueue {
    * @param present null if the queue is deleted, or has another leader
    */
   void follow(@Nullable QueueDefinition present, Round round, long nowMs) {
+    // Not left to the next look at RabbitMQ: by then the clients or the queue can be other ones.
+    hasEndedEarly |= lane.traffic.hasLostConsumer.getAndSet(false) && lane.here().consumers() > 0;
     boolean isReplaced =
         present == null ? !isGone : isGone || present.ref().id() != queue.ref().id();
     isGone = present == null;
@@ -224,18 +226,9 @@ final class LedQueue {
   private void watchDeletion(Counts there) {
     Traffic traffic = lane.traffic;
     boolean isConsuming = traffic.running.contains(Direction.PULL) && !traffic.isPolling;
-    boolean isCovered =
-        reserve.holdsBindings()
-            && !traffic.isAddressedByName
-            && there.ready() + traffic.unanswered.get() == 0;
-    boolean wasDeserted = traffic.hasReconnected.getAndSet(false) && there.consumers() <= 1;
     hasEndedEarly |=
         autoDeletion.observe(
-            lane.here(),
-            wasDeserted ? 0 : there.consumers(),
-            isConsuming,
-            isCovered,
-            lane.phase() == Phase.FINISHING);
+            lane.here(), there.consumers(), isConsuming, lane.phase() == Phase.FINISHING);
   }
 
   /** What the account has to say if this node fails now; null if nothing. */
@@ -245,7 +238,7 @@ final class LedQueue {
 
   private String earlyEnd() {
     return QueueName.of(queue)
-        + " is auto-delete, and one broker has deleted it while it had consumers in the other."
+        + " is auto-delete, and one broker may have deleted it while it had consumers in the other."
         + " Its backlog there, and what was sent to it until it was declared again, may be lost";
   }
 

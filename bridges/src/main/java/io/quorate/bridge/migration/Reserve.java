@@ -39,10 +39,6 @@ final class Reserve {
     olderMessages = ready == 0 ? 0 : Math.min(olderMessages, moved + ready + Crossing.PREFETCH);
   }
 
-  boolean holdsBindings() {
-    return exists && wasNeeded;
-  }
-
   boolean canPull(long moved) {
     return exists && (!wasNeeded || moved >= olderMessages);
   }

@@ -35,11 +35,8 @@ final class Traffic {
   /** Whether a request has crossed whose reply cannot. */
   volatile boolean hasLostReply;
 
-  /** Whether a pulled message came through the default exchange, which no reserve can follow. */
-  volatile boolean isAddressedByName;
-
-  /** Set when a bridge of AMQP 1.0 has consumed anew. It does not ask for other consumers first. */
-  final AtomicBoolean hasReconnected = new AtomicBoolean();
+  /** Set when a bridge has lost its consumer of an auto-delete queue in RabbitMQ. */
+  final AtomicBoolean hasLostConsumer = new AtomicBoolean();
 
   /**
    * Whether the bridge that pulls does so without a consumer. It sets this, and the lane ends it.

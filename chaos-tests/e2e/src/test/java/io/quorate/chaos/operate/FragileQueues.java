@@ -35,10 +35,13 @@ record FragileQueues(RabbitMq rabbitMq, ManagedBroker quorate, String vhost) {
       sendUntilBound(old, sent, "quorate.migration.listener.reserve");
       await("all has arrived", () -> Set.copyOf(got).size() == sent.get());
       assertThat(got).doesNotHaveDuplicates();
+      assertThat(status()).doesNotContain("is auto-delete");
 
       failTheBridges();
       sendUntilBound(old, sent, "listener");
       await("all has arrived after the failure", () -> Set.copyOf(got).size() == sent.get());
+      // Nothing shows whether a message went through the default exchange meanwhile.
+      await("the deletion is named", () -> status().contains("is auto-delete"));
     }
   }
 
@@ -87,8 +90,18 @@ record FragileQueues(RabbitMq rabbitMq, ManagedBroker quorate, String vhost) {
           "", "listener", new AMQP.BasicProperties.Builder().replyTo(direct).build(), new byte[1]);
       await("the lost reply is named", () -> status().contains("direct reply-to"));
       sendUntilBound(old, new AtomicInteger(), "quorate.migration.listener.reserve");
+      // Afterwards this one looks like a queue that was deleted, and that a client has declared
+      // anew.
+      for (Channel channel : List.of(old, here.createChannel())) {
+        channel.queueDeclare("both", false, false, true, null);
+        channel.basicConsume("both", true, (tag, one) -> {}, tag -> {});
+      }
+      await("the migration consumes both", () -> old.consumerCount("both") == 2);
       failTheBridges();
-      await("the deletion is named", () -> status().contains("is auto-delete"));
+      for (String queue : List.of("listener", "both")) {
+        String loss = "'%s' in vhost '%s' is auto-delete".formatted(queue, vhost);
+        await(queue + " is named", () -> status().contains(loss));
+      }
     }
     quorate.call("POST", "migration/finish", "{'force':true}");
     await("the finish waits", () -> status().contains("finish --now"));
