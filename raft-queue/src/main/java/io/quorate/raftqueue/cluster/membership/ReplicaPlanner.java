@@ -276,6 +276,9 @@ public record ReplicaPlanner(
 
   private @Nullable Membership spreadOverZones(
       Membership current, List<Integer> usable, Load load) {
+    if (current.nodes().values().stream().allMatch(node -> node.zone().isEmpty())) {
+      return null; // The search would try each node for each shard, and find nothing.
+    }
     for (int shard : changeable(current)) {
       List<Integer> before = replicas(current, shard);
       Integer from =
