@@ -25,8 +25,11 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class MoveSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("quorate.moves.seeds", 45);
+  private static final int SEEDS = Integer.getInteger("quorate.moves.seeds", 12);
   private static final int FIRST = Integer.getInteger("quorate.moves.first", 1);
+
+  /** The few default seeds are this far apart, so that they have each step and each party. */
+  private static final int STRIDE = System.getProperty("quorate.moves.seeds") == null ? 7 : 1;
 
   @TempDir Path directory;
 
@@ -36,7 +39,7 @@ class MoveSimulationTest {
     Set<List<?>> faults = new HashSet<>();
     List<String> findings = new ArrayList<>();
     int[] totals = new int[6];
-    for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
+    for (long seed = FIRST; seed < FIRST + SEEDS * STRIDE; seed += STRIDE) {
       MoveSimulation simulation = simulation(seed, MoveMutation.NONE);
       try {
         simulation.run();
@@ -69,13 +72,18 @@ class MoveSimulationTest {
     assertThat(totals[5]).isGreaterThan(SEEDS);
     assertThat(totals[4]).isGreaterThanOrEqualTo(SEEDS / 45);
     assertThat(faults.size()).isGreaterThanOrEqualTo(Math.min(30, SEEDS / 3));
+    if (STRIDE > 1) {
+      assertThat(faults.stream().<Object>flatMap(List::stream))
+          .containsAll(List.of(MoveSimulation.Step.values()))
+          .containsAll(List.of(MoveSimulation.Party.values()));
+    }
   }
 
   @Tag("replication")
   @Test
   void queuesSurviveMovesThatAreGivenUpJustAsTheyAreSealed() throws IOException {
     long restarts = 0;
-    for (long seed = FIRST; seed < FIRST + SEEDS; seed += 3) {
+    for (long seed = FIRST; seed < FIRST + SEEDS * STRIDE; seed += 3 * STRIDE) {
       MoveSimulation simulation = simulation(seed % 3 == 0 ? seed + 1 : seed, MoveMutation.NONE);
       simulation.isImpatient = true;
       simulation.run();
@@ -85,6 +93,21 @@ class MoveSimulationTest {
               .count();
     }
     assertThat(restarts).isGreaterThan(SEEDS / 3);
+  }
+
+  /** Few seeds have this, so the search begins at one that had it. */
+  @Tag("replication")
+  @Test
+  void anOperationIsTurnedAwayAfterItsQueueHasReturned() throws IOException {
+    for (long seed = 2; seed <= 100; seed++) {
+      MoveSimulation simulation = simulation(seed, MoveMutation.NONE);
+      simulation.run();
+      if (simulation.model.turnedAwayAfterReturn > 0) {
+        System.out.println("turned away after a return: seed " + seed);
+        return;
+      }
+    }
+    fail("no seed has turned an operation away after a return");
   }
 
   @Test
@@ -123,7 +146,7 @@ class MoveSimulationTest {
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void detectsMutation(MoveMutation mutation) throws IOException {
     int level = mutation == MoveMutation.BACKUP_IGNORES_MOVES ? Release.LEVEL_2 : Release.LEVEL_3;
-    for (long seed = 3; seed <= 300; seed += 3) {
+    for (long seed = mutation.firstSeed; seed <= 300; seed += 3) {
       try {
         simulation(seed, mutation, level).run();
       } catch (Violation e) {

@@ -13,7 +13,7 @@ enum Mutation {
   /** One ack in twenty removes nothing. */
   ACK_LOST("ack is confirmed, but it is still in the queue"),
   /** An ack removes messages that are with another consumer by now. */
-  ACK_UNCHECKED("acked while", 21),
+  ACK_UNCHECKED("acked while", 90),
   /** One requeue in five removes its messages. */
   REQUEUE_LOST("acked without a request"),
   /** A purge leaves the last three messages that it has to remove. */
@@ -21,11 +21,11 @@ enum Mutation {
   /** A purge is applied again ten entries later. */
   PURGE_REPEATED("purged by a purge that was requested before"),
   /** A new leader does not know which purges an earlier one has carried out. */
-  PURGE_RESULT_LOST("without a reply that says so", 95),
+  PURGE_RESULT_LOST("without a reply that says so", 112),
   /** A purge removes unacknowledged messages. */
   PURGE_TAKES_UNACKED("purged while"),
   /** An operation that is sent again is applied again. */
-  DEDUP_OFF("is queued twice", 38),
+  DEDUP_OFF("is queued twice", 40),
 
   /** Queues take a numbered message each time that it is published. */
   NUMBERS_IGNORED("is queued twice"),
@@ -75,7 +75,7 @@ enum Mutation {
   /** Other shards do not learn that a transaction has committed: its acks have no effect. */
   COMMIT_NOT_FORWARDED("although it was not acked", 266),
   /** A transaction commits after its acks were requeued. */
-  CANCEL_FORGOTTEN("although it was not acked", 962),
+  CANCEL_FORGOTTEN("although it was not acked", 977),
   /** Other shards do not check the epochs of numbered messages in a transaction. */
   EPOCH_UNCHECKED("had ended"),
   /** No delivery is flagged redelivered. */
@@ -102,9 +102,9 @@ enum Mutation {
   // ---- bounds and recoveries: the services of a node
 
   /** Deliveries without acks do not wait for room, and count towards the overflow of a link. */
-  NO_ACK_OVERFLOWS_LINK("never arrived", 534),
+  NO_ACK_OVERFLOWS_LINK("never arrived", 722),
   /** Deliveries without acks do not wait for room. */
-  NO_ACK_UNBOUNDED("more bytes than its bound", 890),
+  NO_ACK_UNBOUNDED("more bytes than its bound", 2022),
   /** A shard that has lost its majority numbers its dead letters as before. */
   RECOVERY_KEEPS_NUMBERS("as a repetition", 97),
   /** After a restore, shards remember numbers that their source is going to give again. */

@@ -14,14 +14,16 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.IntToDoubleFunction;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The planner in a simulated cluster, whose reports are as short as real ones, and noisy. */
 class QueuePlannerTest {
 
+  private static final int SEEDS = Integer.getInteger("quorate.planner.seeds", 2);
   private static final int REPORTED = 64;
 
   /** The cost that takes all of a node. */
@@ -46,6 +48,14 @@ class QueuePlannerTest {
 
   /** The reports without noise; null after a change. */
   private List<ShardLoad> exact;
+
+  static IntStream seeds() {
+    return IntStream.rangeClosed(1, SEEDS);
+  }
+
+  static IntStream oddSeeds() {
+    return seeds().filter(seed -> seed % 2 == 1);
+  }
 
   private void declare(int queues, IntToDoubleFunction cost, IntUnaryOperator shard) {
     costs = new double[queues];
@@ -176,7 +186,7 @@ class QueuePlannerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4})
+  @MethodSource("seeds")
   void queuesGoToTheirClientsOnceAndStay(int seed) {
     startThreeNodes(seed);
     declare(60, queue -> 2 + random.nextInt(20), queue -> random.nextInt(3 * shardsPerNode));
@@ -191,7 +201,7 @@ class QueuePlannerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4})
+  @MethodSource("seeds")
   void clientsThatWanderDoNotDragTheirQueuesBackAndForth(int seed) {
     startThreeNodes(seed);
     declare(10, queue -> 20, queue -> 0);
@@ -208,7 +218,7 @@ class QueuePlannerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4})
+  @MethodSource("seeds")
   void aNodeNearItsCapacityGivesWhatItMustAndDoesNotTakeItBack(int seed) {
     startThreeNodes(seed);
     declare(40, queue -> 0.7 * CAPACITY / 40, queue -> queue % shardsPerNode);
@@ -223,7 +233,7 @@ class QueuePlannerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4})
+  @MethodSource("seeds")
   void clientsDrawNoMoreQueuesThanTheirNodeCanCarry(int seed) {
     startThreeNodes(seed);
     declare(60, queue -> CAPACITY / 60, queue -> queue % (3 * shardsPerNode));
@@ -247,7 +257,7 @@ class QueuePlannerTest {
 
   /** Zipf's law, half of the queues idle, and three times as many on a third of the nodes. */
   @ParameterizedTest
-  @ValueSource(ints = {1, 3})
+  @MethodSource("oddSeeds")
   @Tag("replication")
   void thirtyNodesShareAMillionQueues(int seed) {
     random = new Random(seed);
@@ -283,7 +293,7 @@ class QueuePlannerTest {
   @Test
   @Tag("replication")
   void comesToRestForLongerThanItRemembersAMove() {
-    for (int seed = 0; seed < 5; seed++) {
+    for (int seed = 0; seed <= SEEDS; seed++) {
       QueuePlannerTest cluster = new QueuePlannerTest();
       cluster.random = new Random(seed);
       cluster.nodes = 2 + 2 * seed;

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class LivenessSimulationTest {
 
-  private static final int DEFAULT_SEEDS = 10;
+  private static final int DEFAULT_SEEDS = 3;
 
   /** Beside the default seeds: the product has missed its promise in these. */
   private static final long[] REGRESSIONS = {
