@@ -12,6 +12,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -20,11 +21,18 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** The rules across modules that Maven cannot enforce. */
-@AnalyzeClasses(packages = "io.quorate", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = "io.quorate",
+    importOptions = {
+      ImportOption.DoNotIncludeTests.class,
+      ModuleDirectionTest.WithoutMessages.class
+    })
 class ModuleDirectionTest {
 
+  private static final Pattern GENERATED = Pattern.compile(".*/io/quorate/(admin|link|log)/v1/.*");
   private static final String RAFT_QUEUE = "io.quorate.raftqueue..";
   private static final String BRIDGES = "io.quorate.bridge..";
   private static final String[] BRIDGE_CONNECTIONS = {
@@ -196,6 +204,14 @@ class ModuleDirectionTest {
                           && call.getName().equals("route")))
           .because(
               "an old catalog misses queues; the classes of the second list only look at a route");
+
+  /** What protoc generates is large and uses no other code of ours. Its users are still checked. */
+  static final class WithoutMessages implements ImportOption {
+    @Override
+    public boolean includes(Location location) {
+      return !location.matches(GENERATED);
+    }
+  }
 
   private static DescribedPredicate<JavaAccess<?>> ofBroker(String... methods) {
     return DescribedPredicate.describe(

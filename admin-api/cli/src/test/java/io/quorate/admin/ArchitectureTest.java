@@ -16,7 +16,18 @@ import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.ValueType;
 import io.quorate.raftqueue.settings.ValueTypes;
 
-@AnalyzeClasses(packages = "io.quorate.admin", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = {
+      "io.quorate.admin.cli",
+      "io.quorate.admin.definitions",
+      "io.quorate.admin.grpc",
+      "io.quorate.admin.http",
+      "io.quorate.admin.service",
+      // A rule must know to which class their nested classes belong.
+      "io.quorate.raftqueue.api",
+      "io.quorate.raftqueue.settings"
+    },
+    importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
   @ArchTest
