@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.raftqueue.api.PasswordHash;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,6 +21,12 @@ import java.util.Base64;
 record ApiCalls(String address, String login) {
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+  /** For {@code password_hash}. A {@code password} costs a slow hash, and another at the login. */
+  static String quickHash(String password) {
+    PasswordHash hash = PasswordHash.ofRandom(password);
+    return Base64.getEncoder().encodeToString(hash.salt().concat(hash.hash()).toByteArray());
+  }
 
   HttpResponse<String> send(String method, String path, String type, byte[] body) throws Exception {
     return HTTP.send(

@@ -51,7 +51,8 @@ class ClusterLimitsTest {
   /** Creates a user and its virtual host of the same name, and sets a limit of one of them. */
   private static void prepare(String name, String kind, String limit, int value) throws Exception {
     guest.http("PUT", "vhosts/" + name, Map.of());
-    guest.http("PUT", "users/" + name, Map.of("password", name, "tags", ""));
+    guest.http(
+        "PUT", "users/" + name, Map.of("password_hash", ApiCalls.quickHash(name), "tags", ""));
     guest.http("PUT", "%s-limits/%s/%s".formatted(kind, name, limit), Map.of("value", value));
     // Last: a node that lets the user in knows the limit too.
     guest.http(

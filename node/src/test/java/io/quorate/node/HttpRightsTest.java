@@ -162,7 +162,12 @@ class HttpRightsTest {
    * @param missing the permission that it lacks in the virtual host; null if it lacks all
    */
   private static void create(String name, String tag, @Nullable String missing) throws Exception {
-    succeed("PUT", "users/" + name, "{\"password\":\"%s\",\"tags\":\"%s\"}", name, tag);
+    succeed(
+        "PUT",
+        "users/" + name,
+        "{\"password_hash\":\"%s\",\"tags\":\"%s\"}",
+        ApiCalls.quickHash(name),
+        tag);
     if (missing != null) {
       JsonObject permissions = new JsonObject();
       PERMISSIONS.forEach(one -> permissions.addProperty(one, one.equals(missing) ? "^$" : ".*"));

@@ -86,7 +86,10 @@ abstract class ShovelFixture {
   }
 
   static void addUser(ApiCalls at, String user, String tags, String pattern) throws Exception {
-    at.succeed("PUT", "users/" + user, "{'password':'%s','tags':'%s'}".formatted(PASSWORD, tags));
+    at.succeed(
+        "PUT",
+        "users/" + user,
+        "{'password_hash':'%s','tags':'%s'}".formatted(ApiCalls.quickHash(PASSWORD), tags));
     at.succeed(
         "PUT",
         "permissions/%2F/" + user,

@@ -276,7 +276,8 @@ class StreamAdministrationTest {
     api.succeed(
         "PUT",
         "users/reader",
-        "{'password': '%s', 'tags': 'management'}".formatted(CommandCalls.PASSWORD));
+        "{'password_hash': '%s', 'tags': 'management'}"
+            .formatted(ApiCalls.quickHash(CommandCalls.PASSWORD)));
     api.succeed("PUT", "permissions/%2F/reader", "{'configure':'','write':'','read':'^guarded$'}");
     String as = " --user reader";
 

@@ -11,6 +11,7 @@ import io.quorate.admin.cli.Quorate;
 import io.quorate.admin.cli.rabbitmq.RabbitMqCtl;
 import io.quorate.node.config.Configuration;
 import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.api.tls.OpenSsl;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -56,7 +57,7 @@ class TlsTest {
 
   private static final char[] SECRET = "secret".toCharArray();
 
-  /** The tests share them, because keytool needs a second or two for each. */
+  /** The tests share them, because an RSA key is slow to make. */
   private static final Map<String, KeyStore> FIRST_IDENTITIES = new HashMap<>();
 
   @TempDir Path directory;
@@ -213,32 +214,17 @@ class TlsTest {
   }
 
   private KeyStore newIdentity(String name) throws Exception {
-    Path store = Files.createTempFile(directory, name, ".p12");
-    Files.delete(store);
-    Process keytool =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-genkeypair",
-                "-keyalg",
-                "RSA",
-                "-dname",
-                "CN=" + name,
-                "-ext",
-                "san=dns:localhost,ip:127.0.0.1",
-                "-alias",
-                "one",
-                "-storetype",
-                "PKCS12",
-                "-storepass",
-                new String(SECRET),
-                "-keystore",
-                store.toString())
-            .redirectErrorStream(true)
-            .start();
-    assertThat(new String(keytool.getInputStream().readAllBytes())).doesNotContain("error");
-    assertThat(keytool.waitFor()).isZero();
+    Path files = Files.createTempDirectory(directory, name);
+    OpenSsl.run(
+        files,
+        """
+        openssl req -x509 -config /dev/null -newkey rsa:2048 -nodes -days 90 -subj /CN=%s \
+          -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout key -out certificate
+        openssl pkcs12 -export -in certificate -inkey key -name one -passout pass:%s -out store
+        """
+            .formatted(name, new String(SECRET)));
     KeyStore loaded = KeyStore.getInstance("PKCS12");
-    try (InputStream in = Files.newInputStream(store)) {
+    try (InputStream in = Files.newInputStream(files.resolve("store"))) {
       loaded.load(in, SECRET);
     }
     return loaded;
