@@ -80,6 +80,8 @@
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- Fewer collections and page faults save a tenth of the CPU time. Only Java for Linux knows the option for huge pages. -->
     <test.memory>-Xmx1g -Xmn300m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=128m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory>
+    <!-- Verifying classes takes a tenth of the CPU time of a short test. Nodes in their own processes still do it. -->
+    <test.loading>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.loading>
     <!-- Tests block in tasks of the common pool. Java 25 gives it one thread on two cores. -->
     <test.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=32</test.pool>
     <!-- Processes that run test classes at one time, for unit tests and for end-to-end tests. -->
@@ -454,7 +456,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${test.memory} ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <argLine>${test.memory} ${test.jit} ${test.loading} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <groups>${test.groups}</groups>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>true</trimStackTrace>
@@ -465,7 +467,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${test.memory} ${test.jit} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
+            <argLine>${test.memory} ${test.jit} ${test.loading} ${test.pool} -Djava.awt.headless=true ${test.jvm.args}</argLine>
             <groups>${it.groups}</groups>
             <forkCount>${it.forks}</forkCount>
             <!-- The classes share a cluster, so each machine runs them in the same order. -->
