@@ -99,7 +99,7 @@ class MoveSimulationTest {
   @Tag("replication")
   @Test
   void anOperationIsTurnedAwayAfterItsQueueHasReturned() throws IOException {
-    for (long seed = 2; seed <= 100; seed++) {
+    for (long seed = 20; seed <= 120; seed++) {
       MoveSimulation simulation = simulation(seed, MoveMutation.NONE);
       simulation.run();
       if (simulation.model.turnedAwayAfterReturn > 0) {
