@@ -50,6 +50,15 @@ public final class Machine {
     return Optional.of("needs " + String.join(", ", missing) + ": apt-get install " + packages);
   }
 
+  /**
+   * The command of a broker, as the launcher runs it. Linux may divide the processors between
+   * sessions first, and then between their threads. In a shared session, the one thread of a broker
+   * that starts would compete with all threads of the others. The process keeps its id.
+   */
+  public static List<String> inOwnSession(List<String> command) {
+    return has("setsid") ? Stream.concat(Stream.of("setsid"), command.stream()).toList() : command;
+  }
+
   /** As {@link #obstacle}, for something that takes root as well. */
   static Optional<String> obstacleAsRoot(String... programs) {
     return isAdministrator()

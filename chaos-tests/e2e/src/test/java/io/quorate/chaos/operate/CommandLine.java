@@ -2,6 +2,8 @@ package io.quorate.chaos.operate;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.admin.v1.Health;
+import io.quorate.chaos.cluster.AdminApi;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.Command;
 import java.nio.file.Path;
@@ -26,6 +28,21 @@ record CommandLine(Path distribution, String endpoints) {
         Stream.of(nodes)
             .map(node -> cluster.admin(node).address())
             .collect(Collectors.joining(",")));
+  }
+
+  /**
+   * Whether the first node that answers reports bad health. Waits ask this first, since each
+   * command takes a second of processor time.
+   */
+  boolean reportsBadHealth() {
+    for (String endpoint : endpoints.split(",", -1)) {
+      try {
+        return new AdminApi(endpoint).status().getHealth() != Health.HEALTH_OK;
+      } catch (AdminApi.AdminException e) {
+        // The command would ask the next node too.
+      }
+    }
+    return false;
   }
 
   /** Runs {@code quorate ARGUMENTS...}. */

@@ -368,11 +368,13 @@ class KubernetesIT {
       Path home = Files.createDirectories(directory.resolve(name));
       ProcessBuilder builder =
           new ProcessBuilder(
-                  distribution.resolve("bin/quorate-node").toString(),
-                  "--data-dir", // see ClusterDirectory
-                  home.resolve("data").toString(),
-                  "--bind-host",
-                  addresses.get(pod))
+                  Machine.inOwnSession(
+                      List.of(
+                          distribution.resolve("bin/quorate-node").toString(),
+                          "--data-dir", // see ClusterDirectory
+                          home.resolve("data").toString(),
+                          "--bind-host",
+                          addresses.get(pod))))
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.appendTo(home.resolve("log").toFile()));
       environment.forEach(
@@ -390,6 +392,9 @@ class KubernetesIT {
             Duration.ofMinutes(3),
             () -> {
               URI.create("http://" + address + ":15692/health/ready").toURL().openStream().close();
+              if (quorate.reportsBadHealth()) {
+                return false;
+              }
               JsonObject status = quorate.json("cluster", "status");
               return status.get("health").getAsString().equals("ok")
                   && status.getAsJsonArray("nodes").size() == nodes;

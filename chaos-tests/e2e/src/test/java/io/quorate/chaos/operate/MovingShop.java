@@ -23,14 +23,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application whose clients can be pointed at another broker one by one. Two publishers send 500
- * messages a second each. Two workers compete for orders, and retry every twentieth through a queue
- * with a time to live. Events fan out to two queues.
+ * An application whose clients can be pointed at another broker one by one. Two publishers send 100
+ * messages a second each, or as many as {@code -Dmigration.rate} says. Two workers compete for
+ * orders, and retry every twentieth through a queue with a time to live. Events fan out to two
+ * queues.
  */
 final class MovingShop implements AutoCloseable {
 
   private static final int BATCH = 10;
-  private static final long BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long BATCH_NANOS =
+      SECOND_NANOS * BATCH / Integer.getInteger("migration.rate", 100);
 
   private final String vhost;
   private final Map<String, Client> clients = new LinkedHashMap<>();
@@ -243,7 +246,7 @@ final class MovingShop implements AutoCloseable {
     @Override
     void work(Channel channel) throws IOException, InterruptedException, TimeoutException {
       // After a pause it catches up for at most a second.
-      dueNanos = Math.max(dueNanos + BATCH_NANOS, System.nanoTime() - 50 * BATCH_NANOS);
+      dueNanos = Math.max(dueNanos + BATCH_NANOS, System.nanoTime() - SECOND_NANOS);
       TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
       for (long id = next; id < next + BATCH; id++) {
         byte[] body = Long.toString(id).getBytes(UTF_8);

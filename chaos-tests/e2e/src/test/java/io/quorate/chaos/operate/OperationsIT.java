@@ -258,12 +258,14 @@ class OperationsIT {
       channel.confirmSelect();
       int next = 0;
       while (!stop.get()) {
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < 50; i++) {
           byte[] number = ByteBuffer.allocate(4).putInt(next++).array();
           channel.basicPublish("", "numbers", MessageProperties.PERSISTENT_BASIC, number);
         }
         channel.waitForConfirmsOrDie(10_000);
         confirmed.set(next);
+        // Without a pause, the load takes the processors from the nodes that start.
+        Await.pause(Duration.ofMillis(100));
       }
     } catch (Exception e) {
       throw new IllegalStateException(e);

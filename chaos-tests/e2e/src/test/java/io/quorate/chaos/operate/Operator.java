@@ -3,6 +3,7 @@ package io.quorate.chaos.operate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.chaos.cluster.Await;
+import io.quorate.chaos.cluster.Machine;
 import io.quorate.chaos.cluster.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,7 +85,9 @@ final class Operator {
       Await.until(
           "health",
           Duration.ofMinutes(3),
-          () -> cluster.commandLine().run(arguments).out().contains("Health:  ok"),
+          () ->
+              !cluster.commandLine().reportsBadHealth()
+                  && cluster.commandLine().run(arguments).out().contains("Health:  ok"),
           () -> cluster.commandLine().run(arguments).output());
     } else {
       int redirection = List.of(arguments).indexOf(">");
@@ -109,7 +112,9 @@ final class Operator {
     line.addAll(List.of("--amqp-port", "" + cluster.amqpPort(next)));
     line.addAll(List.of("--http-port", "0", "--api-port", "0"));
     ProcessBuilder builder =
-        new ProcessBuilder(line).redirectErrorStream(true).redirectOutput(log.toFile());
+        new ProcessBuilder(Machine.inOwnSession(line))
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
     builder.environment().putAll(cluster.environment());
     Process node = builder.start();
     next++;

@@ -166,7 +166,11 @@ public final class RabbitMq implements AutoCloseable {
     // RabbitMQ writes the name of a new quorum queue up to a second late. A kill before that loses
     // the queue's messages, and can leave it without a leader (rabbitmq-server, issue 15725).
     evaluate("ok = dets:sync(ra_directory_reverse), ok = dets:sync(ra_log_meta).");
-    Process server = processes.pop();
+    kill(processes.pop());
+    runServer();
+  }
+
+  private static void kill(Process server) {
     List<ProcessHandle> all =
         Stream.concat(Stream.of(server.toHandle()), server.descendants()).toList();
     all.forEach(ProcessHandle::destroyForcibly);
@@ -176,13 +180,11 @@ public final class RabbitMq implements AutoCloseable {
         "RabbitMQ has ended",
         Duration.ofSeconds(60),
         () -> all.stream().allMatch(process -> process.info().command().isEmpty()));
-    runServer();
   }
 
   private void run(String... command) throws IOException {
-    // Linux may divide the processors between sessions first, and each node of Quorate has its own.
     ProcessBuilder builder =
-        new ProcessBuilder(Stream.concat(Stream.of("setsid"), Stream.of(command)).toList())
+        new ProcessBuilder(Machine.inOwnSession(List.of(command)))
             .directory(home.toFile())
             .redirectErrorStream(true)
             .redirectOutput(
@@ -200,10 +202,11 @@ public final class RabbitMq implements AutoCloseable {
                 Map.entry("RABBITMQ_NODENAME", name),
                 Map.entry("RABBITMQ_DIST_PORT", Integer.toString(distributionPort)),
                 // Idle schedulers would spin, and take the processors from other tests.
+                Map.entry("ERL_FLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none"),
                 Map.entry(
                     "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS",
                     // A sweep would drop the counts of closed channels before the API has them.
-                    "-start_epmd false +sbwt none +sbwtdcpu none +sbwtdio none -rabbit core_metrics_gc_interval 86400000"),
+                    "-start_epmd false -rabbit core_metrics_gc_interval 86400000"),
                 Map.entry("ERL_EPMD_ADDRESS", "127.0.0.1"),
                 Map.entry("ERL_EPMD_PORT", Integer.toString(epmdPort))));
     processes.push(builder.start());
@@ -237,10 +240,7 @@ public final class RabbitMq implements AutoCloseable {
   @Override
   public void close() {
     for (Process process = processes.poll(); process != null; process = processes.poll()) {
-      List<ProcessHandle> children = process.descendants().toList();
-      process.destroy();
-      children.forEach(ProcessHandle::destroy);
-      process.onExit().join();
+      kill(process); // An orderly stop takes seconds, and nobody reads the data again.
     }
   }
 }

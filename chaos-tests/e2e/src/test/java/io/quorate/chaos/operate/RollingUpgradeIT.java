@@ -47,7 +47,7 @@ class RollingUpgradeIT {
   private static final String QUEUE = "numbers";
 
   /** The nodes that start need the processors more than the clients do. */
-  private static final int PAUSE_MS = 5;
+  private static final int PAUSE_MS = 100;
 
   /** How docs/operations.md names the archive of the next release. */
   private static final String ARCHIVE = "quorate-0.2.0.tar.gz";
@@ -281,7 +281,7 @@ class RollingUpgradeIT {
         work.run(channel);
         return;
       } catch (IOException | TimeoutException | ShutdownSignalException e) {
-        // its node stops
+        Await.pause(Duration.ofMillis(PAUSE_MS)); // its node stops
       } catch (InterruptedException e) {
         throw new IllegalStateException(e);
       }
