@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * What a node says of its replicas at {@code /metrics}. A question takes a second at most.
@@ -57,7 +58,12 @@ public record NodeMetrics(Map<String, Replica> replicas, Map<String, Map<String,
     try {
       HttpURLConnection connection = connect(address, "/metrics");
       try (InputStream in = connection.getInputStream()) {
-        return parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+        // The patterns are slow, and few lines are of shards.
+        return parse(
+            new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> line.contains("shard="))
+                .collect(Collectors.joining("\n")));
       } finally {
         connection.disconnect();
       }

@@ -28,23 +28,7 @@ public final class Findings {
 
   private Findings() {}
 
-  /** Judges the journal of a run, and writes the stories beside it. */
-  public static Findings judge(Path folder) throws IOException {
-    return judge(folder, true);
-  }
-
-  /** As {@link #judge(Path)}, for a run that need not have made a backup. */
-  public static Findings judge(Path folder, boolean needsBackup) throws IOException {
-    Findings findings = new Findings();
-    Journal.read(folder).forEach(findings::add);
-    if (findings.guarded == 0 || (needsBackup && findings.restored == 0)) {
-      findings.doubts.add("no message had to arrive, or none was confirmed before a backup");
-    }
-    Files.write(folder.resolve(STORIES), findings.stories);
-    return findings;
-  }
-
-  private void add(long seed, List<Step> steps) {
+  private Findings(long seed, List<Step> steps) {
     Judge original = new Judge(steps, "");
     scenarios++;
     confirmed += original.confirmed();
@@ -59,6 +43,34 @@ public final class Findings {
         }
       }
     }
+  }
+
+  /** Judges the journal of a run, and writes the stories beside it. */
+  public static Findings judge(Path folder) throws IOException {
+    return judge(folder, true);
+  }
+
+  /** As {@link #judge(Path)}, for a run that need not have made a backup. */
+  public static Findings judge(Path folder, boolean needsBackup) throws IOException {
+    Findings findings = new Findings();
+    List.copyOf(Journal.read(folder).entrySet()).parallelStream()
+        .map(scenario -> new Findings(scenario.getKey(), scenario.getValue()))
+        .forEachOrdered(findings::add);
+    if (findings.guarded == 0 || (needsBackup && findings.restored == 0)) {
+      findings.doubts.add("no message had to arrive, or none was confirmed before a backup");
+    }
+    Files.write(folder.resolve(STORIES), findings.stories);
+    return findings;
+  }
+
+  private void add(Findings more) {
+    headlines.addAll(more.headlines);
+    stories.addAll(more.stories);
+    doubts.addAll(more.doubts);
+    scenarios += more.scenarios;
+    confirmed += more.confirmed;
+    guarded += more.guarded;
+    restored += more.restored;
   }
 
   /** Returns whether the judge has found no breach. */

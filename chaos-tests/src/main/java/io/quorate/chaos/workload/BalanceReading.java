@@ -10,6 +10,7 @@ import io.quorate.chaos.history.HistoryWriter;
 import io.quorate.chaos.history.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -59,10 +60,11 @@ final class BalanceReading {
 
   private static List<Answer> ask(Cluster cluster) throws AdminApi.AdminException {
     List<Answer> answers = new ArrayList<>();
+    Map<Integer, NodeMetrics> byNode = new HashMap<>();
     for (AdminApi.Shard shard : AdminApi.askAny(cluster, cluster.nodes(), AdminApi::shards)) {
       String name = "" + shard.id();
       for (int node : shard.id() < 0 ? List.<Integer>of() : shard.replicas()) {
-        NodeMetrics metrics = cluster.metrics(node);
+        NodeMetrics metrics = byNode.computeIfAbsent(node, cluster::metrics);
         NodeMetrics.Replica replica = metrics.replicas().get(name);
         answers.add(
             new Answer(

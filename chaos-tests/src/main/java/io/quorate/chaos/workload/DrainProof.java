@@ -98,8 +98,8 @@ public final class DrainProof {
   }
 
   private boolean replicasAgree(Collection<QueueStatus> of) throws AdminException {
-    for (QueueStatus queue : of) {
-      if (!cluster.replicas().agree(queue.shard())) {
+    for (int shard : of.stream().map(QueueStatus::shard).distinct().toList()) {
+      if (!cluster.replicas().agree(shard)) {
         return false;
       }
     }
@@ -159,9 +159,9 @@ public final class DrainProof {
     do {
       try {
         api.transferLeader(shard, node);
-        Replica before = cluster.replicas().of(shard).get(node);
+        Replica before = cluster.metrics(node).replicas().get("" + shard);
         Map<String, QueueStatus> answers = queuesOf(api);
-        Replica after = cluster.replicas().of(shard).get(node);
+        Replica after = cluster.metrics(node).replicas().get("" + shard);
         if (hasLed(node, before, after)
             && cluster.replicas().agree(shard)
             && answers.keySet().containsAll(names)) {
