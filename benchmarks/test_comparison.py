@@ -166,6 +166,14 @@ class Paired(unittest.TestCase):
         command = text.split("```")[1].split()[1:]
         self.assertEqual(options.parse(command), options.parse(["--paired"]))
 
+    def test_released_figures_say_how_much_each_broker_was_disturbed(self):
+        results = self.results()
+        for each in results["runs"][-1]["rounds"]:
+            for figures in each.values():
+                del figures["other_cores"]
+        for render in (ratios.all_figures, ratios.headlines):
+            self.assertIn("200 cores in RabbitMQ's turns and 900 in Quorate's", render("9.9", results))
+
     def test_a_missed_goal_and_an_uneven_control_are_marked(self):
         results = self.results()
         self.assertNotIn("UNEVEN", ratios.render(results))

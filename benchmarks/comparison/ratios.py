@@ -93,15 +93,25 @@ def all_figures(release: str, results: Results) -> str:
         "so it can differ from the ratio of the two medians. Its quartiles are in brackets.\n\n"
         f"```\nbenchmarks/compare --paired {flags}\n```\n\n{_table(release, results, rows, {'Ratio': BASELINE, 'Control': CONTROL})}\n"
         "The control is the ratio of Quorate to a second cluster of the same build, so its distance from 1 shows the error of a row. "
-        f"It is between {CONTROL_LOW} and {CONTROL_HIGH} in {even} of the {len(rows)} rows.\n"
+        f"It is between {CONTROL_LOW} and {CONTROL_HIGH} in {even} of the {len(rows)} rows.\n\n{_disturbance(rounds)}\n"
     )
 
 
 def headlines(release: str, results: Results) -> str:
     return (
         f"Three nodes and the client share {results['machine']['cores']} cores. Messages have 1 KiB, and RabbitMQ uses quorum queues. "
-        "A ratio above 1 means that Quorate is better. It is the median of alternating rounds, with its quartiles in brackets.\n\n"
+        "A ratio above 1 means that Quorate is better. It is the median of alternating rounds, with its quartiles in brackets. "
+        f"{_disturbance(_released_rounds(results))}\n\n"
         + _table(release, results, HEADLINES, {"Ratio": BASELINE})
+    )
+
+
+def _disturbance(rounds: Mapping[str, Sequence[Round]]) -> str:
+    """The control cannot show this error, since both clusters of Quorate have the same neighbours."""
+    loaded = [each for name, of_work in rounds.items() if name != AFTER_LOAD for each in of_work]
+    return (
+        f"The waiting clusters and other programs took a median of {_median(loaded, 'other_cores', BASELINE)} cores in RabbitMQ's turns "
+        f"and {_median(loaded, 'other_cores', SUBJECT)} in Quorate's, which favours the broker with the lower figure."
     )
 
 
