@@ -21,14 +21,18 @@ public final class CostlyWork {
     /**
      * Long reads, changed rights and lost connections. Ordinary traffic must not use up this turn.
      */
-    INPUT(5 * TURN_NANOS),
-    ROUTING(TURN_NANOS),
+    INPUT(5 * TURN_NANOS, 30_000),
+    ROUTING(TURN_NANOS, 0),
     /** Selectors, filters, transformations and conversions. */
-    DELIVERY(TURN_NANOS);
+    DELIVERY(TURN_NANOS, 0);
 
     private final long turnNanos;
 
-    Kind(long turnNanos) {
+    /** Shorter work is not worth the timer of a line. */
+    private final long leastNanos;
+
+    Kind(long turnNanos, long leastNanos) {
+      this.leastNanos = leastNanos;
       this.turnNanos = turnNanos;
     }
   }
@@ -49,9 +53,6 @@ public final class CostlyWork {
 
   /** A line pauses for this part of its overrun, in which others can make several round trips. */
   private static final int OVERRUNS_IN_A_PAUSE = 4;
-
-  /** Less is not worth the timer of a line. */
-  private static final long LEAST_INPUT_NANOS = 30_000;
 
   private static final long MAX_PAUSE_MS = 500;
 
@@ -138,7 +139,7 @@ public final class CostlyWork {
   }
 
   void charge(long nanos) {
-    if (key.kind() != Kind.INPUT || nanos >= LEAST_INPUT_NANOS) {
+    if (nanos >= key.kind().leastNanos) {
       line().usedNanos += nanos;
     }
   }
