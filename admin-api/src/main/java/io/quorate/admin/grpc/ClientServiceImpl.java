@@ -115,7 +115,7 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
   @Override
   public void closeConnections(
       CloseConnectionsRequest request, StreamObserver<CloseConnectionsResponse> observer) {
-    replies.replyWith(
+    replies.replyWithList(
         observer,
         call -> {
           if (request.getNamesCount() == 0 && request.getUser().isEmpty()) {

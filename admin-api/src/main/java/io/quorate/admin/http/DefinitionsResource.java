@@ -107,7 +107,6 @@ record DefinitionsResource(Services services) implements Routes.Resource {
               return new Reply(
                   200,
                   file.toString(),
-                  null,
                   name.isEmpty() ? Map.of() : Map.of("Content-Disposition", attachment(name)));
             },
             services.executor());

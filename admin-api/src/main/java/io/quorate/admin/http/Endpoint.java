@@ -5,6 +5,7 @@ import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ record Endpoint(
     List<String> body,
     Map<Integer, Schema> replies,
     Action action) {
+
+  private static final Pattern OF_CLIENTS =
+      Pattern.compile("(/stream|/vhosts/:vhost)?/(connections|channels|consumers|publishers)");
 
   /** Handles a call. It can throw what its future would fail with. */
   @FunctionalInterface
@@ -76,6 +80,12 @@ record Endpoint(
   /** Whether it takes or returns a file, which can be large and take minutes. */
   boolean isFile() {
     return path.startsWith("/definitions") || path.equals(DefinitionsResource.FORMER_PATH);
+  }
+
+  /** Whether it collects the clients of all nodes or all bindings, even if it needs only one. */
+  boolean isBulky() {
+    return OF_CLIENTS.matcher(path).lookingAt()
+        || (path.contains("/bindings") && replies.values().stream().anyMatch(Schema::isList));
   }
 
   boolean isOfVhost() {

@@ -198,7 +198,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   private static CompletableFuture<Reply> failed(String reason, @Nullable Object... details) {
     JsonObject body = Json.ofRecord(new FailedCheckView("failed", reason));
     Json.object(details).asMap().forEach(body::add);
-    return CompletableFuture.completedFuture(new Reply(503, body.toString(), null, Map.of()));
+    return CompletableFuture.completedFuture(new Reply(503, body.toString(), Map.of()));
   }
 
   /** Whether shards would lose their majority with this node. */

@@ -37,7 +37,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,9 +58,6 @@ public final class HttpApi implements AutoCloseable {
   /** Characters of a request in the audit log. */
   private static final int MAX_DETAILS = 1_000;
 
-  private static final Pattern LONG_LISTS =
-      Pattern.compile("(/vhosts/:[a-z]+)?/(connections|channels|consumers|bindings)(/:vhost)?");
-
   /** Strangers send these bodies, and admin.max-calls does not count them. */
   private static final int SIGN_ON_BYTES = 16 * 1024;
 
@@ -74,8 +70,7 @@ public final class HttpApi implements AutoCloseable {
   private final Executor executor;
   private final HttpLogin login;
   private final Semaphore permits;
-  // As a tree of JSON, a list takes more memory than in the gRPC API.
-  private final BulkyCalls lists = new BulkyCalls(Runtime.getRuntime().maxMemory() / 2);
+  private final BulkyCalls lists = new BulkyCalls(Runtime.getRuntime().maxMemory());
   private final WebServer server = new WebServer();
   private final List<Endpoint> endpoints;
   private int port;
@@ -102,7 +97,7 @@ public final class HttpApi implements AutoCloseable {
     ClusterSessions shared = new ClusterSessions(services, sessions);
     shared.start();
     this.login = new HttpLogin(services.login(), shared, tls);
-    this.endpoints = Routes.of(services, node, history, sessions, signOn, tls);
+    this.endpoints = Routes.of(services, node, history, lists, sessions, signOn, tls);
     long untilStep = SAMPLE_MS - System.currentTimeMillis() % SAMPLE_MS; // as on the other nodes
     server.vertx().setPeriodic(untilStep, SAMPLE_MS, timer -> executor.execute(history::sample));
   }
@@ -248,18 +243,28 @@ public final class HttpApi implements AutoCloseable {
       return;
     }
     Context loop = context.vertx().getOrCreateContext();
-    boolean isBulky =
-        !endpoint.isChange()
-            && (LONG_LISTS.matcher(endpoint.path()).matches()
-                || context.queryParam("use_regex").contains("true"));
+    boolean isBulky = endpoint.isBulky() || call.flag("use_regex");
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     context.addEndHandler(result -> ended.complete(true));
+    CallMemory rows = lists.newMemory();
+    ended.thenRun(rows::end);
+    if (context.response().closed()) {
+      ended.complete(true); // no handler runs any more
+    }
     Supplier<CompletableFuture<Reply>> action =
-        () -> AnswerPendingException.repeat(() -> endpoint.action().run(call), executor);
+        () ->
+            AnswerPendingException.repeat(() -> endpoint.action().run(call), executor)
+                .thenApply(
+                    reply -> {
+                      rows.holdReply(reply.heldBytes()); // before the next call gets the turn
+                      return reply;
+                    });
     CompletableFuture<Reply> work =
         CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
             .thenCompose(Function.identity())
-            .thenComposeAsync(found -> isBulky ? listInTurn(action, ended) : action.get(), executor)
+            .thenComposeAsync(
+                found -> isBulky ? lists.run(action, ended, timeoutMs(), executor) : action.get(),
+                executor)
             .orTimeout(endpoint.isFile() ? FILE_TIMEOUT_MS : timeoutMs(), TimeUnit.MILLISECONDS);
     context.put(WORK, work);
     work.whenComplete(
@@ -271,26 +276,12 @@ public final class HttpApi implements AutoCloseable {
           loop.runOnContext(
               done -> {
                 if (error == null) {
-                  Responses.send(context, reply, services.broker().memory(), executor);
+                  Responses.send(context, reply, rows, services.broker().memory(), executor);
                 } else {
                   Responses.fail(context, error);
                 }
               });
         });
-  }
-
-  /** A list stays in memory while its parts are sent, so its turn lasts until the response ends. */
-  private CompletableFuture<Reply> listInTurn(
-      Supplier<CompletableFuture<Reply>> action, CompletableFuture<Boolean> ended) {
-    CompletableFuture<Reply> reply = new CompletableFuture<>();
-    lists
-        .run(
-            () -> action.get().thenApply(reply::complete).thenCompose(made -> ended),
-            ended,
-            timeoutMs(),
-            executor)
-        .exceptionally(reply::completeExceptionally);
-    return reply;
   }
 
   private Call call(RoutingContext context, Endpoint endpoint) {

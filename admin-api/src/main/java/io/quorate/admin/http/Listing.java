@@ -72,23 +72,38 @@ record Listing<T>(
       int pageCount,
       List<JsonObject> items) {}
 
-  /** A list whose items are described already. */
+  private record Row(Record view, String vhost, String name) {}
+
+  /** A list of views, which stay in memory until its last part is sent. */
   static CompletableFuture<Reply> of(Call call, List<? extends Record> views) {
-    List<JsonObject> items = views.stream().map(Json::ofRecord).toList();
+    List<Row> rows =
+        views.stream()
+            .map(view -> new Row(view, Json.text(view, "vhost"), Json.text(view, "name")))
+            .toList();
     return new Listing<>(
             call,
-            items,
-            items.size(),
-            Comparator.comparing((JsonObject item) -> text(item, "vhost"))
-                .thenComparing(item -> text(item, "name")),
-            item -> text(item, "name"),
-            CompletableFuture::completedFuture,
+            rows,
+            rows.size(),
+            Comparator.comparing(Row::vhost).thenComparing(Row::name),
+            Row::name,
+            part ->
+                CompletableFuture.completedFuture(
+                    part.stream()
+                        .<@Nullable JsonObject>map(row -> Json.ofRecord(row.view()))
+                        .toList()),
             null)
-        .reply();
+        .reply()
+        .thenApply(reply -> reply.parts() == null ? reply : reply.holding(estimateBytes(views)));
   }
 
-  private static String text(JsonObject item, String field) {
-    return item.has(field) ? item.get(field).getAsString() : "";
+  /** By a sample. A view takes up to twice as much heap as its JSON has characters. */
+  private static long estimateBytes(List<? extends Record> views) {
+    int step = 1 + views.size() / SAMPLE;
+    long characters = 0;
+    for (int i = 0; i < views.size(); i += step) {
+      characters += Json.ofRecord(views.get(i)).toString().length();
+    }
+    return 2 * characters * step;
   }
 
   CompletableFuture<Reply> reply() {

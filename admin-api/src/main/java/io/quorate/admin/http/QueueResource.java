@@ -5,6 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.JsonElement;
 import io.quorate.admin.definitions.QueueItem;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.ConsumerView;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.QueueFilter;
@@ -27,12 +29,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Queues with their statistics; declares, purges and deletes them by the rights of AMQP. */
-record QueueResource(Services services, History history) implements Routes.Resource {
+record QueueResource(Services services, History history, BulkyCalls lists)
+    implements Routes.Resource {
 
   /** Lists have no consumers. The name of the record is the released one of its schema. */
   record Queue(
@@ -97,6 +101,9 @@ record QueueResource(Services services, History history) implements Routes.Resou
 
   /** So many can all be looked at. */
   private static final int FEW = 500;
+
+  /** A queue with more takes turns with the lists. */
+  private static final int FEW_CONSUMERS = 200;
 
   @Override
   public void addTo(Routes routes) {
@@ -190,9 +197,17 @@ record QueueResource(Services services, History history) implements Routes.Resou
     boolean isWanted =
         Stream.of("consumer_details", "single_active", "exclusive_", "readers")
             .anyMatch(call::wants);
-    return !isWanted || (one.stats() != null && one.stats().consumers() == 0)
-        ? completedFuture(List.of())
-        : services.clients().consumersOf(call.user(), one.queue(), call.statsMs());
+    QueueStats stats = one.stats();
+    if (!isWanted || (stats != null && stats.consumers() == 0)) {
+      return completedFuture(List.of());
+    }
+    Supplier<CompletableFuture<List<ConsumerView>>> work =
+        () -> services.clients().consumersOf(call.user(), one.queue(), call.statsMs());
+    if (stats == null || stats.consumers() <= FEW_CONSUMERS) {
+      return work.get();
+    }
+    int timeoutMs = services.settings().millis(AdminSettings.REQUEST_TIMEOUT);
+    return lists.run(work, new CompletableFuture<>(), timeoutMs, services.executor());
   }
 
   /** Those with the most traffic, and those with the most messages. */

@@ -15,23 +15,29 @@ import org.jspecify.annotations.Nullable;
  * @param body JSON; null without one
  * @param parts of a long array, one after the other, in place of {@code body}; the last one is
  *     empty
+ * @param heldBytes the heap that {@code parts} keeps until the last one is sent
  */
 record Reply(
     int status,
     @Nullable String body,
     @Nullable Supplier<CompletableFuture<List<JsonObject>>> parts,
+    long heldBytes,
     Map<String, String> headers) {
 
-  static final Reply NO_CONTENT = new Reply(204, null, null, Map.of());
+  static final Reply NO_CONTENT = new Reply(204, null, Map.of());
 
-  static final Reply CREATED = new Reply(201, null, null, Map.of());
+  static final Reply CREATED = new Reply(201, null, Map.of());
+
+  Reply(int status, @Nullable String body, Map<String, String> headers) {
+    this(status, body, null, 0, headers);
+  }
 
   static Reply ok(Object body) {
-    return new Reply(200, Json.of(body).toString(), null, Map.of());
+    return new Reply(200, Json.of(body).toString(), Map.of());
   }
 
   Reply withHeader(String name, String value) {
-    return new Reply(status, body, parts, Map.of(name, value));
+    return new Reply(status, body, parts, heldBytes, Map.of(name, value));
   }
 
   /** An object with the fields that the caller wants. */
@@ -40,12 +46,15 @@ record Reply(
     return !columns.isEmpty()
             && body != null
             && JsonParser.parseString(body) instanceof JsonObject object
-        ? new Reply(
-            status, Listing.withColumns(object, columns.split(",")).toString(), null, headers)
+        ? new Reply(status, Listing.withColumns(object, columns.split(",")).toString(), headers)
         : this;
   }
 
   static Reply array(Supplier<CompletableFuture<List<JsonObject>>> parts) {
-    return new Reply(200, null, parts, Map.of());
+    return new Reply(200, null, parts, 0, Map.of());
+  }
+
+  Reply holding(long bytes) {
+    return new Reply(status, body, parts, bytes, headers);
   }
 }

@@ -10,6 +10,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.util.List;
@@ -29,26 +30,34 @@ final class Responses {
 
   private Responses() {}
 
-  static void send(RoutingContext context, Reply reply, MemoryBudget budget, Executor executor) {
+  /**
+   * @param rows has counted what the parts of the reply hold
+   */
+  static void send(
+      RoutingContext context,
+      Reply reply,
+      CallMemory rows,
+      MemoryBudget budget,
+      Executor executor) {
     HttpServerResponse response = context.response().setStatusCode(reply.status());
     reply.headers().forEach(response::putHeader);
     Supplier<CompletableFuture<List<JsonObject>>> parts = reply.parts();
     if (parts != null) {
       asJson(response).setChunked(true);
-      sendParts(context, parts, "[", executor);
+      sendParts(context, parts, rows, "[", executor);
     } else if (reply.body() == null) {
       response.end();
     } else {
       CallMemory memory = new CallMemory(budget);
       Future<Void> sent = asJson(response).end(reply.body());
-      memory.onReply(
-          reply.body().length(),
-          () -> {
-            context.request().connection().close();
-            memory.end();
-          });
+      memory.onReply(reply.body().length(), () -> abort(context));
       sent.onComplete(done -> memory.end());
     }
+  }
+
+  /** On any thread. Vert.x's own close would keep the reply until the client has read it. */
+  private static void abort(RoutingContext context) {
+    ((ConnectionBase) context.request().connection()).channelHandlerContext().close();
   }
 
   private static HttpServerResponse asJson(HttpServerResponse response) {
@@ -61,6 +70,7 @@ final class Responses {
   private static void sendParts(
       RoutingContext context,
       Supplier<CompletableFuture<List<JsonObject>>> parts,
+      CallMemory rows,
       String separator,
       Executor executor) {
     Context loop = context.vertx().getOrCreateContext();
@@ -82,9 +92,11 @@ final class Responses {
                       } else if (text == null) {
                         response.end(separator.equals("[") ? "[]" : "]");
                       } else if (!response.closed()) {
+                        rows.awaitReader(() -> abort(context));
                         response
                             .write(text)
-                            .onSuccess(written -> sendParts(context, parts, ",", executor));
+                            .onSuccess(written -> rows.onSent())
+                            .onSuccess(written -> sendParts(context, parts, rows, ",", executor));
                       }
                     }));
   }

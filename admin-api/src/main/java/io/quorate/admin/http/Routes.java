@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.http.Endpoint.Action;
 import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Right;
@@ -41,6 +42,7 @@ final class Routes {
       Services services,
       LocalNode node,
       History history,
+      BulkyCalls lists,
       Sessions sessions,
       @Nullable SignOn signOn,
       @Nullable ServerTls tls) {
@@ -55,7 +57,7 @@ final class Routes {
             new ParameterResource(services),
             new GlobalParameterResource(services, node),
             new BridgeResource(services),
-            new QueueResource(services, history),
+            new QueueResource(services, history, lists),
             new RepairResource(services),
             new StreamResource(services),
             new ExchangeResource(),

@@ -14,10 +14,19 @@ import java.util.function.Supplier;
 public final class BulkyCalls {
   private static final long HEAP_OF_A_CALL = 64 << 20;
 
+  /** What a call counts while it works. */
+  private static final long WORK_BYTES = HEAP_OF_A_CALL / 4;
+
   private final MemoryPool places;
 
   public BulkyCalls(long heapBytes) {
-    this.places = new MemoryPool(Math.max(1, heapBytes / HEAP_OF_A_CALL - 1)); // one may overdraw
+    long calls = Math.max(1, heapBytes / HEAP_OF_A_CALL - 1); // one more may overdraw
+    this.places = new MemoryPool(calls * WORK_BYTES);
+  }
+
+  /** For what a reply keeps after its turn. That leaves less room for the turns of others. */
+  public CallMemory newMemory() {
+    return new CallMemory(places, places);
   }
 
   /**
@@ -32,7 +41,7 @@ public final class BulkyCalls {
     MemoryPool.Account place = places.newAccount();
     CompletableFuture<Boolean> turn = new CompletableFuture<>();
     CompletableFuture<T> result;
-    if (place.reserve(1, false, () -> turn.complete(true))) {
+    if (place.reserve(WORK_BYTES, false, () -> turn.complete(true))) {
       result = CompletableFuture.completedFuture(true).thenCompose(begun -> work.get());
     } else {
       ended.thenRun(() -> turn.completeExceptionally(new TimeoutException()));

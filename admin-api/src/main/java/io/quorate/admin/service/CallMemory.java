@@ -40,8 +40,12 @@ public final class CallMemory {
   }
 
   public CallMemory(MemoryBudget budget, boolean isImport) {
-    this.request = (isImport ? budget.imports() : budget.input()).newAccount();
-    this.reply = budget.output().newAccount();
+    this(isImport ? budget.imports() : budget.input(), budget.output());
+  }
+
+  CallMemory(MemoryPool requests, MemoryPool replies) {
+    this.request = requests.newAccount();
+    this.reply = replies.newAccount();
   }
 
   /** The largest file of definitions. That of a full catalog is about as large. */
@@ -132,9 +136,29 @@ public final class CallMemory {
   /** Counts a reply until the end of the call, and closes a client that keeps others waiting. */
   public void onReply(long bytes, Runnable close) {
     if (bytes > MemoryBudget.SMALL_BYTES) {
-      reply.add(bytes);
+      holdReply(bytes);
+      awaitReader(close);
+    }
+  }
+
+  /** Counts a reply until the end of the call. */
+  public void holdReply(long bytes) {
+    reply.add(bytes);
+    clearIfEnded();
+  }
+
+  /** Until {@link #onSent}, closes a client whose reply keeps others waiting. */
+  public void awaitReader(Runnable close) {
+    long bytes = reply.bytes();
+    if (bytes > 0) {
       begin(new Watch(reply, bytes, () -> 0, close));
     }
+  }
+
+  /** The client has taken a part of the reply, and is not to blame while the next one is made. */
+  public void onSent() {
+    endWatch();
+    reply.setStalled(false);
   }
 
   private void endWatch() {

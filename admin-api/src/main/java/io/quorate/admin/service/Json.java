@@ -23,6 +23,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,15 @@ public final class Json {
   @Target(ElementType.RECORD_COMPONENT)
   public @interface Inline {}
 
-  private record Field(String name, Method accessor, boolean isInline) {}
+  private record Field(String name, Method accessor, boolean isInline) {
+    @Nullable Object valueIn(Record record) {
+      try {
+        return accessor.invoke(record);
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException("cannot read " + accessor, e);
+      }
+    }
+  }
 
   private static final ClassValue<List<Field>> FIELDS =
       new ClassValue<>() {
@@ -110,12 +119,7 @@ public final class Json {
   public static JsonObject ofRecord(Record record) {
     JsonObject object = new JsonObject();
     for (Field field : FIELDS.get(record.getClass())) {
-      Object value;
-      try {
-        value = field.accessor().invoke(record);
-      } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("cannot read " + field.accessor(), e);
-      }
+      Object value = field.valueIn(record);
       if (field.isInline() && value instanceof Record inlined) {
         object.asMap().putAll(ofRecord(inlined).asMap());
       } else if (value != null) {
@@ -123,6 +127,21 @@ public final class Json {
       }
     }
     return object;
+  }
+
+  /** One field of {@link #ofRecord} as text, without making the others; empty if it is missing. */
+  public static String text(Record record, String name) {
+    for (Field field : FIELDS.get(record.getClass())) {
+      if (field.isInline() && field.valueIn(record) instanceof Record inlined) {
+        String text = text(inlined, name);
+        if (!text.isEmpty()) {
+          return text;
+        }
+      } else if (field.name().equals(name)) {
+        return Objects.toString(field.valueIn(record), "");
+      }
+    }
+    return "";
   }
 
   private static Field field(RecordComponent component) {

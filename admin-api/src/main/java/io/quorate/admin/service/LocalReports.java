@@ -81,7 +81,9 @@ public final class LocalReports {
     String name = services.ownName();
     return node.connections()
         .list()
-        .thenApply(all -> all.stream().flatMap(one -> views.apply(name, one)).toList());
+        .thenApplyAsync(
+            all -> all.stream().flatMap(one -> views.apply(name, one)).toList(),
+            services.executor());
   }
 
   private Stream<ConnectionView> connection(String name, ClientConnection connection) {

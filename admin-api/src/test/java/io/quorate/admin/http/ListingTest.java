@@ -13,9 +13,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -75,5 +77,35 @@ class ListingTest {
     assertThat(item.has("left")).isFalse();
     assertThat(Listing.withColumns(item, new String[] {"messages_details.rate", "name", "none"}))
         .hasToString("{\"messages_details\":{\"rate\":1.5},\"name\":\"q\"}");
+  }
+
+  record Named(String name, String vhost) {}
+
+  record Detailed(@Json.Inline Named named, Iterable<String> details) {}
+
+  @Test
+  void viewsAreSortedAtOnceAndDescribedInParts() {
+    AtomicInteger described = new AtomicInteger();
+    Iterable<String> details =
+        () -> {
+          described.incrementAndGet();
+          return List.of("d".repeat(100)).iterator();
+        };
+    List<Detailed> views =
+        IntStream.range(0, 10_000)
+            .mapToObj(i -> new Detailed(new Named("n" + (19_999 - i), "v" + i % 2), details))
+            .toList();
+    UserDefinition user = new UserDefinition("u", null, Set.of(), Map.of(), Map.of(), 1);
+    Call call = new Call(null, user, Map.of(), Map.of(), Map.of(), "", 1_000, () -> true);
+
+    Reply reply = Listing.of(call, views).join();
+    List<JsonObject> part = Objects.requireNonNull(reply.parts()).get().join();
+
+    assertThat(part)
+        .extracting(item -> item.get("name").getAsString())
+        .hasSize(500)
+        .startsWith("n10001", "n10003");
+    assertThat(described).hasValueLessThanOrEqualTo(600);
+    assertThat(reply.heldBytes()).isBetween(2_000_000L, 4_000_000L);
   }
 }

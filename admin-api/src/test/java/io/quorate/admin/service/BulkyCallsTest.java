@@ -35,4 +35,21 @@ class BulkyCallsTest {
     begun.get(2).complete("reply");
     assertThat(results.get(3)).isCompletedWithValue("reply");
   }
+
+  @Test
+  void unreadRepliesTakeTurnsAwayOnlyByTheirSize() {
+    CallMemory first = calls.newMemory();
+    first.holdReply(7 << 20);
+    calls.newMemory().holdReply(7 << 20);
+    call(new CompletableFuture<>());
+    assertThat(begun).hasSize(1);
+
+    calls.newMemory().holdReply(7 << 20);
+    begun.get(0).complete("reply");
+    call(new CompletableFuture<>());
+    assertThat(begun).hasSize(1);
+
+    first.end();
+    assertThat(begun).hasSize(2);
+  }
 }
