@@ -125,7 +125,10 @@ final class ClientClaim {
             .read(
                 claim,
                 new ConsumerOptions(false, true, 0, 0),
-                connection.events().listener(none -> {}, connection::onSessionLost))
+                connection
+                    .events()
+                    .listener(
+                        none -> {}, () -> connection.endpoint().inTurn(connection::onSessionLost)))
             .thenApply(ConsumerHandle::id)
             .exceptionally(
                 error -> {

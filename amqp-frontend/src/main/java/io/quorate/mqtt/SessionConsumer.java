@@ -72,7 +72,10 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
     connection
         .events()
         .post(
-            start(options, received -> deliveries.add(this, received), this::onQueueDeleted),
+            start(
+                options,
+                received -> deliveries.add(this, received),
+                () -> connection.endpoint().inTurn(this::onQueueDeleted)),
             (accepted, error) -> {
               if (accepted == null && isOwn) {
                 throw refusal(error);

@@ -214,7 +214,8 @@ final class StoredHandshakes {
             found,
             options,
             events.listener(
-                deliveries -> deliveries.forEach(this::onDelivery), this::onQueueDeleted)),
+                deliveries -> deliveries.forEach(this::onDelivery),
+                () -> connection.endpoint().inTurn(this::onQueueDeleted))),
         (accepted, error) -> {
           ConsumerHandle consumer = require(accepted, error);
           handle = consumer;

@@ -501,7 +501,7 @@ public final class ClientEndpoint {
   }
 
   /** For what can happen to thousands of connections at once. */
-  private void inTurn(Runnable task) {
+  public void inTurn(Runnable task) {
     CostlyWork work = inputWork;
     if (work == null || !isOpen()) {
       task.run();
