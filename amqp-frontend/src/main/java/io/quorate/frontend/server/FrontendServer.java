@@ -9,17 +9,14 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.ClientEndpoint;
@@ -89,9 +86,9 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
     this.host = host;
     this.settings = settings;
     this.pendingLogins = new PendingLogins(settings.get(AmqpSettings.MAX_HANDSHAKES));
-    this.acceptor = loopGroup(1, "amqp-accept", 0);
+    this.acceptor = new ClientLoops(1, "amqp-accept", 0);
     this.loops =
-        loopGroup(
+        new ClientLoops(
             settings.get(AmqpSettings.THREADS),
             "amqp",
             TimeUnit.MICROSECONDS.toNanos(settings.get(AmqpSettings.BATCH_DELAY_MAX_US)));
@@ -141,14 +138,6 @@ public final class FrontendServer implements ClientConnections, AutoCloseable {
       Monitoring monitoring)
       throws IOException {
     return new FrontendServer(host, settings, tls, broker, registry, monitoring);
-  }
-
-  private static EventLoopGroup loopGroup(int threads, String name, long longestPauseNanos) {
-    int count = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
-    return new MultiThreadIoEventLoopGroup(
-        count,
-        new DefaultThreadFactory(name, true),
-        PausingIoHandler.factory(NioIoHandler.newFactory(), longestPauseNanos));
   }
 
   /** For the bridges of this node, whose local ends follow the rules of clients. */
