@@ -124,6 +124,7 @@ final class ConsumerLink extends Link {
         new ClientConsumer(0, name(), found.name(), isSettled, false, 0, 0, Map.of());
     Subscription started = new Subscription(session.connection(), found, session.channel(), asked);
     subscription = started;
+    started.countFilters(source.filter());
     if (origin.hasSelector()) {
       started.expectSelector();
     }

@@ -1,5 +1,6 @@
 package io.quorate.streams;
 
+import io.quorate.frontend.core.ConsumerRoom;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.access.SuperStreams;
@@ -31,6 +32,7 @@ final class Subscriber {
   private final StreamStart start;
   private final Map<String, String> properties;
   private final ChunkSender sender;
+  private final ConsumerRoom.Place place;
 
   /** What the leader has told before the client had its response; null afterwards. */
   private @Nullable List<Runnable> early = new ArrayList<>();
@@ -57,6 +59,7 @@ final class Subscriber {
     this.stream = stream;
     this.start = start;
     this.properties = properties;
+    this.place = connection.context().consumerRoom().placeFor(properties);
     this.sender =
         new ChunkSender(connection, all, id, stream, filter(properties), properties.get("name"));
   }
@@ -102,13 +105,11 @@ final class Subscriber {
    */
   CompletableFuture<Runnable> register() {
     CompletableFuture<ConsumerHandle> handle =
-        connection
-            .context()
-            .startConsumer(
-                () ->
-                    connection
-                        .traffic()
-                        .registerReader(stream, () -> later(() -> connection.drop(stream))));
+        place.start(
+            () ->
+                connection
+                    .traffic()
+                    .registerReader(stream, () -> later(() -> connection.drop(stream))));
     leave = () -> handle.thenCompose(ConsumerHandle::cancel);
     return handle.thenCombine(
         Offsets.findStart(connection.streams(), stream.ref(), start),
@@ -128,10 +129,7 @@ final class Subscriber {
             : SuperStreams.partitionNumber(
                 connection.context().broker().catalog(), superStream, stream);
     CompletableFuture<GroupMember> joined =
-        connection
-            .context()
-            .startConsumer(
-                () -> connection.streams().join(stream.ref(), name, partition, new Turns()));
+        place.start(() -> connection.streams().join(stream.ref(), name, partition, new Turns()));
     member = joined;
     leave = () -> joined.thenCompose(GroupMember::leave);
     return joined.thenApply(accepted -> this::accept);
@@ -222,6 +220,7 @@ final class Subscriber {
       reportEnd.run();
     }
     sender.stop();
+    place.leave();
     ended = leave.get();
   }
 

@@ -43,6 +43,7 @@ public class Subscription {
   private final MessageCounts.OfVhost counts;
   private final QueueTransformation transformation;
   private final CostlyWork work;
+  private final ConsumerRoom.Place place;
 
   /** Deliveries that wait for their turn, and what must not overtake them. */
   private final ArrayDeque<Runnable> backlog = new ArrayDeque<>(0);
@@ -78,6 +79,7 @@ public class Subscription {
     this.window = CreditWindow.of(context.settings());
     this.transformation = new QueueTransformation(context, queue);
     this.work = CostlyWork.of(connection, CostlyWork.Kind.DELIVERY);
+    this.place = context.consumerRoom().placeFor(asked.arguments());
   }
 
   /** Takes one message without a subscription. */
@@ -123,6 +125,12 @@ public class Subscription {
   /** Before {@link #start}, if the queue is a stream. */
   public final void readStream(StreamOptions options) {
     streamOptions = options;
+    place.add(options.filter().hashes());
+  }
+
+  /** Before {@link #start}, in a protocol whose filters are not among the arguments. */
+  public final void countFilters(Map<?, ? extends @Nullable Object> filters) {
+    place.add(filters);
   }
 
   /** Before {@link #start}, if a selector or a filter looks at each message. */
@@ -148,7 +156,7 @@ public class Subscription {
                   onQueueDeleted.run();
                 });
     Broker broker = context.broker();
-    return context.startConsumer(
+    return place.start(
         () ->
             queue.isStream()
                 ? new StreamConsumer(
@@ -372,6 +380,7 @@ public class Subscription {
   public final void onEnded() {
     hold(-heldBytes);
     isEnded = true;
+    place.leave();
     context.metrics().consumerEnded();
     reportEnd();
   }
