@@ -20,6 +20,9 @@ final class Wire implements Closeable {
   private static final int SOCKET_BUFFER = 128 << 10;
   private static final int READ_LIMIT_MS = 60_000;
 
+  /** All threads write to it. Skipping in small steps would take the processors from the node. */
+  private static final byte[] DISCARDED = new byte[SOCKET_BUFFER];
+
   private final Socket socket = new Socket();
   private DataInputStream in;
   private Bytes unsent = new Bytes();
@@ -108,7 +111,9 @@ final class Wire implements Closeable {
   /** Reads so many bytes, and keeps the first 4 KiB of them. */
   ByteBuffer readStart(int count) throws IOException {
     ByteBuffer start = read(Math.min(count, 4096));
-    in.skipNBytes(count - start.limit());
+    for (int left = count - start.limit(); left > 0; left -= DISCARDED.length) {
+      in.readFully(DISCARDED, 0, Math.min(left, DISCARDED.length));
+    }
     return start;
   }
 
