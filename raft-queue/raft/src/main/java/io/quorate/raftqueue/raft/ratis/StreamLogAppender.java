@@ -512,13 +512,12 @@ final class StreamLogAppender extends LogAppenderBase
 
   private void decreaseNextIndex(
       LeaderStream from, AppendEntriesReplyProto reply, @Nullable PendingAppend request) {
-    long first = request == null ? -1 : request.firstIndex();
-    // Ratis may reorder the first replies of a term. This one was superseded by a later reply.
-    boolean isSuperseded = request == null && reply.getNextIndex() <= getFollower().getMatchIndex();
     synchronized (lock) {
-      if (stream == from && !isSuperseded) {
+      // Without a request, an earlier refusal has set the index back already. Doing it again would
+      // send entries twice, and the follower refuses such copies once it has committed them.
+      if (stream == from && request != null) {
         pending.clear();
-        getFollower().setNextIndex(nextIndex(first, reply.getNextIndex()));
+        getFollower().setNextIndex(nextIndex(request.firstIndex(), reply.getNextIndex()));
       }
     }
   }

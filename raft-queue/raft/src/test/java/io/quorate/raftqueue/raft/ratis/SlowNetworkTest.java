@@ -24,6 +24,10 @@ class SlowNetworkTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new TestCluster(directory, 3);
+    startBehindSlowPorts();
+  }
+
+  private void startBehindSlowPorts() throws Exception {
     for (int node = 1; node <= 3; node++) {
       cluster.slowPorts.put(node, new SlowPort(cluster.port(node)));
     }
@@ -77,6 +81,41 @@ class SlowNetworkTest {
     cluster.stop(old);
     await(() -> cluster.tryPropose("second"));
     assertThat(ports).anyMatch(port -> !port.losesFirstReply.get());
+  }
+
+  /** It also refuses what the leader sends before the first refusal arrives. */
+  @Test
+  void aFollowerThatIsBehindGetsItsEntriesOnce() throws Exception {
+    stop();
+    cluster =
+        new TestCluster(
+            directory.resolve("steady"), 3, List.of(TestCluster.GROUP), TestCluster.STEADY);
+    startBehindSlowPorts();
+    int old = cluster.leader();
+    int behind = cluster.follower();
+    int next = 6 - old - behind;
+    cluster.stop(behind);
+    String missed = "x".repeat(200_000);
+    cluster.propose(missed, null);
+    // The next leader does not know what the follower has.
+    await(
+        () -> {
+          cluster.leading().group().transferLeadership(next).exceptionally(late -> null).join();
+          return cluster.leader() == next;
+        });
+    cluster.propose("y".repeat(50_000), null); // Its refusal comes well after that of a heartbeat.
+    int size = cluster.leading().state().size();
+    SlowPort port = cluster.slowPorts.get(behind);
+    port.delayMs = 250;
+    port.bytesPerSecond = 400 << 10;
+    port.forwardedBytes.set(0);
+
+    ListState returned = cluster.start(behind).state();
+
+    await(() -> returned.size() >= size);
+    cluster.propose("behind all copies", null);
+    await(() -> returned.size() > size);
+    assertThat(port.forwardedBytes).hasValueLessThan(2L * missed.length());
   }
 
   @Test
