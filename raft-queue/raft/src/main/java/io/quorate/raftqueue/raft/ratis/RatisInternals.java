@@ -20,6 +20,7 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.apache.ratis.util.AutoCloseableLock;
 import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.JvmPauseMonitor;
 import org.apache.ratis.util.MemoizedSupplier;
 
@@ -116,6 +117,14 @@ final class RatisInternals {
   /** Ends a thread that looks for pauses, which {@link ElectionTimer} measures itself. */
   static void stopPauseMonitor(RaftServer server) throws IOException {
     read(server, "pauseMonitor", JvmPauseMonitor.class).stop();
+  }
+
+  /**
+   * Ends the thread that evicts segments, before a division closes. Ratis would wait for that
+   * thread while it holds the lock of the log, which the thread may be waiting for.
+   */
+  static void stopCacheEviction(RaftServer.Division division) throws IOException {
+    read(division.getRaftLog(), "cacheEviction", AwaitToRun.class).close();
   }
 
   /**

@@ -252,7 +252,9 @@ public final class RatisNode implements RaftNode {
   public synchronized void closeGroup(RaftGroup leaving) throws IOException {
     RatisGroup group = (RatisGroup) leaving;
     group.prepareClose();
-    groups.remove(group);
+    if (groups.remove(group)) {
+      RatisInternals.stopCacheEviction(group.machine().division());
+    }
     candidates.removeIf(candidate -> candidate.group() == group);
     server.groupManagement(
         GroupManagementRequest.newRemove(
@@ -427,8 +429,10 @@ public final class RatisNode implements RaftNode {
   }
 
   private void closeServer() {
-    try {
-      server.close();
+    try (server) {
+      for (RatisGroup group : groups) {
+        RatisInternals.stopCacheEviction(group.machine().division());
+      }
     } catch (IOException | RuntimeException e) {
       LOG.warn("failed to close Raft cleanly: {}", e.toString());
     }

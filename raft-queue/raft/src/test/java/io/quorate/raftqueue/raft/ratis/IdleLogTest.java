@@ -8,12 +8,17 @@ import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Random;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.util.AutoCloseableLock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +80,43 @@ class IdleLogTest {
       leader.changeMembers(List.of(1), List.of(1, 2)).join();
       cluster.awaitSizeEverywhere(31);
       assertThat(added.state().entries()).isEqualTo(cluster.running.get(1).state().entries());
+    }
+  }
+
+  /** The first entry of a new leader ends a segment, which wakes the thread that evicts. */
+  @Test
+  void aReplicaClosesWhileRatisWantsToEvictASegment() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.ownLimits.put(1, TestCluster.NEVER_A_CANDIDATE);
+      RatisGroup group = (RatisGroup) cluster.start(1, List.of(2, 3, 1)).group();
+      RaftLogBase log = (RaftLogBase) group.division().getRaftLog();
+      Path lock = cluster.directory(1).resolve("in_use.lock");
+      Thread stopper = new Thread(() -> cluster.stop(1));
+
+      try (AutoCloseableLock unused = log.writeLock()) {
+        stopper.start();
+        stopper.join(1_000); // Time to ask for the lock. Too little only hides the defect.
+        for (int index = 0; index < 4; index++) {
+          LogEntryProto.Builder entry =
+              LogEntryProto.newBuilder().setIndex(index).setTerm(index + 1);
+          entry.getMetadataEntryBuilder().setCommitIndex(0);
+          log.appendEntry(entry.build());
+        }
+        stopper.join(200);
+      }
+      stopper.join();
+
+      await(() -> isUnlocked(lock));
+    }
+  }
+
+  private static boolean isUnlocked(Path lock) {
+    try (FileChannel file = FileChannel.open(lock, StandardOpenOption.WRITE)) {
+      return file.tryLock() != null;
+    } catch (OverlappingFileLockException e) {
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
