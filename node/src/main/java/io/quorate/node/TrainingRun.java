@@ -59,7 +59,10 @@ final class TrainingRun {
    */
   public static void main(String[] arguments) throws Exception {
     NodeLogging.configure("info", "", "");
-    DaemonThreads.of(TrainingRun::endWhenOverdue, "overdue").start();
+    Thread overdue = DaemonThreads.of(TrainingRun::endWhenOverdue, "overdue");
+    overdue.start();
+    // The JVM writes the cache while it exits, which takes more than a minute on a busy machine.
+    Runtime.getRuntime().addShutdownHook(new Thread(overdue::interrupt));
     Duration load = Duration.ofSeconds(Long.parseLong(arguments[1]));
     Path directory = Files.createDirectories(Path.of(arguments[0]));
     Path key = Files.writeString(directory.resolve("cluster.pem"), ClusterKey.create());
@@ -117,6 +120,7 @@ final class TrainingRun {
       Thread.sleep(LIMIT.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      return;
     }
     System.err.println("the training run did not end within " + LIMIT.toSeconds() + " s");
     Runtime.getRuntime().halt(1);
