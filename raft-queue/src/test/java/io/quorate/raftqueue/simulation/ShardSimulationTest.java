@@ -93,6 +93,11 @@ class ShardSimulationTest {
     }
   }
 
+  @Test
+  void aTakeoverCanRunAfterItsRequestHasTimedOut() {
+    assertThat(trace(216)).endsWith(PASSED);
+  }
+
   /** Fails if anything follows the order of identity hashes, a real clock or another thread. */
   @Test
   void aSeedGivesOneTrace() {

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RefusedException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,7 @@ final class SimConsumer implements DeliveryListener {
   private boolean cancelling;
   private boolean cancelled;
   private boolean refused;
+  private boolean timedOut;
   private boolean exclusive;
   private boolean takesOver;
 
@@ -62,9 +64,18 @@ final class SimConsumer implements DeliveryListener {
     consume(credit, 0, true);
   }
 
-  /** Is requested while another one takes over. */
+  /** Is requested while another one takes over. The others are in the order of their requests. */
   void competeWith(List<SimConsumer> others) {
-    mayBeTakenOver = others.stream().anyMatch(other -> other.takesOver && !other.hasReply());
+    mayBeTakenOver = others.stream().anyMatch(other -> other.takesOver && other.mayRunYet(others));
+  }
+
+  /** A request that timed out can still run, until the leader answers a later one of its node. */
+  private boolean mayRunYet(List<SimConsumer> all) {
+    return !hasReply()
+        || (timedOut
+            && all.stream()
+                .skip(all.indexOf(this))
+                .noneMatch(later -> later.process == process && later.wasAccepted()));
   }
 
   void consume(int credit, int priority, boolean exclusively) {
@@ -82,6 +93,10 @@ final class SimConsumer implements DeliveryListener {
             (consuming, failure) -> {
               handle = consuming;
               refused = failure != null;
+              timedOut =
+                  failure != null
+                      && failure.getCause() instanceof RefusedException refusal
+                      && refusal.reason() == RefusedException.Reason.UNAVAILABLE;
               sim.log(
                   "q" + queue.id(),
                   "%s consumes from queue %d: %s",
