@@ -142,7 +142,7 @@ public final class SnapshotReader {
       addPaged();
       queue.add(position, shared, shared.size(), deliveryCount);
     } else {
-      if (paged == null || position - paged.first >= Chunk.SIZE) {
+      if (paged == null || !paged.accepts(position)) {
         addPaged();
         paged = new Chunk(queue, position);
       }

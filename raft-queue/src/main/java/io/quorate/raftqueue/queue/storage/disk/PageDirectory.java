@@ -36,6 +36,12 @@ final class PageDirectory {
 
   private static final Pattern NAME = Pattern.compile("(\\d{1,18})\\.page");
 
+  /**
+   * Replaces the name of each missing file, also in later snapshots. A new file may get the old
+   * name, and a shared message would then be read from the record of another one.
+   */
+  private static final String MISSING = "missing.page";
+
   private final Path directory;
   private final @Nullable Path snapshotFiles;
   private final int maxFileBytes;
@@ -180,23 +186,31 @@ final class PageDirectory {
 
   // ---- files
 
-  /** Links a file of the snapshot that is restored. */
+  /**
+   * Links a file of the snapshot that is restored.
+   *
+   * @throws IOException if it exists and cannot be linked, as on a full disk. If it counted as
+   *     missing, the next snapshots would drop its intact records
+   */
   synchronized DiskPageFile openSnapshotFile(String name) throws IOException {
     Path path = directory.resolve(name);
-    long length = 0;
+    Path source;
+    long length;
     try {
       if (snapshotFiles == null || !path.normalize().startsWith(directory.normalize())) {
         throw new IOException("not a file of the snapshot");
       }
-      Files.createDirectories(directory);
-      Path source = snapshotFiles.resolve(name);
+      source = snapshotFiles.resolve(name);
       length = Files.size(source);
+    } catch (IOException e) {
+      LOG.error("cannot open page file {} of a snapshot: {}", path, e.toString());
+      return DiskPageFile.missing(directory.resolve(MISSING));
+    }
+    Files.createDirectories(directory);
+    try {
       Files.createLink(path, source);
     } catch (FileAlreadyExistsException e) {
       throw new IOException("invalid snapshot: it names page file " + path + " twice", e);
-    } catch (IOException e) {
-      LOG.error("cannot open page file {} of a snapshot: {}", path, e.toString());
-      return DiskPageFile.missing(path);
     }
     return DiskPageFile.ofSnapshot(path, length);
   }

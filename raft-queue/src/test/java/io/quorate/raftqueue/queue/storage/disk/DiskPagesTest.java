@@ -41,6 +41,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Page files on a real disk. I/O is done at once. */
 class DiskPagesTest {
@@ -282,6 +284,24 @@ class DiskPagesTest {
     assertThat(files(pages)).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeliveryAfterARestartLoadsOneLargeMessage(boolean isShared) throws IOException {
+    ByteString large = ByteString.copyFrom(new byte[400_000]);
+    Enqueue.Builder enqueue =
+        Enqueue.newBuilder()
+            .addAllQueueIds(isShared ? List.of(1L, 2L) : List.of(1L))
+            .setMessage(Message.newBuilder().setBody(large));
+    for (int i = 0; i < 5; i++) {
+      apply(Operation.newBuilder().setEnqueue(enqueue));
+    }
+    pageEverything();
+    restart();
+
+    assertThat(read(1, 1)).isEqualTo(large);
+    assertThat(state.store().pageableBytes()).isLessThan(2L * large.size());
+  }
+
   @Test
   void detectsAndRepairsAFlippedBit() throws IOException {
     for (int i = 1; i <= 600; i++) {
@@ -349,6 +369,46 @@ class DiskPagesTest {
     assertThat(damage).hasSize(2);
     restart(); // a snapshot can be taken all the same
     assertThat(state.queue(1).messages().count()).isEqualTo(300);
+  }
+
+  /** Records of shared messages with one size differ only by their place. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5})
+  void noMessageIsReadAsAnotherWhicheverFilesAreLost(int seed) throws IOException {
+    Random random = new Random(seed);
+    int published = 0;
+    for (int life = 0; life < 5; life++) {
+      for (int i = 0; i < CHUNK; i++) {
+        publish(++published, 1L, 2L);
+      }
+      pageEverything();
+      for (int i = 1; i <= published; i++) {
+        QueuedMessage message = load(1, i);
+        if (message != null || i > published - CHUNK) {
+          assertThat(read(1, i)).isEqualTo(body(i));
+        }
+      }
+      Path attachments = folder.resolve("attached" + ++restored);
+      byte[] manifest = snapshot(ShardSnapshot.capture(state, 1), attachments);
+      for (Path file : files(attachments)) {
+        if (random.nextBoolean()) {
+          Files.delete(file);
+        }
+      }
+      restore(manifest, attachments);
+    }
+  }
+
+  @Test
+  void aFileThatCannotBeLinkedDoesNotCountAsMissing() throws IOException {
+    pageIntoFiles(1);
+    Path attachments = folder.resolve("attached");
+    snapshot(ShardSnapshot.capture(state, 1), attachments);
+    Path impossible = Files.createFile(folder.resolve("file")).resolve("pages");
+    try (DiskPages other = store(impossible, attachments)) {
+      assertThatThrownBy(() -> other.openSnapshotFile("00000001.page"))
+          .isInstanceOf(IOException.class);
+    }
   }
 
   @Test
