@@ -28,9 +28,12 @@ final class PageRepairer implements MessageStore.DamageListener {
   private static final class Repair {
     final Map<Long, Message> found = new HashMap<>();
     List<Long> missing;
-    int attempts;
 
-    Repair(List<Long> missing) {
+    /** Selects the replica that is asked. */
+    int turn;
+
+    Repair(List<Long> missing, int turn) {
+      this.turn = turn;
       this.missing = missing;
     }
   }
@@ -42,6 +45,9 @@ final class PageRepairer implements MessageStore.DamageListener {
   private final Runnable onDamage;
   private final Map<ChunkId, Repair> repairs = new HashMap<>();
   private boolean stopped;
+
+  /** Where a new repair begins, so that not each chunk of a file waits for a node that is down. */
+  private int firstTurn;
 
   /**
    * @param onDamage runs for each page that cannot be read
@@ -81,7 +87,7 @@ final class PageRepairer implements MessageStore.DamageListener {
         queueId,
         first,
         failure);
-    Repair repair = new Repair(positions);
+    Repair repair = new Repair(positions, firstTurn);
     repairs.put(chunk, repair);
     onDamage.run();
     fetch(chunk, repair);
@@ -89,7 +95,7 @@ final class PageRepairer implements MessageStore.DamageListener {
 
   private void fetch(ChunkId chunk, Repair repair) {
     services
-        .fetchMessages(shard, chunk.queueId(), repair.missing, repair.attempts++)
+        .fetchMessages(shard, chunk.queueId(), repair.missing, repair.turn)
         .whenComplete((messages, failure) -> loop.execute(() -> onReply(chunk, repair, messages)));
   }
 
@@ -107,7 +113,8 @@ final class PageRepairer implements MessageStore.DamageListener {
     if (any) {
       fetch(chunk, repair); // the remaining messages
     } else {
-      loop.schedule(() -> retry(chunk, repair), RETRY_MS);
+      firstTurn = ++repair.turn;
+      continueLater(chunk, repair, () -> readAgain(chunk, repair));
     }
   }
 
@@ -126,16 +133,18 @@ final class PageRepairer implements MessageStore.DamageListener {
     return true;
   }
 
-  private void retry(ChunkId chunk, Repair repair) {
-    if (repairs.get(chunk) != repair || finish(chunk, repair)) {
-      return;
-    }
-    if (repair.attempts % 2 == 1) {
-      repair.attempts++;
-      store.retryDamaged(chunk.queueId(), chunk.first());
-      loop.schedule(() -> retry(chunk, repair), RETRY_MS);
-    } else {
-      fetch(chunk, repair);
-    }
+  private void readAgain(ChunkId chunk, Repair repair) {
+    store.retryDamaged(chunk.queueId(), chunk.first());
+    continueLater(chunk, repair, () -> fetch(chunk, repair));
+  }
+
+  private void continueLater(ChunkId chunk, Repair repair, Runnable step) {
+    loop.schedule(
+        () -> {
+          if (repairs.get(chunk) == repair && !finish(chunk, repair)) {
+            step.run();
+          }
+        },
+        RETRY_MS);
   }
 }
