@@ -28,6 +28,8 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("replication")
 class ReturningMemberTest {
@@ -96,8 +98,16 @@ class ReturningMemberTest {
     }
   }
 
-  @Test
-  void aMemberCatchesUpAlthoughTheSnapshotOfItsLeaderIsDamaged() throws Exception {
+  enum SnapshotDamage {
+    CHANGED_STATE,
+    MISSING_ATTACHMENT,
+    SHORT_ATTACHMENT
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aMemberCatchesUpAlthoughTheSnapshotOfItsLeaderIsDamaged(SnapshotDamage kind)
+      throws Exception {
     try (CheckedGroup group = new CheckedGroup(directory)) {
       foundAndStopNode3(group);
       long missed = group.log(1).getNextIndex();
@@ -107,7 +117,13 @@ class ReturningMemberTest {
       group.snapshot(1);
       group.until(() -> group.log(1).getStartIndex() > missed);
       group.confirm();
-      damage(group.files(1).resolve("sm"), "to be damaged");
+      Path attachment =
+          group.replica(1).machine().getLatestSnapshot().attachments().resolve("large");
+      switch (kind) {
+        case CHANGED_STATE -> damage(group.files(1).resolve("sm"), "to be damaged");
+        case MISSING_ATTACHMENT -> Files.delete(attachment);
+        case SHORT_ATTACHMENT -> Files.write(attachment, new byte[1]);
+      }
 
       group.start(3);
 

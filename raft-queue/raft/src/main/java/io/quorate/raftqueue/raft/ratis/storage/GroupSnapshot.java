@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis.storage;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -57,9 +58,14 @@ public final class GroupSnapshot extends FileListSnapshotInfo {
     return super.getFiles().get(0).getFileDigest();
   }
 
-  /** Reads the file of the state, and returns whether it has its digest. */
+  /** Returns whether no file is missing or shortened, and that of the state has its digest. */
   public boolean isIntact() {
     try {
+      for (FileInfo part : super.getFiles()) {
+        if (Files.size(part.getPath()) < part.getFileSize()) {
+          return false;
+        }
+      }
       return FileDigests.md5(file()).equals(digest());
     } catch (IOException e) {
       return false;
