@@ -54,10 +54,22 @@ final class ReplicaFiles {
     OpenSegment.cut(log);
     SpareSegments.clear(log);
     restoreSnapshotDirectory();
+    requireLogDirectory();
     for (TermIndex snapshot : snapshots()) {
       StaleSegments.remove(log, snapshot);
     }
     OpenSegment.reportIfMissing(log, newestSnapshot());
+  }
+
+  /** Ratis would take the replica for a new one and delete its snapshot, maybe the only copy. */
+  private void requireLogDirectory() throws IOException {
+    if (DurableFiles.list(log).isEmpty() && !snapshots().isEmpty()) {
+      throw new IOException(
+          "log entries missing in "
+              + directory
+              + ": expected a log and a vote beside the snapshot, got none. Move this directory"
+              + " away to restore the replica from the other nodes");
+    }
   }
 
   private TermIndex newestSnapshot() throws IOException {

@@ -81,8 +81,10 @@ public final class SnapshotStore implements StateMachineStorage {
       DurableFiles.forceDirectory(parent);
     }
     deleteOrphanedAttachments();
-    loadLatest();
+    List<Path> corrupt = loadLatest();
     checkLogContinuity();
+    // Only now that the log replaces them, because the next start deletes their attachments.
+    setAside(corrupt);
   }
 
   /** Deletes attachments whose snapshot is incomplete or deleted. */
@@ -95,8 +97,9 @@ public final class SnapshotStore implements StateMachineStorage {
     }
   }
 
-  /** Finds the newest snapshot with a correct digest. Renames those with a wrong digest. */
-  private void loadLatest() throws IOException {
+  /** Finds the newest snapshot with a correct digest. Returns the files of the newer ones. */
+  private List<Path> loadLatest() throws IOException {
+    List<Path> corrupt = new ArrayList<>();
     List<GroupSnapshot> stored = listNewestFirst();
     latest = null;
     for (GroupSnapshot snapshot : stored) {
@@ -105,10 +108,17 @@ public final class SnapshotStore implements StateMachineStorage {
       if (digest != null && digest.equals(FileDigests.md5(file))) {
         latest = snapshot;
         published.add(snapshot);
-        return;
+        break;
       }
+      LOG.error("snapshot {} is corrupt: {} digest", file, digest == null ? "no" : "wrong");
+      corrupt.add(file);
+    }
+    return corrupt;
+  }
+
+  private static void setAside(List<Path> corrupt) throws IOException {
+    for (Path file : corrupt) {
       Path renamed = file.resolveSibling(file.getFileName() + ".corrupt");
-      LOG.error("snapshot {} is corrupt: wrong digest; renamed to {}", file, renamed.getFileName());
       Files.move(file, renamed, StandardCopyOption.REPLACE_EXISTING);
     }
   }
@@ -273,7 +283,7 @@ public final class SnapshotStore implements StateMachineStorage {
   public GroupSnapshot holdInstalled() throws IOException {
     DurableFiles.forceDirectory(directory());
     DurableFiles.forceDirectory(root());
-    loadLatest();
+    setAside(loadLatest());
     GroupSnapshot snapshot = latest;
     if (snapshot == null) {
       throw new IOException("the received snapshot in " + directory() + " is damaged");
