@@ -123,7 +123,7 @@ public final class LeaderBalancer {
   }
 
   private boolean isFit(int node) {
-    return reports.apply(node).ailments().isEmpty();
+    return status.isReachable(node) && reports.apply(node).ailments().isEmpty();
   }
 
   private boolean isGoodTime(Misplaced shard, int preferred, ReturnBackoff history) {

@@ -38,6 +38,7 @@ class LeaderBalancerTest {
   private long commitIndex = COMMIT_INDEX;
   private int leader = 1;
   private boolean refuses;
+  private Set<Integer> down = Set.of();
   private long newLeadersIndex = COMMIT_INDEX;
   private final List<Integer> transfers = new ArrayList<>();
 
@@ -51,7 +52,7 @@ class LeaderBalancerTest {
                   new Class<?>[] {ClusterStatus.class},
                   (proxy, method, arguments) ->
                       switch (method.getName()) {
-                        case "isReachable" -> true;
+                        case "isReachable" -> !down.contains((Integer) arguments[0]);
                         case "nodes" -> List.of(node(1), node(2), node(3), node(4));
                         case "groups" ->
                             List.of(
@@ -85,6 +86,13 @@ class LeaderBalancerTest {
   void aNodeThatLosesItsReplicaHandsOverAtOnce() {
     balancer.tick();
     assertThat(transfers).containsExactly(4);
+  }
+
+  @Test
+  void aNodeThatLosesItsReplicaPassesOverADeadMember() {
+    down = Set.of(4);
+    balancer.tick();
+    assertThat(transfers).containsExactly(2);
   }
 
   @Test
