@@ -158,7 +158,7 @@ final class GroupReconciler {
         : null;
   }
 
-  private static boolean hasMajority(List<Integer> voters, Predicate<Integer> isReachable) {
+  static boolean hasMajority(List<Integer> voters, Predicate<Integer> isReachable) {
     return voters.stream().filter(isReachable).count() * 2 > voters.size();
   }
 

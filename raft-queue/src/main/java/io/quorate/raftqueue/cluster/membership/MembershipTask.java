@@ -320,9 +320,7 @@ public final class MembershipTask {
     }
     ReplicaMoves moves = new ReplicaMoves(current, voters, leaders, status::isReachable);
     for (Membership.Node node : current.nodes().values()) {
-      if (node.state() == State.LEAVING
-          && current.shardsOf(node.id()).isEmpty()
-          && !moves.isGiving(node.id())) {
+      if (node.state() == State.LEAVING && !moves.isNeeded(node.id())) {
         return current.with(node.withState(State.REMOVED));
       }
     }

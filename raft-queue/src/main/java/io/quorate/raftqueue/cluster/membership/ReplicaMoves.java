@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaMoves {
 
   private final Membership current;
+  private final Map<Integer, List<Integer>> voters;
+  private final Predicate<Integer> isReachable;
 
   /** Shards that must not change now. */
   private final Set<Integer> fixed = new HashSet<>();
@@ -22,11 +25,8 @@ final class ReplicaMoves {
   /** Nodes that send or receive a replica. */
   private final Set<Integer> busy = new HashSet<>();
 
-  /** Nodes that keep a replica until its successor has caught up. */
-  private final Set<Integer> giving = new HashSet<>();
-
   /**
-   * @param voters the Raft members of each shard that has a leader
+   * @param voters the Raft members of each group that has a leader
    * @param leaders the node that leads each of them, and so sends the replicas
    */
   ReplicaMoves(
@@ -35,6 +35,8 @@ final class ReplicaMoves {
       Map<Integer, Integer> leaders,
       Predicate<Integer> isReachable) {
     this.current = current;
+    this.voters = voters;
+    this.isReachable = isReachable;
     current
         .shards()
         .forEach(
@@ -46,7 +48,6 @@ final class ReplicaMoves {
               } else if (GroupReconciler.nextVoters(0, found, wanted, isReachable) != null) {
                 busy.add(leader);
                 wanted.stream().filter(node -> !found.contains(node)).forEach(busy::add);
-                found.stream().filter(node -> !wanted.contains(node)).forEach(giving::add);
               }
             });
     current.shards().keySet().stream()
@@ -59,9 +60,23 @@ final class ReplicaMoves {
     return fixed.isEmpty();
   }
 
-  /** Whether a shard still needs a replica that is not planned on this node any more. */
-  boolean isGiving(int node) {
-    return giving.contains(node);
+  /**
+   * Whether a group may still need a node that leaves. The plan alone does not tell: a shard keeps
+   * the node while another one is down, and the members of a shard without a leader are unknown.
+   * The catalog drops the node only after its removal, and must be able to do so.
+   */
+  boolean isNeeded(int node) {
+    for (int shard : current.shards().keySet()) {
+      List<Integer> found = voters.get(shard);
+      if (found == null || found.contains(node)) {
+        return true;
+      }
+    }
+    List<Integer> others =
+        voters.getOrDefault(RaftGroup.CATALOG, List.of()).stream()
+            .filter(voter -> voter != node)
+            .toList();
+    return !current.shardsOf(node).isEmpty() || !GroupReconciler.hasMajority(others, isReachable);
   }
 
   /** Returns the planner's next change that can begin beside the moves; null if there is none. */

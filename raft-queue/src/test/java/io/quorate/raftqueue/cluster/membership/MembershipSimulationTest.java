@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.Node;
 import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,17 +39,31 @@ class MembershipSimulationTest {
     for (int seed = 0; seed < Integer.getInteger("quorate.members.seeds", 3); seed++) {
       Random random = new Random(seed);
       start(3 + random.nextInt(98), 1 + random.nextInt(100));
-      for (int step = 0; step < 150; step++) {
-        run = "seed " + seed + ", step " + step;
-        disturb(random);
-        lead(random);
-        plan();
-      }
-      down.clear();
-      lost.clear();
-      rest();
+      simulate(seed, random);
     }
     assertThat(mostMoves).as("moves at the same time").isGreaterThan(1);
+  }
+
+  /** In a small cluster, the nodes that fail and those that leave share their groups. */
+  @Test
+  void noNodeIsRemovedWhileAGroupNeedsIt() {
+    for (int seed = 0; seed < 30 * Integer.getInteger("quorate.members.seeds", 3); seed++) {
+      Random random = new Random(seed);
+      start(3 + random.nextInt(3), 1 + random.nextInt(5));
+      simulate(seed, random);
+    }
+  }
+
+  private void simulate(int seed, Random random) {
+    for (int step = 0; step < 150; step++) {
+      run = "seed " + seed + ", step " + step;
+      disturb(random);
+      lead(random);
+      plan();
+    }
+    down.clear();
+    lost.clear();
+    rest();
   }
 
   private void start(int nodes, int shards) {
@@ -81,7 +96,7 @@ class MembershipSimulationTest {
       case 3 -> join(cluster.nodes().lastKey() + 1);
       case 4 -> {
         Node known = cluster.nodes().get(node);
-        if (known != null && cluster.members().size() > REPLICATION) {
+        if (known != null && known.state() != State.REMOVED && cluster.members().size() > 1) {
           cluster =
               cluster.with(
                   known.withState(known.state() == State.ACTIVE ? State.LEAVING : State.ACTIVE));
@@ -132,7 +147,16 @@ class MembershipSimulationTest {
     led.values().removeIf(members -> !hasMajority(members));
     Map<Integer, Integer> leaders = new HashMap<>();
     led.keySet().forEach(shard -> leaders.put(shard, leader(shard)));
+    led.put(RaftGroup.CATALOG, cluster.voters());
     ReplicaMoves moves = new ReplicaMoves(cluster, led, leaders, this::isUp);
+    for (Node node : cluster.present()) {
+      if (node.state() == State.LEAVING && !moves.isNeeded(node.id())) {
+        cluster = cluster.with(node.withState(State.REMOVED));
+        assertThat(voters.values()).as(run).noneMatch(members -> members.contains(node.id()));
+        assertThat(hasMajority(cluster.voters())).as("%s: the catalog goes on", run).isTrue();
+        return true;
+      }
+    }
     Map<Integer, Long> free = new HashMap<>();
     cluster.nodes().keySet().forEach(node -> free.put(node, 0L));
     free.keySet().removeAll(down);
@@ -196,10 +220,6 @@ class MembershipSimulationTest {
             assertThat(members)
                 .as(run)
                 .containsExactlyInAnyOrderElementsOf(cluster.shards().get(shard)));
-    for (Node node : cluster.nodes().values()) {
-      if (node.state() == State.LEAVING) {
-        assertThat(cluster.shardsOf(node.id())).as(run).isEmpty();
-      }
-    }
+    assertThat(cluster.present()).as(run).noneMatch(node -> node.state() == State.LEAVING);
   }
 }
