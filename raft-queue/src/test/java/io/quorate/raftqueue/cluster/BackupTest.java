@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerOptions;
+import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PolicyDefinition;
@@ -201,6 +202,33 @@ class BackupTest {
         }
         cluster.stop(node);
       }
+    }
+  }
+
+  @Test
+  void aRestoredAutoDeleteQueueWaitsForAConsumer() throws Exception {
+    Path backup = directory.resolve("backup");
+    try (TestCluster cluster = new TestCluster(directory, 1).steady().startAll()) {
+      Broker broker = cluster.broker(1);
+      broker
+          .changeCatalog(
+              new CatalogChange.DeclareQueue("/", "brief", true, false, true, null, 0, Map.of()))
+          .join();
+      QueueRef queue = broker.catalog().queue("/", "brief").ref();
+      publish(broker, PublishOptions.NONE, "kept", queue);
+      awaitConfirms();
+      ConsumerOptions options = new ConsumerOptions(false, false, 0, 10);
+      broker.consume(queue, options, new ClusterMemberTest.Collector()).join();
+      write(cluster.member(1).status().backup(), backup);
+      cluster.stop(1);
+
+      Broker restored = cluster.broker(cluster.restore(backup));
+      cluster.awaitReady();
+      assertThatThrownBy(() -> restored.delete(queue, DeleteCondition.LAST_CONSUMER_GONE).join())
+          .hasMessageContaining("declared again");
+      ClusterMemberTest.Collector collector = new ClusterMemberTest.Collector();
+      restored.consume(queue, options, collector).join();
+      TestCluster.await(() -> collector.texts().contains("kept"));
     }
   }
 

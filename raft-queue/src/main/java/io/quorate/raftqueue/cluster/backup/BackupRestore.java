@@ -251,6 +251,8 @@ public final class BackupRestore {
   private QueueRecord amend(QueueRecord queue, int level) {
     long last = queue.hasStream() ? 0 : queue.getNextPosition() - 1;
     QueueRecord.Builder amended = Producers.forgetLetters(queue, lastLetters).toBuilder();
+    // An auto-delete queue would go with its messages before a consumer can find the new cluster.
+    amended.clearHadConsumer();
     return level >= Release.LEVEL_3
         ? amended.setRestoredUpTo(last).build()
         : amended.setDeliveryWatermark(Math.max(queue.getDeliveryWatermark(), last)).build();
