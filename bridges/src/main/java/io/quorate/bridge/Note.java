@@ -22,8 +22,13 @@ public enum Note {
   /** See {@link StreamPlace}. */
   OFFSET("shovel-offset");
 
-  public static final String CLUSTER_ID = "cluster-id";
-  public static final String CLUSTER_NAME = "cluster-name";
+  // What the queues of the shovel are named after.
+  private static final String CLUSTER_ID = "cluster-id";
+  private static final String CLUSTER_NAME = "cluster-name";
+
+  // The cluster that ran the shovel last. A restore changes its id, and a renaming its name.
+  private static final String LAST_ID = "last-cluster-id";
+  private static final String LAST_NAME = "last-cluster-name";
 
   private final String component;
 
@@ -37,10 +42,7 @@ public enum Note {
         .toString();
   }
 
-  /**
-   * The name that this cluster had when the bridge named its queues. A restored cluster has another
-   * id, and must not share queues with the cluster of its backup.
-   */
+  /** The name that this cluster had when the bridge named its queues. */
   public static String clusterName(Broker broker, BridgeSpec.Key key) {
     Map<?, ?> note = SOURCE.read(broker, key);
     return note.get(CLUSTER_NAME) instanceof String name && isOwn(broker, note)
@@ -48,8 +50,40 @@ public enum Note {
         : broker.clusterName();
   }
 
+  /** As {@link #clusterName}, for the id. */
+  public static String clusterId(Broker broker, BridgeSpec.Key key) {
+    Map<?, ?> note = SOURCE.read(broker, key);
+    return note.get(CLUSTER_ID) instanceof String id && isOwn(broker, note)
+        ? id
+        : presentId(broker);
+  }
+
+  /**
+   * A cluster that is restored under its name takes over its queues, where messages wait for it.
+   * Under another name it is a copy, and must not share them with the cluster of its backup.
+   */
   public static boolean isOwn(Broker broker, Map<?, ?> note) {
-    return broker.catalog().membership().clusterId().equals(note.get(CLUSTER_ID));
+    return presentId(broker).equals(note.get(LAST_ID))
+        || broker.clusterName().equals(note.get(LAST_NAME));
+  }
+
+  /** Whether a note is from before a renaming or a restore, so that names may depend on it. */
+  public static boolean isInherited(Broker broker, Map<?, ?> note) {
+    return note.get(CLUSTER_NAME) instanceof String name
+        && !(name.equals(broker.clusterName()) && presentId(broker).equals(note.get(CLUSTER_ID)));
+  }
+
+  /** The fields of a {@link #SOURCE} that describe this cluster. */
+  public static Map<String, Object> clusterFields(Broker broker, BridgeSpec.Key key) {
+    return Map.of(
+        CLUSTER_NAME, clusterName(broker, key),
+        CLUSTER_ID, clusterId(broker, key),
+        LAST_NAME, broker.clusterName(),
+        LAST_ID, presentId(broker));
+  }
+
+  private static String presentId(Broker broker) {
+    return broker.catalog().membership().clusterId();
   }
 
   /** The bridge of a parameter; null if the parameter is no note. */

@@ -200,7 +200,7 @@ final class ShovelReader {
   private String ownQueue(BridgeUri source) {
     String owner = source.isLocal() ? "local" : Note.clusterName(broker, Shovels.key(parameter));
     if (owner.equals("quorate")) { // the default name
-      owner += "-" + digest(broker.catalog().membership().clusterId());
+      owner += "-" + digest(Note.clusterId(broker, Shovels.key(parameter)));
     }
     if (!parameter.vhost().equals("/")) {
       owner += ":" + parameter.vhost();

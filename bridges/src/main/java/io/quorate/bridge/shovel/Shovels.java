@@ -28,8 +28,8 @@ public final class Shovels implements Planner {
   private static final List<String> SOURCE_KEYS =
       List.of("src-uri", "src-protocol", "src-queue", "src-exchange", "src-exchange-key");
 
-  /** The notes of the shovels that began under another name of the cluster. */
-  private List<ParameterDefinition> renamed = List.of();
+  /** The notes of the shovels that began under another name or id of the cluster. */
+  private List<ParameterDefinition> inherited = List.of();
 
   /** The catalog keeps the object of a parameter until it changes. */
   private IdentityHashMap<ParameterDefinition, Optional<BridgeSpec>> read = new IdentityHashMap<>();
@@ -52,11 +52,10 @@ public final class Shovels implements Planner {
                 one ->
                     one.vhost().isEmpty()
                         && one.value() instanceof Map<?, ?> note
-                        && note.get(Note.CLUSTER_NAME) instanceof String name
-                        && !name.equals(broker.clusterName()))
+                        && Note.isInherited(broker, note))
             .toList();
-    if (!notes.equals(renamed)) {
-      renamed = notes;
+    if (!notes.equals(inherited)) {
+      inherited = notes;
       read.clear();
     }
     var before = read;
@@ -101,8 +100,7 @@ public final class Shovels implements Planner {
       return Note.SOURCE.delete(broker, key);
     }
     Map<String, Object> note = sourceKeys(keys);
-    note.put(Note.CLUSTER_NAME, Note.clusterName(broker, key));
-    note.put(Note.CLUSTER_ID, broker.catalog().membership().clusterId());
+    note.putAll(Note.clusterFields(broker, key));
     return Note.SOURCE.write(broker, key, note);
   }
 
