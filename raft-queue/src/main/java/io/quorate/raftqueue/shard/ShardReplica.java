@@ -215,6 +215,19 @@ public final class ShardReplica implements ReplicatedState {
     }
   }
 
+  /** Takes a snapshot if that can free disk space, and writes at most about {@code roomBytes}. */
+  public void relieveDisk(long roomBytes) {
+    loop.execute(
+        () -> {
+          if (!failed
+              && group != null
+              && !state.quarantines().anyProvisional()
+              && snapshots.freesDisk(group, state.store(), appliedIndex, roomBytes)) {
+            group.takeSnapshot();
+          }
+        });
+  }
+
   /** Verifies the next {@code bytes} of pages. */
   public void scrub(long bytes) {
     if (stats.pagedMessages() > 0) {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.shard;
 
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.BufferedInputStream;
@@ -37,6 +38,10 @@ final class SnapshotFiles {
   /** Size of the last snapshot, without its page files. */
   private volatile long lastBytes;
 
+  // The indexes of the last two snapshots that were written.
+  private volatile long lastIndex = -1;
+  private volatile long previousIndex = -1;
+
   /**
    * @param minLogBytes minimum bytes of log entries between two snapshots
    */
@@ -55,6 +60,21 @@ final class SnapshotFiles {
         || group.hasLongLog()
         || pages.snapshotOnlyBytes()
             > Math.max(MAX_SNAPSHOT_ONLY_FACTOR * minLogBytes, pages.usedBytes() / 4);
+  }
+
+  /**
+   * Whether a snapshot is due during a disk alarm. Blocked publishers add nothing to the log, so
+   * {@link #isDue} could keep the files of removed messages, and with them the alarm, for ever. Two
+   * snapshots are kept, so it takes two to free a file. Event loop only.
+   *
+   * @param roomBytes what the snapshot may write before it frees anything
+   */
+  boolean freesDisk(RaftGroup group, MessageStore store, long appliedIndex, long roomBytes) {
+    Pages pages = store.pages();
+    // A backlog that has only grown gains little, and a replica that sits out may need its log.
+    boolean isWorthIt = pages.snapshotOnlyBytes() > 0 || pages.usedBytes() <= minLogBytes;
+    long writtenBytes = Math.min(store.residentBytes(), lastBytes + group.bytesSinceSnapshot());
+    return previousIndex != appliedIndex && isWorthIt && writtenBytes <= roomBytes;
   }
 
   /**
@@ -99,6 +119,8 @@ final class SnapshotFiles {
       done.completeExceptionally(e);
       return;
     }
+    previousIndex = lastIndex;
+    lastIndex = snapshot.appliedIndex();
     done.complete(snapshot.appliedIndex());
   }
 

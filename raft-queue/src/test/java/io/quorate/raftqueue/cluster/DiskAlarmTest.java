@@ -20,6 +20,7 @@ import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.raft.RaftGroup;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -95,6 +96,34 @@ class DiskAlarmTest {
     assertThat(sent(EnumSet.allOf(Alarm.class))).containsOnly(Alarm.values());
     assertThat(sent(Set.of(Alarm.DISK))).containsOnly(Alarm.DISK);
     assertThat(sent(Set.of())).isEmpty();
+  }
+
+  @Test
+  void anAlarmFreesTheFilesOfRemovedMessagesWithoutAFurtherPublish() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).snapshotBytes(4 << 20).startAll()) {
+      QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
+      for (int i = 0; i < 5; i++) {
+        assertThat(publish(cluster, 1, queue, 1 << 20)).isEqualTo(Outcome.ACCEPTED);
+      }
+      TestCluster.await(() -> snapshotBytes(directory.toFile(), false) > 3 << 20);
+
+      cluster.broker(1).purge(queue).get(30, TimeUnit.SECONDS);
+      cluster.freeSpace(1).set(LIMIT - 1);
+
+      TestCluster.await(
+          Duration.ofSeconds(60), () -> snapshotBytes(directory.toFile(), false) < 1 << 20);
+    }
+  }
+
+  /** Unlike {@link Files#walk}, it does not fail at a file that is deleted meanwhile. */
+  private static long snapshotBytes(File file, boolean isOfSnapshot) {
+    File[] children = file.listFiles();
+    if (children == null) {
+      return isOfSnapshot ? file.length() : 0;
+    }
+    return Stream.of(children)
+        .mapToLong(child -> snapshotBytes(child, isOfSnapshot || file.getName().equals("sm")))
+        .sum();
   }
 
   @Test
