@@ -1,9 +1,13 @@
 package io.quorate.frontend.core;
 
+import io.quorate.frontend.message.Publication;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.AppendedEntries;
 import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
@@ -11,6 +15,8 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +71,12 @@ public final class InboundFlowControl {
    */
   private static final int RETURN_WEIGHT = 4;
 
+  /**
+   * What a connection may publish on its remaining credit during an alarm. With small messages the
+   * credit ends first, so the connection is still read, and its consumers go on.
+   */
+  private static final long CREDITED_ALARM_BYTES = 4 << 20;
+
   private final FrontendContext context;
   private final ClientSocket socket;
   private final EventQueue events;
@@ -78,6 +90,10 @@ public final class InboundFlowControl {
   private final long maxTransactionBytes;
   private final long maxUnsentBytes;
   private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
+  // Cleared at the end: a long alarm must not keep closed connections and their messages in memory.
+  private final AtomicReference<@Nullable Runnable> unblock = new AtomicReference<>();
+  private @Nullable CompletableFuture<Boolean> alarmEnd;
+  private long bytesDuringAlarm;
   private long maxUnconfirmedBytes;
   private int steps;
   private long unconfirmedBytes;
@@ -176,6 +192,8 @@ public final class InboundFlowControl {
   /** The connection ends: it is read to the end, and what it sends is discarded. */
   public void stop() {
     stopped = true;
+    unblock.set(null);
+    endHold(); // the release of a link waits for its messages
     turns.end();
     memory.end(unconfirmedBytes, context.settings().millis(AmqpSettings.CLOSE_TIMEOUT));
     if (!reasons.isEmpty()) {
@@ -403,6 +421,30 @@ public final class InboundFlowControl {
   }
 
   /**
+   * A pause after a message does not bound what an alarm lets in: each new connection would add a
+   * message of any size, and each link all that it has credit for.
+   *
+   * @return null if the message may enter its queues now; else completes when it may ask again
+   */
+  @Nullable CompletableFuture<Boolean> holdForAlarm(Publication message, boolean hasCredit) {
+    if (stopped || context.broker().isWritable()) {
+      bytesDuringAlarm = 0;
+      return null;
+    }
+    bytesDuringAlarm += MessageSize.payload(message.toStored(PublishOptions.NONE));
+    if (bytesDuringAlarm <= (hasCredit ? CREDITED_ALARM_BYTES : MemoryBudget.SMALL_BYTES)) {
+      return null;
+    }
+    if (alarmEnd == null) {
+      alarmEnd = new CompletableFuture<>();
+    }
+    if (!isBlocked()) {
+      block(context.broker()::onWritable);
+    }
+    return alarmEnd;
+  }
+
+  /**
    * @param atTheEnd runs a task, on any thread, when the publisher may go on
    */
   private void block(Consumer<Runnable> atTheEnd) {
@@ -410,7 +452,17 @@ public final class InboundFlowControl {
     pause(Reason.BROKER_FULL);
     int pause = ++pauses;
     socket.schedule(BLOCKED_NOTICE_DELAY_MS, () -> notifyBlocked(pause));
-    atTheEnd.accept(() -> events.post(this::onBrokerWritable));
+    unblock.set(() -> events.post(this::onBrokerWritable));
+    atTheEnd.accept(unlessCleared(unblock));
+  }
+
+  private static Runnable unlessCleared(AtomicReference<@Nullable Runnable> task) {
+    return () -> {
+      Runnable current = task.get();
+      if (current != null) {
+        current.run();
+      }
+    };
   }
 
   /** Only if the broker was full without interruption since that pause began. */
@@ -427,6 +479,15 @@ public final class InboundFlowControl {
     if (clientNotified && !stopped) {
       clientNotified = false;
       notices.accept(null);
+    }
+    endHold();
+  }
+
+  private void endHold() {
+    CompletableFuture<Boolean> ended = alarmEnd;
+    alarmEnd = null;
+    if (ended != null) {
+      ended.complete(true);
     }
   }
 }
