@@ -184,8 +184,7 @@ final class Router {
   /** Those of the queues of a message that still exist when its transaction is committed. */
   List<QueueRef> existing(List<QueueRef> queues) {
     Catalog catalog = broker.catalog();
-    return broker.withoutLost(
-        queues.stream().filter(queue -> catalog.queue(queue.id()) != null).toList());
+    return queues.stream().filter(queue -> catalog.queue(queue.id()) != null).toList();
   }
 
   /** This node may not know a new queue or binding yet: the catalog is refreshed now and then. */

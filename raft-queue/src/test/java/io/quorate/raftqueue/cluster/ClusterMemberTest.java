@@ -8,6 +8,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.DeliveryListener;
@@ -309,13 +310,20 @@ class ClusterMemberTest {
     cluster.broker(2).publish(message("a"), PublishOptions.NONE, List.of(queue), before::complete);
     assertThat(before.get(20, TimeUnit.SECONDS)).isEqualTo(Outcome.ACCEPTED);
     assertThat(cluster.broker(2).isLost(queue)).isFalse();
+    QueueRef durable = declare(cluster.broker(2), "durable", 0);
     cluster.stop(1);
     CompletableFuture<Outcome> after = new CompletableFuture<>();
     cluster.broker(2).publish(message("b"), PublishOptions.NONE, List.of(queue), after::complete);
     assertThat(after.get(20, TimeUnit.SECONDS)).isEqualTo(Outcome.REJECTED);
     assertThat(cluster.broker(2).isLost(queue)).isTrue();
+    // The node may only be frozen, so its part of a transaction is kept until it answers.
+    List<QueueRef> both = List.of(queue, durable);
+    Commit.Publish part = new Commit.Publish(message("t"), PublishOptions.NONE, both);
+    cluster.broker(2).commit(new Commit(List.of(part), List.of())).get(60, TimeUnit.SECONDS);
+    TestCluster.await(() -> Collections.max(cluster.gauges("quorate.outbox.age.seconds")) > 1);
     cluster.start(1);
     cluster.awaitReady();
+    TestCluster.await(() -> Collections.max(cluster.gauges("quorate.outbox.messages")) == 0);
     TestCluster.await(() -> cluster.broker(2).catalog().queue("/", "transient") == null);
     CatalogResult again =
         cluster

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Session;
 import io.quorate.log.v1.Transaction;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.MessageKeys;
@@ -19,6 +20,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.queue.Outbox;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -106,6 +109,28 @@ class CommitTest {
     sim.time.pass(1_000_000);
     assertThat(committed).isCompleted();
     assertThat(ready(target)).isEqualTo(1);
+  }
+
+  @Test
+  void aNodeThatWasUnreachableGetsItsPartOfCommitsThatDidNotWaitForIt() {
+    QueueRef target = declare("target", TARGET);
+    int local = QueueRef.localShard(9);
+    ShardClient unreachable =
+        new ShardClient(local, Session.getDefaultInstance(), new AtomicLong(), bytes -> {});
+    unreachable.abandonAfter(1);
+    node.clients.put(local, unreachable);
+    List<Commit.Publish> messages = new ArrayList<>(List.of(publish(home, 1)));
+    messages.addAll(Collections.nCopies(300, publish(new QueueRef(target.id(), local), 1)));
+
+    for (int i = 0; i < 2; i++) {
+      CompletableFuture<Void> committed = node.committer.apply(new Commit(messages, List.of()));
+      sim.time.pass(3_000_000);
+      assertThat(committed).isCompleted();
+    }
+    node.clients.put(local, node.clients.get(TARGET)); // it stands in for the local shard
+    sim.time.pass(3_000_000);
+
+    assertThat(ready(target)).isEqualTo(600);
   }
 
   private static PublishOptions numbered(long sequence) {

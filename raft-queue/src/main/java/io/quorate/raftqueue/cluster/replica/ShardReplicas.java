@@ -269,7 +269,7 @@ public final class ShardReplicas implements ReplicaServices {
         operation,
         outcome -> {
           if (outcome != Outcome.UNKNOWN) { // the node stops
-            done.accept(outcome != Outcome.REJECTED || !replicated);
+            done.accept(outcome != Outcome.REJECTED);
           }
         });
   }

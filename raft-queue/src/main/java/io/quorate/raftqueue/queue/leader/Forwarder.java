@@ -366,6 +366,13 @@ abstract class Forwarder {
     runAwaited();
   }
 
+  /** Runs the tasks of {@link #whenForwarded} although their letters are still here. */
+  void endWaits() {
+    while (!awaited.isEmpty()) {
+      awaited.remove().task().run();
+    }
+  }
+
   private void runAwaited() {
     Awaited next;
     while ((next = awaited.peek()) != null && isForwarded(next.number())) {

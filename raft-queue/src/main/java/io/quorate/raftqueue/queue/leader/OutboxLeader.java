@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.Operation;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
 import io.quorate.raftqueue.queue.Outbox;
@@ -15,6 +16,11 @@ import java.util.function.Consumer;
 final class OutboxLeader extends ScheduledQueue {
 
   final Forwarder operations;
+
+  /** Whether the target is the local shard of a node that the last attempt has not reached. */
+  private boolean isUnreachable;
+
+  private int unanswered;
 
   OutboxLeader(long id, LeaderContext context, QueueLeaders leaders) {
     super(id, context, leaders);
@@ -46,8 +52,17 @@ final class OutboxLeader extends ScheduledQueue {
   }
 
   private void send(DeadLetter letter, Consumer<Fate> done) {
+    unanswered++;
     sendOrSplit(
-        Outbox.operation(letter), isTaken -> done.accept(isTaken ? Fate.TAKEN : Fate.UNSETTLED));
+        Outbox.operation(letter),
+        isTaken -> {
+          unanswered--;
+          isUnreachable = !isTaken && !new QueueRef(0, Outbox.target(id())).replicated();
+          done.accept(isTaken ? Fate.TAKEN : Fate.UNSETTLED);
+          if (isUnreachable) {
+            operations.endWaits(); // the node may never return, so no commit waits for it
+          }
+        });
   }
 
   /**
@@ -83,7 +98,7 @@ final class OutboxLeader extends ScheduledQueue {
         .build();
   }
 
-  private static final class Operations extends Forwarder {
+  private final class Operations extends Forwarder {
 
     Operations(OutboxLeader outbox) {
       super(outbox);
@@ -91,7 +106,8 @@ final class OutboxLeader extends ScheduledQueue {
 
     @Override
     boolean maySend(boolean anyFailed) {
-      return !anyFailed; // no operation overtakes another
+      // No operation may overtake another, as it would if a node returned between the two.
+      return !anyFailed && !(isUnreachable && unanswered > 0);
     }
   }
 }
