@@ -15,6 +15,7 @@ import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.InboundFlowControl;
+import io.quorate.frontend.core.NeededRights;
 import io.quorate.frontend.core.Publishing;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Transaction;
@@ -342,9 +343,12 @@ final class PublisherLink extends Link {
     } else if (queues.isEmpty()) {
       settleUnrouted(published);
     } else {
+      NeededRights rights = NeededRights.of(published.message());
       transaction
           .held()
-          .hold(new Transaction.HeldMessage(stored, options, false, published.sizeBytes(), queues));
+          .hold(
+              new Transaction.HeldMessage(
+                  stored, options, false, published.sizeBytes(), queues, rights));
       settle(published, new DeliveryState.Accepted());
     }
   }

@@ -2,6 +2,7 @@ package io.quorate.stomp;
 
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendMetrics;
+import io.quorate.frontend.core.NeededRights;
 import io.quorate.frontend.core.Publishing;
 import io.quorate.frontend.core.Transaction.HeldMessage;
 import io.quorate.frontend.message.PublishedMessage;
@@ -79,7 +80,9 @@ final class Publisher {
     String receipt = frame.header(StompConnection.RECEIPT);
     if (frame.header(Transactions.HEADER) != null) {
       transactions.hold(
-          frame, new HeldMessage(message, options, false, published.sizeBytes(), routed));
+          frame,
+          new HeldMessage(
+              message, options, false, published.sizeBytes(), routed, NeededRights.of(published)));
       return;
     }
     Receipts.Pending pending = connection.receipts().begin(receipt, published.sizeBytes());

@@ -33,6 +33,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rights over the protocol; {@code AccessTest} has the whole table. */
 @ExtendWith(SharedBroker.class)
@@ -264,6 +266,30 @@ class PermissionsTest {
       assertRefused(connection, c -> publish(c, "amq.topic", "other.a", null), "publish");
       assertRefused(connection, c -> bindNew(c, "secret.#"), "bind");
       bindNew(connection.createChannel(), "open.#");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"CC", "BCC", "user_id"})
+  void a_commit_needs_all_rights_of_its_messages_again(String field) throws Exception {
+    boolean isSender = field.equals("user_id");
+    BasicProperties.Builder properties =
+        isSender
+            ? new BasicProperties.Builder().userId("another")
+            : new BasicProperties.Builder().headers(Map.of(field, List.of("other")));
+    broker.putUser("limited", Set.of(UserDefinition.IMPERSONATOR), Map.of("/", Permissions.ALL));
+    try (Connection connection = connect("limited")) {
+      Channel channel = connection.createChannel();
+      channel.txSelect();
+      channel.basicPublish("amq.topic", "own", properties.build(), new byte[0]);
+      channel.txSelect(); // it is answered when the message is routed
+      NamePattern all = NamePattern.ALL;
+      grant(
+          "limited",
+          new Permissions(all, all, all, Map.of("amq.topic", new TopicPermissions("^own", ""))));
+
+      assertThatThrownBy(channel::txCommit)
+          .hasStackTraceContaining(isSender ? "user_id property" : "access to topic 'other'");
     }
   }
 

@@ -15,6 +15,7 @@ import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.FrontendMetrics;
 import io.quorate.frontend.core.InboundFlowControl;
+import io.quorate.frontend.core.NeededRights;
 import io.quorate.frontend.core.Publishing;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.Transaction;
@@ -143,7 +144,9 @@ final class Publisher {
     if (transaction.isSelected()) {
       // not in flight: the connection has to be read until the commit
       flowControl.onPublishAnswered(sizeBytes);
-      transaction.hold(new Transaction.HeldMessage(message, options, mandatory, sizeBytes, queues));
+      transaction.hold(
+          new Transaction.HeldMessage(
+              message, options, mandatory, sizeBytes, queues, NeededRights.of(published)));
     } else {
       if (options.keys() != null) {
         acks.flush(false); // it is no duplicate of a message that the client has just acked

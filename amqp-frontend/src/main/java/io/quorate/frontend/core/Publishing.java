@@ -315,7 +315,7 @@ public final class Publishing {
     List<Transaction.HeldMessage> messages = transaction.takeMessages();
     Access access = user.access().ongoing();
     for (Transaction.HeldMessage held : messages) {
-      access.publish(held.message().getExchange(), () -> List.of(held.message().getRoutingKey()));
+      held.rights().require(access, user.name());
       if (held.options().isCancellation()) {
         router.requireRightToCancel(access, held.queues());
       }

@@ -140,13 +140,14 @@ final class Router {
   }
 
   static void requireSender(Access access, String user, Publication message) {
-    String sender = message.userId();
+    requireSender(access, user, message.userId(), message.wrongUserReason());
+  }
+
+  static void requireSender(
+      Access access, String user, @Nullable String sender, RefusedException.Reason reason) {
     if (sender != null && !sender.equals(user) && !access.mayImpersonate()) {
       throw Refusals.refusal(
-          message.wrongUserReason(),
-          "user_id property set to '%s' but authenticated user was '%s'",
-          sender,
-          user);
+          reason, "user_id property set to '%s' but authenticated user was '%s'", sender, user);
     }
   }
 

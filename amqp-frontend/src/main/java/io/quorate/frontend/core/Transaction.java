@@ -31,7 +31,8 @@ public final class Transaction {
       PublishOptions options,
       boolean mandatory,
       long sizeBytes,
-      List<QueueRef> queues) {}
+      List<QueueRef> queues,
+      NeededRights rights) {}
 
   /** An ack, nack or reject of one delivery. */
   public record HeldAck(
@@ -77,6 +78,7 @@ public final class Transaction {
     long bytes =
         MESSAGE_OVERHEAD_BYTES
             + held.sizeBytes()
+            + held.rights().extraBytes()
             + Character.BYTES * names
             + QUEUE_BYTES * held.queues().size();
     messageBytes += bytes;
