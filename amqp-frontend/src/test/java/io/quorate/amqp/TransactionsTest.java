@@ -280,6 +280,17 @@ class TransactionsTest extends ChannelFixture {
     }
   }
 
+  @Test
+  void a_run_that_has_ended_acks_nothing_with_a_number_that_its_successor_used() throws Exception {
+    other.confirmSelect();
+    other.basicPublish("", queue, numbered(2, 1), new byte[0]);
+    other.waitForConfirmsOrDie(20_000);
+    channel.basicAck(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
+    channel.basicPublish("", queue, numbered(1, 1), new byte[0]);
+
+    assertThatThrownBy(channel::txCommit).hasStackTraceContaining("had no effect");
+  }
+
   private static AMQP.BasicProperties numbered(int epoch, int number) {
     return new AMQP.BasicProperties.Builder()
         .headers(Map.of("x-producer", "p", "x-producer-epoch", epoch, "x-sequence", number))

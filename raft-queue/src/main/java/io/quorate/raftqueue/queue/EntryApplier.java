@@ -178,6 +178,7 @@ final class EntryApplier {
         apply(operation);
       }
     }
+    transaction.getOperationsList().forEach(part -> messages.forgetRanges(part.getEnqueue()));
     transaction.getOutgoingList().forEach(outgoing -> applyOutgoing(outgoing));
     return Outcome.ACCEPTED;
   }
@@ -235,6 +236,7 @@ final class EntryApplier {
     if (end.getKeepsTargets()) {
       state.holds().add(hold.toBuilder().clearOperations().build());
     }
+    hold.getNumberedList().forEach(messages::forgetRanges);
     for (Operation operation : hold.getOperationsList()) {
       if (end.getCommitted()) {
         apply(operation);

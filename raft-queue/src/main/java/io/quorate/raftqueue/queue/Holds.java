@@ -103,13 +103,11 @@ public final class Holds {
     }
   }
 
-  /** A producer with a floor that drops none of the messages which a queue is going to get. */
-  Producer limitFloor(long queueId, Producer producer) {
+  /** The lowest number of a producer that a queue is going to get, or {@code Long.MAX_VALUE}. */
+  long lowestSequence(long queueId, String producer) {
     NavigableMap<Long, Integer> counts =
-        sequences.isEmpty() ? null : sequences.get(new Target(queueId, producer.getName()));
-    return counts == null || counts.firstKey() >= producer.getFloor()
-        ? producer
-        : producer.toBuilder().setFloor(counts.firstKey()).build();
+        sequences.isEmpty() ? null : sequences.get(new Target(queueId, producer));
+    return counts == null ? Long.MAX_VALUE : counts.firstKey();
   }
 
   /** Whether a queue is going to get messages of an earlier epoch of a producer. */

@@ -74,7 +74,7 @@ final class MessageApplier {
       if (enqueue.hasKeys() && answer == Producers.Answer.NEW) {
         Outcome instead = applyKeys(queue, enqueue, content, placement, isSetAside);
         if (instead != null) {
-          takeNumbers(queue, enqueue);
+          takeNumbers(queue, enqueue, committed);
           if (!placement.getRefused()) {
             listener.of(queue).onNotEnqueued(queue, enqueue.getMessage(), placement);
           }
@@ -106,7 +106,7 @@ final class MessageApplier {
         outcome = Outcome.REFUSED;
         continue;
       }
-      takeNumbers(queue, enqueue);
+      takeNumbers(queue, enqueue, committed);
       outcome = outcome == Outcome.REFUSED ? outcome : Outcome.ACCEPTED;
       StreamState stream = queue.stream();
       if (stream != null) {
@@ -130,16 +130,31 @@ final class MessageApplier {
     return outcome;
   }
 
-  private void takeNumbers(QueueState queue, Enqueue enqueue) {
-    if (enqueue.hasProducer()) {
+  private void takeNumbers(QueueState queue, Enqueue enqueue, boolean committed) {
+    if (enqueue.hasProducer() && state.level() < Release.LEVEL_3) {
+      queue.producers().take(enqueue.getProducer());
+    } else if (enqueue.hasProducer()) {
       Producer producer = enqueue.getProducer();
-      boolean limitsFloor = state.level() >= Release.LEVEL_3;
-      queue
-          .producers()
-          .take(limitsFloor ? state.holds().limitFloor(queue.id(), producer) : producer);
+      long held = state.holds().lowestSequence(queue.id(), producer.getName());
+      if (held < producer.getFloor()) { // the floor would drop committed messages
+        producer = producer.toBuilder().setFloor(held).build();
+      }
+      queue.producers().take(producer, committed ? 0 : held);
     }
     if (enqueue.hasForwarder()) {
       queue.producers().take(enqueue.getForwarder());
+    }
+  }
+
+  /** The transaction of a message has ended, so its queues need no extra ranges for it. */
+  void forgetRanges(Enqueue enqueue) {
+    String producer = enqueue.getProducer().getName();
+    for (int i = 0; enqueue.hasProducer() && i < enqueue.getQueueIdsCount(); i++) {
+      QueueState queue = state.reach(enqueue.getQueueIds(i));
+      if (queue != null) {
+        long held = state.holds().lowestSequence(queue.id(), producer);
+        queue.producers().forgetRanges(producer, held);
+      }
     }
   }
 
@@ -257,11 +272,13 @@ final class MessageApplier {
     }
     Producer producer = enqueue.getProducer();
     Producers.Answer answer = queue.producers().ask(producer);
-    if (answer == Producers.Answer.TAKEN) {
-      return answer;
-    }
     if (committed || enqueue.hasForwarder()) {
-      return Producers.Answer.NEW;
+      return answer == Producers.Answer.TAKEN ? answer : Producers.Answer.NEW;
+    }
+    if (answer == Producers.Answer.TAKEN) {
+      // The producer's successor may have given the number to another message.
+      boolean isFenced = state.level() >= Release.LEVEL_3 && queue.producers().isReplaced(producer);
+      return isFenced ? Producers.Answer.FENCED : answer;
     }
     return queue.producers().begins(producer) && state.holds().hasEarlierEpoch(queue.id(), producer)
         ? Producers.Answer.TOO_EARLY

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Bounded: of more than {@link #MAX_PRODUCERS} the one that was silent for longest is forgotten.
  * With more than {@link #MAX_RANGES} ranges the lowest is forgotten: its numbers, and those below
- * it, are neither taken nor confirmed any more.
+ * it, are neither taken nor confirmed any more. A committed message cannot be refused, so the
+ * ranges that a transaction still needs are forgotten after it.
  */
 public final class Producers {
 
@@ -25,6 +26,9 @@ public final class Producers {
 
   /** Maximum ranges of numbers of a producer. */
   public static final int MAX_RANGES = 1_000;
+
+  /** The bound while a transaction needs them: its hold lasts as long as its home has no leader. */
+  private static final int MAX_NEEDED_RANGES = 250_000;
 
   /** What a queue does with a numbered message. */
   enum Answer {
@@ -92,7 +96,11 @@ public final class Producers {
         first = before.getKey();
       }
       put(first, Math.max(sequence, remove(sequence + 1)));
-      if (ranges.size() > MAX_RANGES) {
+    }
+
+    void forgetRanges(long neededFrom) {
+      while (ranges.size() > MAX_RANGES
+          && (ranges.firstEntry().getValue() < neededFrom || ranges.size() > MAX_NEEDED_RANGES)) {
         known = Math.max(known, remove(ranges.firstKey()) + 1);
       }
     }
@@ -144,6 +152,12 @@ public final class Producers {
     return taken.hasForgotten(producer.getSequence()) ? Answer.FORGOTTEN : Answer.NEW;
   }
 
+  /** Whether the queue has taken a message of a higher epoch. */
+  boolean isReplaced(Producer producer) {
+    Taken taken = producers.get(producer.getName());
+    return taken != null && producer.getEpoch() < taken.epoch;
+  }
+
   /** Whether the queue has taken no message of this epoch or a higher one. */
   boolean begins(Producer producer) {
     Taken taken = producers.get(producer.getName());
@@ -152,6 +166,13 @@ public final class Producers {
 
   /** The queue has taken a new message. */
   void take(Producer producer) {
+    take(producer, Long.MAX_VALUE);
+  }
+
+  /**
+   * @param neededFrom the lowest number that a transaction may still bring
+   */
+  void take(Producer producer, long neededFrom) {
     String name = producer.getName();
     @Nullable Taken known = producers.remove(name);
     Taken taken = known == null ? new Taken(queueId, name) : known;
@@ -161,6 +182,7 @@ public final class Producers {
     taken.epoch = Math.max(taken.epoch, producer.getEpoch());
     taken.raiseFloor(producer.getFloor());
     taken.add(producer.getSequence());
+    taken.forgetRanges(neededFrom);
     producers.put(name, taken);
     digest.add(hash(name, taken));
     if (producers.size() > MAX_PRODUCERS) {
@@ -168,6 +190,16 @@ public final class Producers {
       Map.Entry<String, Taken> forgotten = oldest.next();
       digest.add(-hash(forgotten.getKey(), forgotten.getValue()));
       oldest.remove();
+    }
+  }
+
+  /** Forgets the ranges that were only kept for a transaction which has ended. */
+  void forgetRanges(String name, long neededFrom) {
+    Taken taken = producers.get(name);
+    if (taken != null && taken.ranges.size() > MAX_RANGES) {
+      digest.add(-hash(name, taken));
+      taken.forgetRanges(neededFrom);
+      digest.add(hash(name, taken));
     }
   }
 

@@ -681,7 +681,7 @@ final class ShardModel {
       if (placement.getKey().hasSettings() && !isFenced && !isTaken(queue, enqueue)) {
         queue.follow(placement.getKey().getSettings(), placement.getKey().getNowMs());
       }
-      if (isTaken(queue, enqueue)) {
+      if (!isFenced && isTaken(queue, enqueue)) {
         count(id, "duplicate", 1);
         accepted = true;
       } else if (!isFenced && cancelledKey != 0 && !placement.getRefused()) {
@@ -811,11 +811,15 @@ final class ShardModel {
     Producer producer = enqueue.getProducer();
     for (long id : enqueue.getQueueIdsList()) {
       Queue queue = queues.get(id);
-      if (!enqueue.hasProducer() || queue == null || queue.closed || isTaken(queue, enqueue)) {
+      if (!enqueue.hasProducer() || queue == null || queue.closed) {
+        continue;
+      }
+      boolean isReplaced = producer.getEpoch() < queue.epoch(producer);
+      if (isTaken(queue, enqueue) && (level < 3 || !isReplaced)) {
         continue;
       }
       Enqueue one = enqueue.toBuilder().clearQueueIds().addQueueIds(id).build();
-      if (producer.getEpoch() < queue.epoch(producer)
+      if (isReplaced
           || (producer.getEpoch() > queue.epoch(producer)
               && heldEpochs(one).anyMatch(held -> held < producer.getEpoch()))) {
         return true;

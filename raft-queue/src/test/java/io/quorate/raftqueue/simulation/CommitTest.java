@@ -28,6 +28,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
@@ -133,8 +134,8 @@ class CommitTest {
     assertThat(ready(target)).isEqualTo(600);
   }
 
-  private static PublishOptions numbered(long sequence) {
-    PublishOptions.Number number = new PublishOptions.Number("producer", 0, sequence, sequence);
+  private static PublishOptions numbered(long sequence, long floor) {
+    PublishOptions.Number number = new PublishOptions.Number("producer", 0, sequence, floor);
     return new PublishOptions(PublishOptions.NONE.ttlMs(), 0, -1, number, 0);
   }
 
@@ -156,7 +157,7 @@ class CommitTest {
     Commit.Publish small = publish(target, 1);
     List<Commit.Publish> messages = new ArrayList<>(List.of(publish(home, 4 << 20)));
     messages.addAll(Collections.nCopies(5, publish(target, 600_000)));
-    messages.add(new Commit.Publish(small.message(), numbered(1), small.queues()));
+    messages.add(new Commit.Publish(small.message(), numbered(1, 1), small.queues()));
 
     CompletableFuture<Void> committed =
         node.committer.apply(new Commit(messages, List.of(), List.of(), acks));
@@ -169,13 +170,42 @@ class CommitTest {
         .committer
         .apply(
             new Commit(
-                List.of(new Commit.Publish(small.message(), numbered(2), small.queues())),
+                List.of(new Commit.Publish(small.message(), numbered(2, 2), small.queues())),
                 List.of()));
     sim.time.pass(5_000_000);
 
     assertThat(committed).isCompleted();
     assertThat(ready(target)).isEqualTo(7);
     assertThat(ready(source)).isEqualTo(hasAcks ? 0 : 1);
+  }
+
+  /** Gaps in the numbers make the queue forget ranges while the repetition is under way. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+  void overlappingCommitsStoreEachNumberOnce(int seed) {
+    Random random = new Random(seed);
+    QueueRef target = declare("target", seed % 2 == 0 ? HOME : TARGET);
+    List<Long> numbers =
+        new ArrayList<>(LongStream.rangeClosed(1, 1_500).map(i -> 2 * i).boxed().toList());
+    for (int count : List.of(500 + random.nextInt(500), numbers.size())) {
+      Collections.shuffle(numbers, random);
+      commitNumbers(target, numbers.subList(0, count));
+      sim.time.pass(random.nextInt(5_000));
+    }
+    sim.time.pass(5_000_000);
+    CompletableFuture<Void> forgotten = commitNumbers(target, List.of(2L));
+
+    assertThat(ready(target)).isEqualTo(numbers.size());
+    assertThat(forgotten).as("the ranges are bounded again").isCompletedExceptionally();
+  }
+
+  private CompletableFuture<Void> commitNumbers(QueueRef target, List<Long> numbers) {
+    List<Commit.Publish> messages = new ArrayList<>(List.of(publish(home, 10_000)));
+    Commit.Publish small = publish(target, 1);
+    for (long number : numbers) {
+      messages.add(new Commit.Publish(small.message(), numbered(number, 0), small.queues()));
+    }
+    return node.committer.apply(new Commit(messages, List.of()));
   }
 
   private long readySoon(QueueRef queue) {
