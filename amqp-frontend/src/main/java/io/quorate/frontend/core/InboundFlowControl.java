@@ -72,10 +72,10 @@ public final class InboundFlowControl {
   private static final int RETURN_WEIGHT = 4;
 
   /**
-   * What a connection may publish on its remaining credit during an alarm. With small messages the
-   * credit ends first, so the connection is still read, and its consumers go on.
+   * What a connection may publish on its remaining credit during an alarm. With messages of up to
+   * 32 KiB the default credit ends first, so the connection is still read and its consumers go on.
    */
-  private static final long CREDITED_ALARM_BYTES = 4 << 20;
+  private static final long CREDITED_ALARM_BYTES = 32 << 20;
 
   private final FrontendContext context;
   private final ClientSocket socket;

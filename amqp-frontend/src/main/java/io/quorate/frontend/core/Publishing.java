@@ -52,7 +52,10 @@ public final class Publishing {
   /** Whether the last {@link #route} has returned null only because it had no turn. */
   private boolean lacksTurn;
 
-  /** Whether the last {@link #refresh} has only waited for a backend or for a turn. */
+  /** What the message of the last {@link #route} waits for, if an alarm holds it back. */
+  private @Nullable CompletableFuture<Boolean> alarmEnd;
+
+  /** Whether the last {@link #refresh} has only waited for a backend, a turn or an alarm. */
   private boolean hasOnlyWaited;
 
   /**
@@ -101,23 +104,29 @@ public final class Publishing {
   }
 
   /**
-   * See {@link Router#route}. Also returns null while a backend is asked for a right, and while
-   * publishers take turns at costly routing.
+   * See {@link Router#route}. Also returns null while a backend is asked for a right, while
+   * publishers take turns at costly routing, and while an alarm holds the message back.
    */
   public @Nullable List<QueueRef> route(Publication message, boolean isRefreshed) {
     pending = null;
+    alarmEnd = null;
     lacksTurn = !isRefreshed && !routing.hasTime();
     if (lacksTurn) {
       return null;
     }
     long beganNanos = context.nanoClock().getAsLong();
     try {
-      return router.route(
-          endpoint.gate().catalog(),
-          user.access(),
-          user.name(),
-          message,
-          isRefreshed && !hasOnlyWaited);
+      List<QueueRef> queues =
+          router.route(
+              endpoint.gate().catalog(),
+              user.access(),
+              user.name(),
+              message,
+              isRefreshed && !hasOnlyWaited);
+      if (queues != null && !queues.isEmpty()) {
+        alarmEnd = flowControl.holdForAlarm(message, hasCredit);
+      }
+      return alarmEnd == null ? queues : null;
     } catch (AnswerPendingException e) {
       pending = e;
       return null;
@@ -133,9 +142,11 @@ public final class Publishing {
   /** Completes when {@link #route} has what it lacked, and has its turn. */
   public CompletableFuture<Boolean> refresh() {
     boolean hasWaited = hasOnlyWaited;
-    hasOnlyWaited = pending != null || lacksTurn;
+    hasOnlyWaited = pending != null || lacksTurn || alarmEnd != null;
     if (pending != null) {
       return endpoint.awaitArrival(pending);
+    } else if (alarmEnd != null) {
+      return withTurn(alarmEnd);
     } else if (lacksTurn) {
       return withTurn(CompletableFuture.completedFuture(true));
     }

@@ -8,11 +8,18 @@ import io.quorate.frontend.server.TestBroker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.qpid.protonj2.client.Client;
+import org.apache.qpid.protonj2.client.ConnectionOptions;
+import org.apache.qpid.protonj2.client.Message;
+import org.apache.qpid.protonj2.client.Sender;
+import org.apache.qpid.protonj2.client.Tracker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** A memory alarm pauses publishers only. */
 @Tag("nodes")
+@Timeout(120)
 class ResourceAlarmTest {
 
   private static final int RESIDENT_BYTES = 500_000;
@@ -45,6 +52,54 @@ class ResourceAlarmTest {
       }
       channel.waitForConfirmsOrDie(30_000);
       assertThat(free.queueDeclarePassive("full").getConsumerCount()).isZero();
+    }
+  }
+
+  @Test
+  void large_messages_of_a_new_connection_and_on_old_credit_wait_for_the_end_of_an_alarm()
+      throws Exception {
+    try (TestBroker small = TestBroker.withResidentBytes(8 << 20);
+        Connection filler = small.connect();
+        Connection late = small.connect();
+        Connection other = small.connect();
+        Client client = Client.create()) {
+      Channel free = other.createChannel();
+      free.queueDeclare("full", true, false, false, null);
+      free.queueDeclare("late", true, false, false, null);
+      Sender credited =
+          client
+              .connect(
+                  "127.0.0.1",
+                  other.getPort(),
+                  new ConnectionOptions().user("guest").password("guest"))
+              .openSender("/queues/late");
+      credited.send(Message.create("has credit")).awaitAccepted(30, TimeUnit.SECONDS);
+      byte[] megabyte = new byte[1_000_000];
+      Channel filling = filler.createChannel();
+      for (int i = 0; i < 9; i++) {
+        filling.basicPublish("", "full", null, megabyte);
+      }
+      while (small.queues().isWritable()) {
+        Thread.sleep(10);
+      }
+
+      CompletableFuture<String> blocked = new CompletableFuture<>();
+      late.addBlockedListener(blocked::complete, () -> {});
+      Channel channel = late.createChannel();
+      channel.confirmSelect();
+      for (int i = 0; i < 33; i++) {
+        credited.send(Message.create(megabyte)).awaitAccepted(30, TimeUnit.SECONDS);
+      }
+      Tracker large = credited.send(Message.create(megabyte));
+      channel.basicPublish("", "late", null, new byte[100_000]);
+      blocked.get(30, TimeUnit.SECONDS);
+      long duringAlarm = free.queuePurge("late").getMessageCount();
+      free.queuePurge("full");
+
+      channel.waitForConfirmsOrDie(30_000);
+      large.awaitAccepted(30, TimeUnit.SECONDS);
+      assertThat(duringAlarm).isEqualTo(34);
+      assertThat(free.messageCount("late")).isEqualTo(2);
     }
   }
 
