@@ -1,11 +1,22 @@
 package io.quorate.node;
 
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.admin.v1.DefinitionsServiceGrpc;
+import io.quorate.admin.v1.ImportDefinitionsRequest;
+import java.io.BufferedReader;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,6 +26,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
@@ -22,6 +34,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -276,6 +289,71 @@ class HttpRightsTest {
     }
     assertThat(refused).isEqualTo(2 * NEEDED.values().stream().mapToInt(List::size).sum());
     deleteThings();
+  }
+
+  @Test
+  void aRequestHasTheRightsOfTheMomentOfItsEnd() throws Exception {
+    create("slow", "management", "");
+    assertThat(declareSlowly("configure")).contains(" 401 ");
+    assertThat(declareSlowly("")).contains(" 201 ");
+    succeed("DELETE", "queues/%2F/slow", "");
+    succeed("DELETE", "users/slow", "");
+  }
+
+  /** Changes the caller's permissions between its login and its body. Returns the status line. */
+  private static String declareSlowly(String missing) throws Exception {
+    try (Socket socket = new Socket("127.0.0.1", nodes.node(1).apiPort())) {
+      BufferedReader reply =
+          NodeFixture.sendHead(
+              socket,
+              "PUT /api/queues/%2F/slow",
+              "authorization: " + NodeFixture.basic("slow:slow"),
+              "expect: 100-continue",
+              "content-length: 2");
+      assertThat(reply.readLine()).contains(" 100 ");
+      create("slow", "management", missing);
+      socket.getOutputStream().write(new byte[] {'{', '}'});
+      return reply.lines().filter(line -> line.startsWith("HTTP/")).findFirst().orElseThrow();
+    }
+  }
+
+  @Test
+  void aDeletedUserCannotCompleteACallOfGrpc() throws Exception {
+    Metadata login = new Metadata();
+    login.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+        NodeFixture.basic("leaver:leaver"));
+    ManagedChannel admin =
+        ManagedChannelBuilder.forAddress("127.0.0.1", nodes.node(1).adminPort())
+            .usePlaintext()
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(login))
+            .build();
+    try {
+      for (int i = 0; i < 2; i++) { // the refused import must make room for the next one
+        create("leaver", "administrator", null);
+        var call =
+            within(Duration.ofSeconds(60))
+                .ignoreExceptions()
+                .until(
+                    () -> {
+                      var begun =
+                          DefinitionsServiceGrpc.newBlockingV2Stub(admin).importDefinitions();
+                      begun.read(); // the node asks for the file
+                      return begun;
+                    },
+                    Objects::nonNull);
+        call.write(
+            ImportDefinitionsRequest.newBuilder()
+                .setData(ByteString.copyFromUtf8("{\"vhosts\":[{\"name\":\"left-behind\"}]}"))
+                .build());
+        succeed("DELETE", "users/leaver", "");
+        call.halfClose();
+        assertThatException().isThrownBy(call::read).withMessageContaining("UNAUTHENTICATED");
+      }
+    } finally {
+      admin.shutdownNow();
+    }
+    assertThat(succeed("GET", "vhosts?disable_stats=true", "")).doesNotContain("left-behind");
   }
 
   private static void createThings() throws Exception {

@@ -11,10 +11,12 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.quorate.admin.Credentials;
 import io.quorate.admin.OperatorKey;
 import io.quorate.admin.service.AdminLogin;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Admission;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.SetParameterRequest;
@@ -27,6 +29,7 @@ import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -132,7 +135,8 @@ final class Authorization implements ServerInterceptor {
   }
 
   private static final Context.Key<Caller> CALLER = Context.key("caller");
-  private static final Context.Key<UserDefinition> USER = Context.key("user");
+  private static final Context.Key<AtomicReference<@Nullable UserDefinition>> USER =
+      Context.key("user");
 
   /** The request of a call, once it has arrived. */
   private static final Context.Key<AtomicReference<@Nullable Message>> REQUEST =
@@ -162,31 +166,44 @@ final class Authorization implements ServerInterceptor {
                 address(call, Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                 isLocal(call)));
     AtomicReference<@Nullable Message> request = new AtomicReference<>();
-    Context context = Context.current().withValues(CALLER, caller, REQUEST, request);
+    AtomicReference<@Nullable UserDefinition> user = new AtomicReference<>();
+    Context context = Context.current().withValues(CALLER, caller, REQUEST, request, USER, user);
+    CompletableFuture<Admission> admitted = Admission.of(services.broker(), () -> require(caller));
     LateListener<Q> listener = new LateListener<>(request);
-    require(caller)
-        .whenCompleteAsync(
-            (user, error) -> {
-              if (error == null) {
-                listener.start(
-                    Contexts.interceptCall(context.withValue(USER, user), call, headers, next));
-              } else {
-                call.close(
-                    Replies.status(
-                        error, services.settings().millis(AdminSettings.REQUEST_TIMEOUT)),
-                    new Metadata());
-              }
+    admitted
+        .thenAcceptAsync(
+            admission -> listener.start(Contexts.interceptCall(context, call, headers, next)),
+            services.executor())
+        .thenCompose(started -> listener.received)
+        .thenCompose(received -> admitted.join().confirm())
+        .thenAcceptAsync(
+            known -> {
+              user.set(known);
+              listener.pass(ServerCall.Listener::onHalfClose);
+            },
+            services.executor())
+        .exceptionallyAsync(
+            error -> {
+              listener.refuse(
+                  call,
+                  Replies.status(error, services.settings().millis(AdminSettings.REQUEST_TIMEOUT)));
+              return null;
             },
             services.executor());
     return listener;
   }
 
-  /** Keeps the events of a call until it starts, and remembers its request. */
+  /**
+   * Keeps the events of a call until it starts, and remembers its request. It leaves the end of the
+   * request, which runs the call, to be passed when the rights are confirmed.
+   */
   private static final class LateListener<Q> extends ServerCall.Listener<Q> {
 
+    final CompletableFuture<Boolean> received = new CompletableFuture<>();
     private final List<Consumer<ServerCall.Listener<Q>>> early = new ArrayList<>();
     private final AtomicReference<@Nullable Message> request;
     private ServerCall.@Nullable Listener<Q> started;
+    private boolean isEnded;
 
     LateListener(AtomicReference<@Nullable Message> request) {
       this.request = request;
@@ -198,16 +215,26 @@ final class Authorization implements ServerInterceptor {
       started = listener;
     }
 
-    private void pass(Consumer<ServerCall.Listener<Q>> event) {
-      ServerCall.Listener<Q> listener;
-      synchronized (this) {
-        listener = started;
-        if (listener == null) {
-          early.add(event);
-          return;
-        }
+    synchronized void pass(Consumer<ServerCall.Listener<Q>> event) {
+      if (isEnded) {
+        return;
       }
-      event.accept(listener);
+      if (started == null) {
+        early.add(event);
+      } else {
+        event.accept(started);
+      }
+    }
+
+    /** The handler sees a cancellation, so that an import gives up its file. */
+    synchronized void refuse(ServerCall<Q, ?> call, Status status) {
+      call.close(status, new Metadata());
+      onCancel();
+    }
+
+    private synchronized void end(Consumer<ServerCall.Listener<Q>> event) {
+      pass(event);
+      isEnded = true;
     }
 
     @Override
@@ -218,17 +245,17 @@ final class Authorization implements ServerInterceptor {
 
     @Override
     public void onHalfClose() {
-      pass(ServerCall.Listener::onHalfClose);
+      received.complete(true);
     }
 
     @Override
     public void onCancel() {
-      pass(ServerCall.Listener::onCancel);
+      end(ServerCall.Listener::onCancel);
     }
 
     @Override
     public void onComplete() {
-      pass(ServerCall.Listener::onComplete);
+      end(ServerCall.Listener::onComplete);
     }
 
     @Override
@@ -239,7 +266,7 @@ final class Authorization implements ServerInterceptor {
 
   /** Who makes the current call; the operator has no name. */
   static UserDefinition user() {
-    return USER.get();
+    return Objects.requireNonNull(USER.get().get(), "the request is not complete");
   }
 
   /** Whether the caller is on this machine. */
@@ -275,7 +302,7 @@ final class Authorization implements ServerInterceptor {
   /** Notes the outcome of the current call, if it is a change. */
   static Consumer<@Nullable Throwable> audit() {
     Caller caller = CALLER.get();
-    String user = USER.get().name(); // a token names another one than the caller
+    String user = user().name(); // a token names another one than the caller
     Message request = REQUEST.get().get();
     return error -> {
       if (caller.isChange() && request != null) {

@@ -2,6 +2,7 @@ package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Admission;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.LocalNode;
@@ -19,7 +20,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.AllowForwardHeaders;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,7 @@ public final class HttpApi implements AutoCloseable {
   private static final int SIGN_ON_BYTES = 16 * 1024;
 
   // keys in the context of a call
+  private static final String ADMISSION = "admission";
   private static final String BODY = "body";
   private static final String WORK = "work";
 
@@ -146,6 +148,7 @@ public final class HttpApi implements AutoCloseable {
           .failureHandler(onFailure)
           .handler(context -> authenticate(context, endpoint))
           .handler(context -> read(context, endpoint))
+          .handler(this::confirm)
           .handler(context -> run(context, endpoint));
     }
     router.errorHandler(
@@ -172,21 +175,46 @@ public final class HttpApi implements AutoCloseable {
 
   /** Reads nothing of the body yet, so strangers take no memory. */
   private void authenticate(RoutingContext context, Endpoint endpoint) {
-    HttpServerRequest request = context.request();
-    request.pause();
-    CompletableFuture<UserDefinition> user = login.authorize(context, endpoint);
+    context.request().pause();
+    awaitLogin(
+        context,
+        Admission.of(services.broker(), () -> login.authorize(context, endpoint)),
+        admission -> {
+          if (endpoint.isSignOn() || admit(context)) {
+            context.put(ADMISSION, admission).next();
+          }
+        });
+  }
+
+  private void confirm(RoutingContext context) {
+    CompletableFuture<UserDefinition> user = context.<Admission>get(ADMISSION).confirm();
+    if (user.isDone() && !user.isCompletedExceptionally()) {
+      context.put("user", user.join()).next();
+      return;
+    }
+    awaitLogin(
+        context,
+        user,
+        known -> {
+          if (!context.response().closed()) { // else it has given back its place and its memory
+            context.put("user", known).next();
+          }
+        });
+  }
+
+  private <T> void awaitLogin(
+      RoutingContext context, CompletableFuture<T> result, Consumer<T> then) {
     Context loop = context.vertx().getOrCreateContext();
-    user.whenComplete(
-        (known, failure) ->
+    result.whenComplete(
+        (value, failure) ->
             loop.runOnContext(
                 done -> {
-                  request.resume();
-                  if (failure != null) {
+                  context.request().resume();
+                  if (failure == null) {
+                    then.accept(value);
+                  } else {
                     login.challenge(context, failure);
                     Responses.fail(context, HttpError.of(failure, timeoutMs()));
-                  } else if (endpoint.isSignOn() || admit(context)) {
-                    context.put("user", known);
-                    context.next();
                   }
                 }));
   }
