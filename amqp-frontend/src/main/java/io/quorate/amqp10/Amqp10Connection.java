@@ -186,7 +186,7 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
         }
       } else if (handshake == Handshake.OPENING && !isLogin) {
         Performative performative = Performative.read(in);
-        if (admits(needOf(performative), type, channel, body, start)) {
+        if (admits(needOf(channel, performative), type, channel, body, start)) {
           onPerformative(channel, performative, body);
         }
       } else {
@@ -201,14 +201,17 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
     }
   }
 
-  private static Need needOf(Performative frame) {
+  private Need needOf(int channel, Performative frame) {
+    if (frame instanceof Detach detach) {
+      Session session = sessions.get(channel);
+      return session != null && session.deletesSubscription(detach) ? Need.REQUEST : Need.NOTHING;
+    }
     if (frame instanceof Transfer) {
       return Need.PUBLISH;
     }
     return frame instanceof Flow
             || frame instanceof Disposition
             || frame instanceof Begin
-            || frame instanceof Detach
             || frame instanceof End
             || frame instanceof Close
         ? Need.NOTHING

@@ -398,6 +398,10 @@ final class ConsumerLink extends Link {
     }
   }
 
+  boolean hasDurableSubscription() {
+    return isAccepted() && origin.isDurable(subscription());
+  }
+
   private boolean isAccepted() {
     return subscription != null && subscription.isAccepted();
   }

@@ -127,6 +127,12 @@ final class ConsumerSource {
     return selector != null;
   }
 
+  boolean isDurable(Subscription subscription) {
+    return namedQueue != null
+        && !subscription.queue().autoDelete()
+        && !subscription.isQueueDeleted();
+  }
+
   /** The link ends before it had a consumer. */
   CompletableFuture<Long> release() {
     return dynamicQueue == null ? CompletableFuture.completedFuture(0L) : dynamicQueue.delete();
@@ -138,7 +144,7 @@ final class ConsumerSource {
    */
   CompletableFuture<Long> release(Subscription ended) {
     SubscriptionQueue named = namedQueue;
-    if (named == null || !link.isClosed() || ended.queue().autoDelete() || ended.isQueueDeleted()) {
+    if (named == null || !link.isClosed() || !isDurable(ended)) {
       return release().exceptionally(error -> 0L);
     }
     user.access().ongoing().deleteQueue(named.name()); // it may be withdrawn since the attach

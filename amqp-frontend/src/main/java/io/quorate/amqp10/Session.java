@@ -396,6 +396,12 @@ final class Session {
             });
   }
 
+  boolean deletesSubscription(Detach detach) {
+    return detach.closed()
+        && links.get(detach.handle()) instanceof ConsumerLink link
+        && link.hasDurableSubscription();
+  }
+
   /** Releases all links; the future completes when the deliveries are requeued. */
   CompletableFuture<Void> release() {
     CompletableFuture<Void> inProgress = released;
