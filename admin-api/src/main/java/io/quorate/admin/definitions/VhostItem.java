@@ -25,6 +25,7 @@ public record VhostItem(JsonItem item) {
         old.revision(),
         item.flag(
             DefinitionsReader.PROTECTED,
-            metadata.flag(DefinitionsReader.PROTECTED, old.isProtected())));
+            metadata.flag(DefinitionsReader.PROTECTED, old.isProtected())),
+        old.id());
   }
 }

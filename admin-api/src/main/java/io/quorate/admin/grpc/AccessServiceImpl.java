@@ -113,7 +113,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         request.hasRandomPassword() ? request.getRandomPassword() : request.getChosenPassword();
     return known != null
         && hash != null
-        && known.equals(user.withPassword(hash).withRevision(known.revision()))
+        && known.equals(user.withPassword(hash).withId(known.id()).withRevision(known.revision()))
         && hash.matches(given);
   }
 
@@ -321,9 +321,8 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         request.hasTags() ? List.copyOf(request.getTags().getValuesList()) : old.tags(),
         request.hasDefaultQueueType() ? request.getDefaultQueueType() : old.defaultQueueType(),
         old.revision(),
-        request.hasProtectedFromDeletion()
-            ? request.getProtectedFromDeletion()
-            : old.isProtected());
+        request.hasProtectedFromDeletion() ? request.getProtectedFromDeletion() : old.isProtected(),
+        old.id());
   }
 
   @Override

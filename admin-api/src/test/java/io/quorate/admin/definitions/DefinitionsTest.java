@@ -132,7 +132,7 @@ class DefinitionsTest {
   @Test
   void propertiesOfVirtualHostsAreKept() {
     read(file("rabbitmq-4.2"), APPLY);
-    assertThat(cluster.catalog.vhost("shop").withRevision(0))
+    assertThat(cluster.catalog.vhost("shop").withId(0).withRevision(0))
         .isEqualTo(
             new VhostDefinition(
                 "shop",

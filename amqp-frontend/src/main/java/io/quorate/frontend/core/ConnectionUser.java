@@ -53,6 +53,10 @@ public final class ConnectionUser {
 
   private long accessVersion = -1;
 
+  // A node that catches up, or a busy thread, can miss the time in which a name did not exist.
+  private long userId;
+  private long vhostId;
+
   /**
    * @param onExpired runs when the token has expired, unless the client has sent a new one
    */
@@ -82,6 +86,7 @@ public final class ConnectionUser {
   /** The client has logged in. */
   public void onLogin(String user, Login login) {
     name = user;
+    userId = Objects.requireNonNull(login.user()).id();
     external = login.authority() == null ? null : login;
     if (!roles.equals(login.roles())) {
       roles = login.roles();
@@ -200,16 +205,22 @@ public final class ConnectionUser {
     accessVersion = catalog.accessVersion(); // first: what follows is as new, or newer
     Login current = external != null ? external : token;
     UserDefinition known = current == null ? findInCatalog() : current.user();
-    access = Access.of(catalog, known, vhost, clientId);
-    if (access != null && catalog.vhost(vhost) != null) {
+    if (known != null && known.id() != userId) {
+      known = null;
+    }
+    VhostDefinition host = catalog.vhost(vhost);
+    if (host != null && !isOpen) {
+      vhostId = host.id();
+    }
+    boolean lacksVhost = host == null || host.id() != vhostId;
+    access = lacksVhost ? null : Access.of(catalog, known, vhost, clientId);
+    if (access != null) {
       return null;
     }
     if (!isOpen) {
-      return catalog.vhost(vhost) == null
-          ? Refusals.noVhost(vhost)
-          : Refusals.vhostRefused(vhost, name);
+      return lacksVhost ? Refusals.noVhost(vhost) : Refusals.vhostRefused(vhost, name);
     }
-    return catalog.vhost(vhost) == null
+    return lacksVhost
         ? Refusals.deleted("vhost", vhost)
         : known == null
             ? Refusals.deleted("user", roles.isEmpty() ? name : roles.get(0))

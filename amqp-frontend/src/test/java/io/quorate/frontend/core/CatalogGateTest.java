@@ -14,8 +14,12 @@ import com.rabbitmq.stream.impl.Client;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -35,8 +39,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.apache.qpid.protonj2.client.ClientOptions;
 import org.apache.qpid.protonj2.client.ConnectionOptions;
 import org.apache.qpid.protonj2.client.Message;
+import org.apache.qpid.protonj2.client.Receiver;
 import org.apache.qpid.protonj2.client.Sender;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,9 +103,11 @@ class CatalogGateTest {
               case "awaitCurrentCatalog" -> CompletableFuture.runAsync(this::catchUp);
               default -> method.invoke(real, arguments);
             };
-    return (Broker)
-        Proxy.newProxyInstance(
-            Broker.class.getClassLoader(), new Class<?>[] {Broker.class}, handler);
+    return proxy(Broker.class, handler);
+  }
+
+  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   private void catchUp() {
@@ -146,6 +154,80 @@ class CatalogGateTest {
     assertThatException().isThrownBy(publisher::publish);
 
     assertThat(elsewhere.messageCount(protocol.equals("stream") ? name : name + "-old")).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"AMQP 0-9-1", "AMQP 1.0", "MQTT", "STOMP", "stream"})
+  void deletedUserGetsNoRightsOfALaterNamesake(String protocol) throws Exception {
+    port = open(broker.serverWith(CatalogGateTest::withoutNotices)).port();
+    Publisher publisher = connect(protocol);
+    broker.putUser(name, Set.of("changed"), Map.of("/", Permissions.ALL));
+    publisher.publish();
+    broker.changeCatalog(new CatalogChange.DeleteUser(name));
+    broker.putUser(name, Set.of(), Map.of("/", Permissions.ALL));
+
+    assertThatException().isThrownBy(publisher::publish);
+
+    assertThat(elsewhere.messageCount(protocol.equals("stream") ? name : name + "-old")).isOne();
+  }
+
+  @Test
+  void connectionOfADeletedVhostDoesNotEnterALaterNamesake() throws Exception {
+    CatalogChange create = new CatalogChange.PutVhost(new VhostDefinition(name, Map.of()));
+    broker.changeCatalog(create);
+    opened.push(() -> broker.changeCatalog(new CatalogChange.DeleteVhost(name)));
+    broker.putUser(name, Set.of(), Map.of(name, Permissions.ALL));
+    ConnectionFactory factory = broker.factory();
+    factory.setPort(open(broker.serverWith(CatalogGateTest::withoutNotices)).port());
+    factory.setUsername(name);
+    factory.setPassword(name);
+    factory.setVirtualHost(name);
+    Channel channel = factory.newConnection().createChannel();
+    opened.push(channel.getConnection()::abort);
+    broker.changeCatalog(new CatalogChange.DeleteVhost(name));
+    broker.changeCatalog(create);
+    broker.putUser(name, Set.of(), Map.of(name, Permissions.ALL));
+
+    assertThatException()
+        .isThrownBy(() -> channel.exchangeDeclarePassive("amq.topic"))
+        .withStackTraceContaining("vhost '" + name + "' is deleted");
+  }
+
+  /** Its connections see only the result of several changes, as after a snapshot. */
+  private static Broker withoutNotices(Broker real) {
+    Catalog silent =
+        proxy(
+            Catalog.class,
+            (proxy, method, arguments) ->
+                method.getName().equals("onAccessChanged")
+                    ? null
+                    : method.invoke(real.catalog(), arguments));
+    return proxy(
+        Broker.class,
+        (proxy, method, arguments) ->
+            method.getName().equals("catalog") ? silent : method.invoke(real, arguments));
+  }
+
+  @Test
+  void withdrawnRightDeletesNoSubscription() throws Exception {
+    Receiver receiver =
+        open(org.apache.qpid.protonj2.client.Client.create(new ClientOptions().id(name)))
+            .connect("127.0.0.1", port, new ConnectionOptions().user(name).password(name))
+            .openDurableReceiver("/exchanges/amq.topic/" + name, "kept")
+            .openFuture()
+            .get();
+    String queue =
+        broker.queues().catalog().queues("/").stream()
+            .map(QueueDefinition::name)
+            .filter(one -> one.startsWith("subscription/" + name))
+            .findFirst()
+            .orElseThrow();
+    missed.add(this::withdrawRights);
+
+    receiver.close();
+
+    assertThat(broker.queues().catalog().queue("/", queue)).isNotNull();
+    elsewhere.queueDelete(queue);
   }
 
   @Test
@@ -290,6 +372,7 @@ class CatalogGateTest {
                     .port(port)
                     .username(name)
                     .password(name)
+                    .shutdownListener(reason -> confirms.add(false))
                     .publishConfirmListener((publisher, id) -> confirms.add(true))
                     .publishErrorListener((publisher, id, code) -> confirms.add(false))));
     client.create(name);

@@ -355,13 +355,15 @@ final class CatalogState {
     }
     Vhost existing = vhosts.get(definition.name());
     long revision = existing == null ? VhostDefinition.NEW : existing.definition().revision();
-    if (existing != null && existing.definition().equals(definition.withRevision(revision))) {
+    long id = existing == null ? nextAccessId() : existing.definition().id();
+    if (existing != null
+        && existing.definition().equals(definition.withId(id).withRevision(revision))) {
       return CommandResult.DONE;
     }
     if (definition.revision() != revision) {
       return Refusals.changed("vhost", definition.name());
     }
-    VhostDefinition changed = definition.withRevision(accessVersion + 1);
+    VhostDefinition changed = definition.withId(id).withRevision(accessVersion + 1);
     changes.note(existing == null ? null : existing.definition(), changed);
     if (existing == null) {
       vhosts.put(changed.name(), new Vhost(changed, membership.level(), changes));
@@ -417,7 +419,9 @@ final class CatalogState {
       return CommandResult.DONE;
     }
     UserDefinition existing = users.get(user.name());
-    boolean isChange = existing == null || !existing.equals(user.withRevision(existing.revision()));
+    UserDefinition changed = user.withId(existing == null ? nextAccessId() : existing.id());
+    boolean isChange =
+        existing == null || !existing.equals(changed.withRevision(existing.revision()));
     if (!isChange || (user.revision() == UserDefinition.FIRST && accessVersion > 0)) {
       return CommandResult.DONE;
     }
@@ -425,9 +429,13 @@ final class CatalogState {
     if (user.revision() != revision && user.revision() != UserDefinition.FIRST) {
       return Refusals.changed("user", user.name());
     }
-    store(user);
+    store(changed);
     onAccessChanged(true);
     return CommandResult.DONE;
+  }
+
+  private long nextAccessId() {
+    return membership.level() >= Release.LEVEL_3 ? accessVersion + 1 : 0;
   }
 
   private void store(UserDefinition user) {

@@ -196,6 +196,7 @@ final class DefinitionCodec {
             .putAllLimits(new TreeMap<>(vhost.limits()))
             .setDescription(vhost.description())
             .addAllTags(vhost.tags())
+            .setId(vhost.id())
             .setRevision(vhost.revision())
             .setProtectedFromDeletion(vhost.isProtected());
     if (vhost.defaultQueueType() != null) {
@@ -212,7 +213,8 @@ final class DefinitionCodec {
         List.copyOf(stored.getTagsList()),
         stored.hasDefaultQueueType() ? stored.getDefaultQueueType() : null,
         stored.getRevision(),
-        stored.getProtectedFromDeletion());
+        stored.getProtectedFromDeletion(),
+        stored.getId());
   }
 
   static StoredUser encode(UserDefinition user) {
@@ -221,6 +223,7 @@ final class DefinitionCodec {
             .setName(user.name())
             .addAllTags(new TreeSet<>(user.tags()))
             .putAllLimits(new TreeMap<>(user.limits()))
+            .setId(user.id())
             .setRevision(user.revision());
     PasswordHash password = user.password();
     if (password != null) {
@@ -278,7 +281,8 @@ final class DefinitionCodec {
         Map.copyOf(permissions),
         Map.copyOf(stored.getLimitsMap()),
         stored.getRevision(),
-        Map.copyOf(dormant));
+        Map.copyOf(dormant),
+        stored.getId());
   }
 
   private static PasswordHash decode(StoredUser.Password stored) {

@@ -4,17 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.VhostDefinition;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import net.jqwik.api.Arbitrary;
@@ -93,6 +99,61 @@ class CatalogModelTest {
     assertThat(restored.read(CatalogState::memory).longValue())
         .isEqualTo(straight.read(CatalogState::memory).longValue());
     assertSameRoutes(restored, model);
+  }
+
+  /** Also for a replica that learns of each change by a snapshot. */
+  @Property(tries = 30, seed = "64")
+  void idsLastUntilTheDeletionAndNeverReturn(@ForAll long seed) throws IOException {
+    Random random = new Random(seed);
+    LocalCatalog real = new LocalCatalog(queue -> {});
+    int upgrade = random.nextInt(20);
+    Set<Long> used = new HashSet<>(Set.of(0L));
+    for (int step = 0; step < 60; step++) {
+      Map<String, Long> before = accessIds(real);
+      CatalogChange change =
+          step == upgrade
+              ? new CatalogChange.PutMembership(real.membership().withLevel(Release.LEVEL_3))
+              : accessChange(real, random);
+      assertThat(real.apply(step, List.of(change)).get(0))
+          .isInstanceOf(CommandResult.Accepted.class);
+      real.restore(CatalogSnapshot.readFrom(new ByteArrayInputStream(written(real.capture()))));
+      for (Map.Entry<String, Long> now : accessIds(real).entrySet()) {
+        if (step < upgrade || before.containsKey(now.getKey())) {
+          assertThat(now.getValue()).isEqualTo(before.getOrDefault(now.getKey(), 0L));
+        } else {
+          assertThat(now.getValue()).isNotIn(used);
+        }
+        used.add(now.getValue());
+      }
+    }
+  }
+
+  private static Map<String, Long> accessIds(LocalCatalog catalog) {
+    Map<String, Long> ids = new HashMap<>();
+    catalog.users().forEach(user -> ids.put(user.name(), user.id()));
+    catalog.vhosts().forEach(vhost -> ids.put(vhost.name(), vhost.id()));
+    return ids;
+  }
+
+  private static CatalogChange accessChange(LocalCatalog catalog, Random random) {
+    UserDefinition user = catalog.user("u");
+    VhostDefinition vhost = catalog.vhost("v");
+    Map<String, Long> limits = Map.of("max-connections", random.nextLong(3));
+    Map<String, Permissions> granted = vhost == null ? Map.of() : Map.of("v", Permissions.ALL);
+    return switch (random.nextInt(6)) {
+      case 0 -> new CatalogChange.DeleteUser("u");
+      case 1 -> new CatalogChange.DeleteVhost("v");
+      case 2, 3 ->
+          new CatalogChange.PutUser(
+              new UserDefinition(
+                      "u", null, Set.of(), granted, limits, user == null ? 0 : user.revision())
+                  .withId(random.nextInt(3)));
+      default ->
+          new CatalogChange.PutVhost(
+              new VhostDefinition("v", limits)
+                  .withRevision(vhost == null ? 0 : vhost.revision())
+                  .withId(random.nextInt(3)));
+    };
   }
 
   /** Each look-up by an index finds what a scan finds. */

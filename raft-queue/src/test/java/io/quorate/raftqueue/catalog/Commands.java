@@ -171,7 +171,7 @@ final class Commands {
             (name, values, description, tags, type, revision, isProtected) ->
                 new PutVhost(
                     new VhostDefinition(
-                        name, values, description, tags, type, revision, isProtected)));
+                        name, values, description, tags, type, revision, isProtected, 0)));
   }
 
   private static Arbitrary<CatalogChange> users() {

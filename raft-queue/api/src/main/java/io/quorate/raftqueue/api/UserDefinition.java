@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *     replace, {@link #NEW} or {@link #FIRST}
  * @param dormantTopics topic permissions by virtual host and exchange, for virtual hosts in which
  *     the user has no permissions. They take effect when it gets some. From level 2 on
+ * @param id tells it from a deleted one of the same name; 0 if it was created below level 3. The
+ *     catalog assigns it
  */
 public record UserDefinition(
     String name,
@@ -31,7 +33,8 @@ public record UserDefinition(
     Map<String, Permissions> permissions,
     Map<String, Long> limits,
     long revision,
-    Map<String, Map<String, TopicPermissions>> dormantTopics) {
+    Map<String, Map<String, TopicPermissions>> dormantTopics,
+    long id) {
 
   public static final String MAX_CONNECTIONS = "max-connections";
   public static final String MAX_CHANNELS = "max-channels";
@@ -66,7 +69,7 @@ public record UserDefinition(
       Map<String, Permissions> permissions,
       Map<String, Long> limits,
       long revision) {
-    this(name, password, tags, permissions, limits, revision, Map.of());
+    this(name, password, tags, permissions, limits, revision, Map.of(), 0);
   }
 
   /**
@@ -96,19 +99,26 @@ public record UserDefinition(
   }
 
   public UserDefinition withPassword(@Nullable PasswordHash other) {
-    return new UserDefinition(name, other, tags, permissions, limits, revision, dormantTopics);
+    return new UserDefinition(name, other, tags, permissions, limits, revision, dormantTopics, id);
   }
 
   public UserDefinition withTags(Set<String> others) {
-    return new UserDefinition(name, password, others, permissions, limits, revision, dormantTopics);
+    return new UserDefinition(
+        name, password, others, permissions, limits, revision, dormantTopics, id);
   }
 
   public UserDefinition withLimits(Map<String, Long> others) {
-    return new UserDefinition(name, password, tags, permissions, others, revision, dormantTopics);
+    return new UserDefinition(
+        name, password, tags, permissions, others, revision, dormantTopics, id);
+  }
+
+  public UserDefinition withId(long other) {
+    return new UserDefinition(
+        name, password, tags, permissions, limits, revision, dormantTopics, other);
   }
 
   public UserDefinition withRevision(long other) {
-    return new UserDefinition(name, password, tags, permissions, limits, other, dormantTopics);
+    return new UserDefinition(name, password, tags, permissions, limits, other, dormantTopics, id);
   }
 
   /** The virtual hosts in which it has permissions or topic permissions, sorted. */
@@ -163,6 +173,6 @@ public record UserDefinition(
       dormant.put(vhost, Map.copyOf(topics));
     }
     return new UserDefinition(
-        name, password, tags, Map.copyOf(active), limits, revision, Map.copyOf(dormant));
+        name, password, tags, Map.copyOf(active), limits, revision, Map.copyOf(dormant), id);
   }
 }

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param revision rises with each change of any virtual host. In a change it is that of the
  *     definition to replace, or {@link #NEW}
  * @param isProtected whether its deletion is refused; from level 2 on
+ * @param id tells it from a deleted one of the same name; 0 if it was created below level 3. The
+ *     catalog assigns it
  */
 public record VhostDefinition(
     String name,
@@ -24,7 +26,8 @@ public record VhostDefinition(
     List<String> tags,
     @Nullable String defaultQueueType,
     long revision,
-    boolean isProtected) {
+    boolean isProtected,
+    long id) {
 
   public static final String MAX_CONNECTIONS = "max-connections";
   public static final String MAX_QUEUES = "max-queues";
@@ -47,20 +50,26 @@ public record VhostDefinition(
       List<String> tags,
       @Nullable String defaultQueueType,
       long revision) {
-    this(name, limits, description, tags, defaultQueueType, revision, false);
+    this(name, limits, description, tags, defaultQueueType, revision, false, 0);
   }
 
   public VhostDefinition withProtection(boolean other) {
-    return new VhostDefinition(name, limits, description, tags, defaultQueueType, revision, other);
+    return new VhostDefinition(
+        name, limits, description, tags, defaultQueueType, revision, other, id);
   }
 
   public VhostDefinition withLimits(Map<String, Long> others) {
     return new VhostDefinition(
-        name, others, description, tags, defaultQueueType, revision, isProtected);
+        name, others, description, tags, defaultQueueType, revision, isProtected, id);
+  }
+
+  public VhostDefinition withId(long other) {
+    return new VhostDefinition(
+        name, limits, description, tags, defaultQueueType, revision, isProtected, other);
   }
 
   public VhostDefinition withRevision(long other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, other, isProtected);
+        name, limits, description, tags, defaultQueueType, other, isProtected, id);
   }
 }
