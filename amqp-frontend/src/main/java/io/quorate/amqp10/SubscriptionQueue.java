@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -133,24 +134,47 @@ final class SubscriptionQueue {
    * JMS lets a subscription replace one of the same name to another topic, or with another
    * selector, unless it is in use.
    */
-  private CompletableFuture<Long> deleteOther(
-      BindingDefinition wanted, VhostOperations operations) {
+  private CompletableFuture<?> deleteOther(BindingDefinition wanted, VhostOperations operations) {
     // A link that is going to be refused replaces nothing.
     if (broker.catalog().exchange(wanted.vhost(), wanted.source()) == null) {
       throw RefusedException.noExchange(wanted.source(), wanted.vhost());
     }
     QueueDefinition known = broker.catalog().queue(owner.vhost(), name);
-    return known == null || isSubscriptionOf(known, wanted)
-        ? CompletableFuture.completedFuture(0L)
+    if (known == null) {
+      return CompletableFuture.completedFuture(true);
+    }
+    List<BindingDefinition> bindings = broker.catalog().bindings(known);
+    Object id = known.arguments().get(SOURCE_ID);
+    if (id == null) {
+      return identify(operations.requireUnlocked(known), bindings, wanted);
+    }
+    return bindings.contains(wanted) || id.equals(sourceId(wanted))
+        ? CompletableFuture.completedFuture(true)
         : delete(operations.requireUnlocked(known));
   }
 
-  /** Further bindings are those of an operator, and do not make it another subscription. */
-  private boolean isSubscriptionOf(QueueDefinition queue, BindingDefinition wanted) {
-    List<BindingDefinition> bindings = broker.catalog().bindings(queue);
-    Object id = queue.arguments().get(SOURCE_ID);
-    return bindings.contains(wanted)
-        || (id == null ? bindings.isEmpty() : id.equals(sourceId(wanted)));
+  /**
+   * A queue of an earlier release does not tell its own binding from those of an operator. If that
+   * leaves a doubt, its messages stay and the link is refused.
+   */
+  private CompletableFuture<?> identify(
+      QueueDefinition queue, List<BindingDefinition> bindings, BindingDefinition wanted) {
+    if (bindings.isEmpty() || bindings.contains(wanted)) {
+      Map<String, Object> arguments = new HashMap<>(queue.arguments());
+      arguments.put(SOURCE_ID, sourceId(wanted));
+      return queues.setArguments(queue, arguments);
+    }
+    return broker
+        .stats(queue.ref())
+        .thenCompose(
+            stats ->
+                stats.messages() == 0
+                    ? queues.delete(queue, DeleteCondition.of(true, true))
+                    : RefusedException.future(
+                        RefusedException.Reason.PRECONDITION_FAILED,
+                        ("queue '%s' has messages, and no binding for this source and selector:"
+                                + " restore the binding to keep them, or delete the queue")
+                            .formatted(name)));
   }
 
   /** A hash, because a selector can be long. */

@@ -276,6 +276,26 @@ class Amqp10OutcomesTest extends Amqp10Conversation {
     assertThat(channel.queueDelete(subscription).getMessageCount()).isZero();
   }
 
+  @Test
+  void a_durable_subscription_of_an_earlier_release_keeps_its_messages_in_doubt() throws Exception {
+    String subscription = "subscription/raw/link7";
+    channel.queueDeclare(subscription, true, false, false, null);
+    channel.queueBind(subscription, "amq.direct", work);
+    sender(2, "/exchanges/amq.direct/" + work);
+    assertThat(send(2, HELLO)).isEqualTo(new Accepted());
+
+    subscribeDurably("/exchanges/amq.direct/" + queue);
+
+    assertThat(channel.queueDelete(subscription).getMessageCount()).isOne();
+    assertThat(detachError().condition()).isEqualTo("amqp:precondition-failed");
+  }
+
+  @Test
+  void a_durable_subscription_of_an_earlier_release_learns_its_source() throws Exception {
+    channel.queueDeclare("subscription/raw/link7", true, false, false, null);
+    a_durable_subscription_keeps_its_backlog_when_only_an_added_binding_is_left();
+  }
+
   private void leaveSubscriptionWithOneMessage() throws Exception {
     subscribeDurably("/exchanges/amq.direct/" + queue);
     detach(7, false);
