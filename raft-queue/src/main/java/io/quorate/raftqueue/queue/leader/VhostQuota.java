@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VhostQuota {
 
-  /** Beyond the quota, for the broker's own state of MQTT clients: consumers need it too. */
+  /** Beyond the quota, for the wills of MQTT clients: consumers have them too. */
   private static final long RESERVE_BYTES = 16 << 20;
 
   /** Several pings, by which all nodes have learned what has left another shard. */
@@ -67,6 +67,7 @@ final class VhostQuota {
     long bytes;
     long arrived;
     boolean isChanged;
+    boolean hasPacketIds;
 
     Share(long queueId, Account account, long reserve) {
       this.queueId = queueId;
@@ -125,7 +126,7 @@ final class VhostQuota {
     long reserve = RESERVE_BYTES;
     for (Operation part : publishes(operation)) {
       Share share = target(part);
-      if (share != null && share != withoutQuota && !part.getEnqueue().getIsMoved()) {
+      if (share != null && share != withoutQuota && !isExempt(part.getEnqueue(), share)) {
         account = share.account;
         added += addedBytes(part);
         reserve = Math.min(reserve, share.reserve);
@@ -143,6 +144,15 @@ final class VhostQuota {
     account.proposed += added;
     proposed.add(new Proposed(session, operation.getSequence(), account, added));
     return true;
+  }
+
+  /**
+   * A subscriber with QoS 2 cannot ack without storing its packet ids, which replace the earlier
+   * ones. What a user sends to their queue has passed an exchange.
+   */
+  private static boolean isExempt(Enqueue enqueue, Share share) {
+    return enqueue.getIsMoved()
+        || (share.hasPacketIds && enqueue.getMessage().getExchange().isEmpty());
   }
 
   /** A transaction that frees as much as it publishes belongs to a consumer, which has to go on. */
@@ -204,6 +214,7 @@ final class VhostQuota {
       if (queue == null
           || share == null
           || share.account != account
+          || share.hasPacketIds
           || !FifoReleases.frees(part.getAck(), context.definitions().settings(queue.id()))) {
         continue;
       }
@@ -270,6 +281,8 @@ final class VhostQuota {
           account == null
               ? withoutQuota
               : new Share(queueId, account, isOfClient ? RESERVE_BYTES : 0);
+      share.hasPacketIds =
+          share.reserve > 0 && queue.name().startsWith(InternalQueues.MQTT_PACKETS);
       if (context.state().queue(queueId) != null) {
         shares.put(queueId, share);
         markChanged(share);
