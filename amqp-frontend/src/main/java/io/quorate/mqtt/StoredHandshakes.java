@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -76,6 +77,10 @@ final class StoredHandshakes {
       Commit.@Nullable Publish message,
       @Nullable Ack ack,
       Consumer<Outcome> then) {
+
+    boolean isOfDelivery() {
+      return kind == Kind.RECEIVE || kind == Kind.COMPLETE;
+    }
 
     long bytes() {
       return message == null ? 0 : MessageSize.inFlight(message.message());
@@ -312,15 +317,7 @@ final class StoredHandshakes {
     if (waiting.isEmpty() || !committing.isEmpty() || held.isEmpty() || isClosed) {
       return;
     }
-    List<Change> batch = new ArrayList<>();
-    long bytes = 0;
-    do {
-      Change next = waiting.remove();
-      bytes += next.bytes();
-      batch.add(next);
-    } while (suspects == 0
-        && !waiting.isEmpty()
-        && bytes + waiting.element().bytes() <= MAX_COMMIT_BYTES);
+    List<Change> batch = takeBatch();
     committing = batch;
     List<Change> steps = batch.stream().map(one -> nextStep(one, batch.size() == 1)).toList();
     Ids next = ids.with(steps);
@@ -339,6 +336,28 @@ final class StoredHandshakes {
           }
           commit();
         });
+  }
+
+  /**
+   * Takes changes of one direction. A queue can refuse a publish, and a refused commit can requeue
+   * the messages that it acks, which the client would then get twice.
+   */
+  private List<Change> takeBatch() {
+    Change first = waiting.remove();
+    List<Change> batch = new ArrayList<>(List.of(first));
+    long bytes = first.bytes();
+    for (Iterator<Change> rest = waiting.iterator(); suspects == 0 && rest.hasNext(); ) {
+      Change next = rest.next();
+      if (next.isOfDelivery() == first.isOfDelivery()) {
+        bytes += next.bytes();
+        if (bytes > MAX_COMMIT_BYTES) {
+          break;
+        }
+        batch.add(next);
+        rest.remove();
+      }
+    }
+    return batch;
   }
 
   /**
