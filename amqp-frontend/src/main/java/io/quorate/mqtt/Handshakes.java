@@ -41,6 +41,10 @@ final class Handshakes {
     stored = store;
   }
 
+  boolean isStored() {
+    return stored != null;
+  }
+
   /** An earlier connection of the client has left these ids. */
   void restore(Map<Integer, Integer> earlierPublished, Set<Integer> earlierReceived) {
     published.putAll(earlierPublished);

@@ -25,8 +25,10 @@ import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,23 @@ final class Publisher {
 
   /** With QoS 1 and 2, until they are answered. */
   private final ArrayDeque<InFlight> answers = new ArrayDeque<>(1);
+
+  /**
+   * The retained messages of one topic that are in flight. In a persistent session, those with QoS
+   * 2 are committed with their packet ids, and take another way to their queues than the others. So
+   * a message waits until the retained ones on the other way have arrived.
+   */
+  private static final class Retaining {
+    final boolean isCommitted;
+    final CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+    int count;
+
+    Retaining(boolean isCommitted) {
+      this.isCommitted = isCommitted;
+    }
+  }
+
+  private final Map<String, Retaining> retaining = new HashMap<>(0);
 
   private final int maxPayloadBytes;
 
@@ -80,6 +99,7 @@ final class Publisher {
     private Publish message;
     private Map<String, Object> headers;
     private boolean isForgotten;
+    private @Nullable Retaining among;
     private @Nullable ReasonCode answer;
 
     InFlight(Publish message, Message stored) {
@@ -148,6 +168,11 @@ final class Publisher {
     @Override
     protected Completion completion(Message sent, List<QueueRef> queues) {
       if (message.isRetained()) {
+        if (handshakes.isStored()) {
+          among =
+              retaining.computeIfAbsent(message.topic(), key -> new Retaining(message.qos() == 2));
+          among.count++;
+        }
         return lateCopies.onRetained(sent, queues, this);
       }
       lateCopies.onPlain(sent, queues);
@@ -178,6 +203,10 @@ final class Publisher {
     @Override
     protected void onAnswered(Outcome result) {
       flowControl.onPublishAnswered(bytes);
+      if (among != null && --among.count == 0) {
+        retaining.remove(message.topic());
+        among.arrived.complete(true);
+      }
       switch (result) {
         case ACCEPTED -> answer(this, ReasonCode.SUCCESS);
         case UNROUTED -> {
@@ -228,7 +257,20 @@ final class Publisher {
       answers.add(inFlight);
     }
     flowControl.onPublish(inFlight.bytes);
-    route(inFlight, false);
+    Retaining earlier = retaining.isEmpty() ? null : retaining.get(message.topic());
+    if (earlier == null || earlier.isCommitted == (message.qos() == 2)) {
+      route(inFlight, false);
+      return;
+    }
+    inFlight.forgetDecoded();
+    CompletableFuture<Boolean> routed = new CompletableFuture<>();
+    connection.endpoint().awaitRouting(routed);
+    connection.await(
+        earlier.arrived,
+        arrived -> {
+          routed.complete(true);
+          route(inFlight, false);
+        });
   }
 
   private void requireRoom() {

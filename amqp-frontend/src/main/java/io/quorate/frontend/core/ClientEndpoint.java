@@ -303,7 +303,7 @@ public final class ClientEndpoint {
   }
 
   /** Keeps later input, and the close of the connection, behind a message that awaits its turn. */
-  void awaitRouting(CompletableFuture<Boolean> routed) {
+  public void awaitRouting(CompletableFuture<Boolean> routed) {
     unrouted++;
     await(routed, done -> unrouted--);
   }
