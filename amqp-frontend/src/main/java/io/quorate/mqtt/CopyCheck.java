@@ -26,6 +26,7 @@ final class CopyCheck {
   private final Map<Long, CompletableFuture<Long>> answers = new HashMap<>(0);
 
   private long leftUpTo;
+  private long passed;
 
   CopyCheck(MqttConnection connection, Subscriptions subscriptions) {
     this.connection = connection;
@@ -35,6 +36,11 @@ final class CopyCheck {
   /** An earlier connection has left the messages up to this position. */
   void onResumed(long position) {
     leftUpTo = position;
+  }
+
+  /** Whether messages that an earlier connection has left may still be to come. */
+  boolean hasLeftovers() {
+    return passed < leftUpTo;
   }
 
   /** Asks as messages arrive, so that the questions about many copies are in flight together. */
@@ -90,6 +96,7 @@ final class CopyCheck {
 
   /** A message of the session's queue was sent or dropped. */
   void onPassed(long position) {
+    passed = Math.max(passed, position);
     if (!answers.isEmpty()) {
       answers.remove(position);
     }

@@ -37,6 +37,8 @@ final class Deliveries {
   /** Packet ids for messages, from 1 on. Shared subscriptions have as many behind them. */
   static final int MAX_IDS = 0x7fff;
 
+  private static final Match WITHOUT_FILTER = new Match(1, false, List.of());
+
   private record Waiting(SessionConsumer consumer, Delivery delivery) {}
 
   /**
@@ -217,12 +219,16 @@ final class Deliveries {
     return lastSharedId;
   }
 
-  /** Messages of other exchanges come by a binding that a client of AMQP has made. */
+  /**
+   * What is in the queue is for the client, unless something speaks against it. Filters cannot tell
+   * that alone: messages also come by CC, by other exchanges, and by the bindings of operators.
+   */
   private @Nullable Match match(SessionConsumer consumer, Publish message, Delivery delivery) {
     Message stored = delivery.getMessage();
+    String topic = message.topic();
     Subscription shared = consumer.shared();
     if (shared != null) {
-      return !SharedSubscriptions.matches(shared.filter(), message.topic())
+      return SharedSubscriptions.isSurplus(shared.filter(), topic)
           ? null
           : new Match(
               Math.min(SharedSubscriptions.MAX_QOS, shared.qos()),
@@ -231,37 +237,43 @@ final class Deliveries {
     }
     boolean isOwn =
         subscriptions.anyNoLocal() && MqttFormat.isFrom(stored, connection.publisherHash());
-    Match match = subscriptions.match(message.topic(), isOwn);
+    Match match = subscriptions.match(topic, isOwn);
     if (match != null) {
       return match;
     }
     if (!stored.getExchange().equals(Addresses.TOPIC_EXCHANGE)) {
-      return new Match(1, false, List.of());
+      return WITHOUT_FILTER;
     }
-    return message.qos() > 0 && delivery.getRedelivered() && isUnsubscribed(consumer, stored)
-        ? new Match(message.qos(), false, List.of())
-        : null;
+    String key = MqttFormat.routingKey(stored);
+    if (subscriptions.isBoundTo(topic) || !mayRead(key)) {
+      return null;
+    }
+    if (message.qos() > 0 && delivery.getRedelivered() && !isRouted(consumer.queue(), key)) {
+      return new Match(message.qos(), false, List.of()); // it has begun (specification 3.10.4)
+    }
+    return MqttFormat.isForNewSubscription(stored)
+            || subscriptions.isUnsubscribed(topic, delivery.getPosition())
+        ? null
+        : WITHOUT_FILTER;
   }
 
-  /**
-   * Whether the subscription of a message has ended although the client may still read its topic. A
-   * delivery that had begun is completed then (specification 3.10.4).
-   */
-  private boolean isUnsubscribed(SessionConsumer consumer, Message stored) {
-    String key = MqttFormat.routingKey(stored);
+  private boolean mayRead(String key) {
     try {
       connection.owner().access().ongoing().subscribe(Addresses.TOPIC_EXCHANGE, key);
+      return true;
     } catch (RefusedException e) {
       return false;
     }
-    QueueDefinition queue = consumer.queue();
+  }
+
+  private boolean isRouted(QueueDefinition queue, String key) {
     List<QueueRef> routed =
         connection
             .context()
             .broker()
             .catalog()
             .route(queue.vhost(), Addresses.TOPIC_EXCHANGE, key, Map::of);
-    return routed != null && !queue.ref().isAmong(routed);
+    return routed != null && queue.ref().isAmong(routed);
   }
 
   /** False if the client does not accept a packet of this size: it does not get the message. */
@@ -310,11 +322,11 @@ final class Deliveries {
     int packetId = ack.packetId();
     Unacked delivered = unacked.get(packetId);
     if (delivered == null || delivered.qos() != 2) {
-      writePubrel(
-          packetId,
-          handshakes.isReceived(packetId)
-              ? ReasonCode.SUCCESS
-              : ReasonCode.PACKET_IDENTIFIER_NOT_FOUND);
+      if (handshakes.isReceived(packetId)) {
+        writePubrel(packetId, ReasonCode.SUCCESS);
+      } else if (!copyCheck.hasLeftovers()) { // else its message may follow, and would seem new
+        writePubrel(packetId, ReasonCode.PACKET_IDENTIFIER_NOT_FOUND);
+      }
     } else if (ack.isRefusal()) {
       ack(packetId, delivered);
     } else if (!delivered.isReceived()) {

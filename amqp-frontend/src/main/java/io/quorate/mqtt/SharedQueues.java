@@ -75,10 +75,17 @@ final class SharedQueues {
                     sessionSeconds,
                     false)
                 .thenApply(done -> known);
+    return declared.thenCompose(queue -> queues.bind(binding(filter)).thenApply(done -> queue));
+  }
+
+  boolean isBound(String filter) {
+    return broker.catalog().isBound(binding(filter));
+  }
+
+  private BindingDefinition binding(String filter) {
     String key = Topics.bindingKey(String.valueOf(SharedSubscriptions.topics(filter)));
-    BindingDefinition binding =
-        new BindingDefinition(vhost(), Addresses.TOPIC_EXCHANGE, true, name, key, Map.of());
-    return declared.thenCompose(queue -> queues.bind(binding).thenApply(done -> queue));
+    return new BindingDefinition(
+        vhost(), Addresses.TOPIC_EXCHANGE, true, name(filter), key, Map.of());
   }
 
   /** Restarts the expiry time of a group's queue. */

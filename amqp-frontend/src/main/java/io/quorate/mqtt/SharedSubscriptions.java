@@ -71,11 +71,9 @@ final class SharedSubscriptions {
   }
 
   /** The queue gets more: topics with a dollar sign, and those that a long filter's key lets in. */
-  static boolean matches(String filter, String topic) {
+  static boolean isSurplus(String filter, String topic) {
     String topics = filter.substring(filter.indexOf('/', SHARE.length()) + 1);
-    return Topics.isLong(topics)
-        ? Topics.matches(topics, topic)
-        : !topic.startsWith("$") || topics.startsWith("$");
+    return !Topics.matches(topics, topic) && Topics.routes(topics, topic);
   }
 
   // ---- the queue of a group
@@ -88,7 +86,8 @@ final class SharedSubscriptions {
   void open(List<Subscription> subscriptions, long expirySeconds, Runnable then) {
     Map<String, Subscription> byFilter = new LinkedHashMap<>();
     subscriptions.forEach(one -> byFilter.put(one.filter(), one));
-    byFilter.values().removeIf(this::isOpen); // it keeps what it has
+    // Such a consumer keeps what it has.
+    byFilter.values().removeIf(one -> isOpen(one) && queues.isBound(one.filter()));
     joinAll(List.copyOf(byFilter.values()), expirySeconds, then);
   }
 

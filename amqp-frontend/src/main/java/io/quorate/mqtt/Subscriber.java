@@ -16,11 +16,9 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Changes the subscriptions of a session as its client wants. */
 final class Subscriber {
@@ -30,12 +28,6 @@ final class Subscriber {
   private final Session session;
   private final Subscriptions subscriptions;
   private final SharedSubscriptions shared;
-
-  /**
-   * By filter, the bindings that a resumed session has besides those that its subscriptions stand
-   * for: imported ones, those of operators, and those that an interrupted SUBSCRIBE has left.
-   */
-  private final Map<String, List<BindingDefinition>> otherBindings = new HashMap<>(0);
 
   /** Completes when the retained messages for the last SUBSCRIBE are in the session's queue. */
   private CompletableFuture<Boolean> fed = CompletableFuture.completedFuture(true);
@@ -54,16 +46,11 @@ final class Subscriber {
 
   /** The subscriptions that an earlier connection of the client has left, if it still may. */
   void resume(QueueDefinition queue, List<Subscription> ofGroups, Runnable then) {
-    for (BindingDefinition binding : connection.context().broker().catalog().bindings(queue)) {
-      if (binding.source().equals(Addresses.TOPIC_EXCHANGE)) {
-        Subscription found = Subscription.of(binding);
-        Subscription replaced = subscriptions.put(found);
-        if (replaced != null) {
-          addOther(found.filter(), binding(queue, replaced));
-        }
-        if (!binding.equals(binding(queue, found))) {
-          addOther(found.filter(), binding);
-        }
+    for (BindingDefinition binding : bindings(queue)) {
+      Subscription found = Subscription.of(binding);
+      // An operator's binding does not replace the options that the client has chosen.
+      if (!subscriptions.has(found.filter()) || Subscription.hasOptions(binding)) {
+        subscriptions.put(found);
       }
     }
     List<String> topics = new ArrayList<>();
@@ -72,8 +59,10 @@ final class Subscriber {
     connection.endpoint().checkEach(topics, this::requireRight, then);
   }
 
-  private void addOther(String filter, BindingDefinition binding) {
-    otherBindings.computeIfAbsent(filter, key -> new ArrayList<>(1)).add(binding);
+  private List<BindingDefinition> bindings(QueueDefinition queue) {
+    return connection.context().broker().catalog().bindings(queue).stream()
+        .filter(binding -> binding.source().equals(Addresses.TOPIC_EXCHANGE))
+        .toList();
   }
 
   /** Fails if the client may not read one of its topics any more. */
@@ -270,14 +259,15 @@ final class Subscriber {
   /** Binds first: a subscription that replaces another one must not miss a message. */
   private CompletableFuture<?> bind(QueueDefinition queue, Subscription subscription) {
     Subscription replaced = subscriptions.put(subscription);
-    if (subscription.equals(replaced)) {
+    boolean isSame = subscription.equals(replaced);
+    if (isSame && connection.context().broker().catalog().isBound(binding(queue, subscription))) {
       return CompletableFuture.completedFuture(true);
     }
     return queues
         .bind(binding(queue, subscription))
         .thenCompose(
             done ->
-                replaced == null
+                replaced == null || isSame
                     ? CompletableFuture.completedFuture(done)
                     : queues.unbind(binding(queue, replaced)));
   }
@@ -303,39 +293,47 @@ final class Subscriber {
     List<Integer> results = new ArrayList<>();
     List<CompletableFuture<?>> changes = new ArrayList<>();
     List<String> groups = new ArrayList<>();
+    Set<String> own = new HashSet<>();
     for (Subscribe.Request request :
         packets.stream().flatMap(packet -> packet.requests().stream()).toList()) {
-      if (shared.has(request.filter())) {
+      CompletableFuture<?> left = shared.remove(request.filter());
+      if (left != null) {
         groups.add(request.filter());
+        changes.add(left);
+      } else {
+        own.add(request.filter());
       }
-      CompletableFuture<?> change = end(request.filter());
-      ReasonCode result = change == null ? ReasonCode.NO_SUBSCRIPTION_EXISTED : ReasonCode.SUCCESS;
-      results.add(result.code());
-      if (change != null) {
-        changes.add(change);
-      }
+      boolean isKnown = left != null || subscriptions.remove(request.filter()) != null;
+      results.add((isKnown ? ReasonCode.SUCCESS : ReasonCode.NO_SUBSCRIPTION_EXISTED).code());
     }
     if (!groups.isEmpty()) {
       changes.add(session.updateArguments());
+    }
+    QueueDefinition queue = session.queue();
+    if (queue != null && !own.isEmpty()) {
+      changes.add(unbind(queue, own));
     }
     connection.await(
         all(changes).thenCompose(done -> shared.onLeft(groups)), done -> then.accept(results));
   }
 
-  /** Null if there is no subscription with this filter. */
-  private @Nullable CompletableFuture<?> end(String filter) {
-    if (shared.has(filter)) {
-      return shared.remove(filter);
+  /** Removes all bindings of these filters, whoever has made them. */
+  private CompletableFuture<?> unbind(QueueDefinition queue, Set<String> filters) {
+    List<CompletableFuture<?>> changes = new ArrayList<>();
+    List<String> ended = new ArrayList<>();
+    for (BindingDefinition binding : bindings(queue)) {
+      String filter = Subscription.of(binding).filter();
+      if (filters.contains(filter)) {
+        ended.add(filter);
+        changes.add(queues.unbind(binding));
+      }
     }
-    Subscription ended = subscriptions.remove(filter);
-    QueueDefinition queue = session.queue();
-    if (ended == null || queue == null) {
-      return null;
-    }
-    addOther(filter, binding(queue, ended));
-    return all(
-        Objects.requireNonNull(otherBindings.remove(filter)).stream()
-            .<CompletableFuture<?>>map(queues::unbind)
-            .toList());
+    // The last position is known only when the bindings are gone.
+    ended.forEach(filter -> subscriptions.onUnsubscribed(filter, Long.MAX_VALUE));
+    return all(changes)
+        .thenCompose(done -> session.lastPosition(queue))
+        .thenAcceptAsync(
+            last -> ended.forEach(filter -> subscriptions.onUnsubscribed(filter, last)),
+            connection.events()::post);
   }
 }

@@ -39,6 +39,10 @@ record Subscription(String filter, int options, int identifier) {
         number(binding.arguments().getOrDefault(IDENTIFIER, 0)));
   }
 
+  static boolean hasOptions(BindingDefinition binding) {
+    return binding.arguments().containsKey(OPTIONS);
+  }
+
   private static int number(Object value) {
     return value instanceof Number number ? number.intValue() : 0;
   }

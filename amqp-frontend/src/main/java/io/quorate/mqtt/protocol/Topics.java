@@ -93,6 +93,16 @@ public final class Topics {
     return swap(String.join("/", levels));
   }
 
+  /** The filter that the {@link #bindingKey} of a filter stands for. */
+  public static String boundFilter(String filter) {
+    return isLong(filter) ? swap(bindingKey(filter)) : filter;
+  }
+
+  /** Whether the binding of a filter routes a topic. Its wildcards also match a dollar sign. */
+  public static boolean routes(String filter, String name) {
+    return matches("/" + boundFilter(filter), "/" + name);
+  }
+
   private static String shortened(String text) {
     return text.length() <= 80 ? text : text.substring(0, 80) + "...";
   }
