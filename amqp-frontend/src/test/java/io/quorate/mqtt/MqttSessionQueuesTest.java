@@ -9,19 +9,26 @@ import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The queues of a session when its CONNECT is slow or fails, and when others have touched them. */
 @ExtendWith(SharedBroker.class)
 class MqttSessionQueuesTest {
+  private static final int QOS_1 = 2;
   private static final int QOS_2 = 4;
   private static final String RESUMED = "CONNACK 0100";
 
@@ -220,6 +228,171 @@ class MqttSessionQueuesTest {
       assertThat(client.next()).startsWith("UNSUBACK");
       assertThat(broker.queues().catalog().bindings(session())).isEmpty();
     }
+  }
+
+  @Test
+  void unsubscribing_discards_the_waiting_messages_of_the_filter() throws Exception {
+    leaveSession(id);
+    String receivingOne =
+        "10 %02x 0004 4d515454 05 00 0000 03210001 %s".formatted(16 + id.length(), idInHex());
+    try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.send(receivingOne);
+      assertThat(client.next()).startsWith(RESUMED);
+      subscribe(client, id, 1);
+      subscribe(client, id + "/other", 1);
+      publish(QOS_1, id, id, id + "/other");
+      int first = packetId(client.next());
+
+      client.send("a2 %02x 0002 00 %s".formatted(5 + id.length(), idInHex()));
+      assertThat(client.next()).startsWith("UNSUBACK");
+      client.send("4002 %04x".formatted(first));
+
+      assertThat(client.next()).contains("/other");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void subscribing_again_restores_a_deleted_binding(boolean isShared) throws Exception {
+    String filter = isShared ? "$share/a/" + id : id;
+    try (Connection other = broker.connect();
+        RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.connect(id, false, 0);
+      subscribe(client, filter, 0);
+      String queue = isShared ? "mqtt-share-a/" + id : session().name();
+      Channel channel = other.createChannel();
+      channel.queueUnbind(queue, "amq.topic", id, isShared ? null : Map.of("x-mqtt-options", 0));
+      channel.queueBind(queue, "amq.topic", "$" + id);
+
+      subscribe(client, filter, 0);
+
+      publish(0, id, "$" + id);
+      assertThat(client.next()).startsWith("PUBLISH 0 " + id);
+      assertThat(client.next()).startsWith("PUBLISH 0 $" + id);
+    }
+  }
+
+  @Test
+  void a_binding_brings_no_topic_that_the_user_may_not_read() throws Exception {
+    NamePattern none = NamePattern.NONE;
+    broker.putUser(id, Set.of(), Map.of("/", new Permissions(none, none, none, Map.of())));
+    try (Connection other = broker.connect();
+        RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.connect(id, false, 0, id);
+      Channel channel = other.createChannel();
+      channel.queueBind(session().name(), "amq.topic", id);
+      channel.basicPublish("amq.topic", id, null, new byte[1]);
+      channel.basicPublish("", session().name(), null, new byte[1]);
+
+      assertThat(client.next()).contains(session().name());
+    }
+  }
+
+  @Test
+  void an_early_pubrec_releases_no_message_that_is_still_to_be_repeated() throws Exception {
+    try (RawMqttClient first = new RawMqttClient(broker.port(), true);
+        RawMqttClient next = new RawMqttClient(broker.port(), true)) {
+      first.connect(id, false, 0);
+      subscribe(first, id, 2);
+      publish(QOS_2, id);
+      int packetId = packetId(first.next());
+
+      next.send(
+          "10 %02x 0004 4d515454 05 00 0000 00 %s 5002 %04x"
+              .formatted(13 + id.length(), idInHex(), packetId));
+
+      assertThat(next.next()).startsWith(RESUMED);
+      assertThat(next.next()).startsWith("PUBLISH");
+    }
+  }
+
+  @Test
+  void a_subscriber_with_qos_2_drains_a_virtual_host_far_beyond_its_quota() throws Exception {
+    try (TestBroker own = TestBroker.withShards(1);
+        Connection other = own.connect();
+        RawMqttClient client = new RawMqttClient(own.port(), true);
+        RawMqttClient publisher = new RawMqttClient(own.port(), true)) {
+      client.connect(id, false, 0);
+      subscribe(client, id, 2);
+      publisher.connect("publisher", true, 0);
+      publisher.publish(QOS_2, id, 1, "one");
+      int packetId = packetId(client.next());
+      Channel channel = other.createChannel();
+      channel.confirmSelect();
+      channel.queueDeclare(id, true, false, false, null);
+      for (int i = 0; i < 17; i++) {
+        channel.basicPublish("", id, null, new byte[1 << 20]);
+      }
+      channel.waitForConfirmsOrDie();
+      VhostDefinition vhost = Objects.requireNonNull(own.queues().catalog().vhost("/"));
+      own.changeCatalog(
+          new CatalogChange.PutVhost(vhost.withLimits(Map.of(VhostDefinition.MAX_BYTES, 1L))));
+      do {
+        channel.basicPublish("", id, null, new byte[1]);
+      } while (channel.waitForConfirms());
+
+      client.send("5002 %04x".formatted(packetId));
+
+      assertThat(client.next()).startsWith("PUBREL");
+      client.publish(QOS_2, id, 1, "two");
+      assertThat(client.next()).startsWith("PUBREC 000197");
+    }
+  }
+
+  @Test
+  void a_refused_publish_repeats_no_message_that_the_client_has_received() throws Exception {
+    try (TestBroker own = TestBroker.withShards(2);
+        Connection other = own.connect();
+        RawMqttClient client = new RawMqttClient(own.port(), true);
+        RawMqttClient publisher = new RawMqttClient(own.port(), true)) {
+      Channel channel = other.createChannel();
+      channel.confirmSelect();
+      for (String full : new String[] {"0", "1"}) { // one in each shard
+        channel.queueDeclare(
+            full, true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+        channel.queueBind(full, "amq.topic", full);
+        do {
+          channel.basicPublish("", full, null, new byte[1]);
+        } while (channel.waitForConfirms());
+      }
+      client.connect(id, false, 0);
+      subscribe(client, id, 2);
+      publisher.connect("publisher", true, 0);
+
+      for (int i = 1; i <= 5; i++) {
+        publisher.publish(QOS_2, id, i, "message" + i);
+        String message = client.next();
+        assertThat(message).endsWith("message" + i);
+        int packetId = packetId(message);
+        String refused = "3406 0001 3%d".formatted(i % 2);
+        client.send("%s 0001 00 5002 %04x %s 0002 00".formatted(refused, packetId, refused));
+        assertThat(Arrays.asList(client.next(), client.next(), client.next()))
+            .allMatch(answer -> String.valueOf(answer).matches("PUBREL.*|PUBREC 000.97.*"));
+        client.send("7002 %04x".formatted(packetId));
+      }
+    }
+  }
+
+  private static void subscribe(RawMqttClient client, String filter, int qos) throws Exception {
+    client.subscribe(filter, qos);
+    assertThat(client.next()).startsWith("SUBACK");
+  }
+
+  private void publish(int flags, String... topics) throws Exception {
+    try (RawMqttClient publisher = new RawMqttClient(broker.port(), true)) {
+      publisher.connect(id + "publisher", true, 0);
+      for (String topic : topics) {
+        publisher.publish(flags, topic, 1, "one");
+        if (flags != 0) {
+          assertThat(publisher.next()).startsWith("PUB");
+        }
+      }
+      disconnect(publisher);
+    }
+  }
+
+  private static int packetId(@Nullable String message) {
+    return Integer.parseInt(String.valueOf(message).split(" ", -1)[3]);
   }
 
   private String idInHex() {

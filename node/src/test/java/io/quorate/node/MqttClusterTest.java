@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * MQTT on three nodes. The tables have the normative statements about sessions, wills and retained
@@ -73,6 +75,19 @@ class MqttClusterTest {
   @TestFactory
   Stream<DynamicTest> retained_messages() {
     return MqttRetainedStatements.ALL.stream().flatMap(row -> row.tests(nodes));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void a_session_delivers_what_its_bindings_route(long seed) throws Exception {
+    try (Connection connection = nodes.connect(2)) {
+      MqttSessionWalk walk =
+          new MqttSessionWalk(
+              s, connection.createChannel(), seed + Long.getLong("quorate.seed", 0));
+      for (int i = 0; i < 40; i++) {
+        walk.step();
+      }
+    }
   }
 
   @Test

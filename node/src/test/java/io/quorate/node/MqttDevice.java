@@ -119,6 +119,7 @@ final class MqttDevice implements AutoCloseable, PacketReader.Handler {
   private final ArrayDeque<Packet> packets = new ArrayDeque<>();
   private final ArrayDeque<Publish> messages = new ArrayDeque<>();
   private int lastId;
+  private boolean isCompleting;
 
   /** Of CONNACK. */
   boolean isResumed;
@@ -286,6 +287,12 @@ final class MqttDevice implements AutoCloseable, PacketReader.Handler {
     return this;
   }
 
+  /** From now on, answers each PUBREL that it finds while it waits for another packet. */
+  MqttDevice completing() {
+    isCompleting = true;
+    return this;
+  }
+
   /** Sends PUBREC or PUBREL. */
   void answer(PacketType type, int id) throws IOException {
     send(type == PacketType.PUBREL ? 0x62 : 0x50, id >> 8, id);
@@ -348,6 +355,11 @@ final class MqttDevice implements AutoCloseable, PacketReader.Handler {
       if (!read()) {
         return null;
       }
+    }
+    if (isCompleting && packets.element().type() == PacketType.PUBREL) {
+      int id = packets.remove().body().getShort();
+      send(0x70, id >> 8, id);
+      return next(expected);
     }
     if (packets.element().type() == PacketType.DISCONNECT) {
       return null;
