@@ -192,6 +192,20 @@ class ShovelSourceTest extends ShovelFixture {
     await("the deletion", () -> at.status("DELETE", ifEmpty) == 204);
   }
 
+  @Test
+  void aPurgeOfTheSourceRemovesWhatWaitsInTransit() throws Exception {
+    leaveInTransit(Route.PUSH, null);
+    publish(5, 2);
+
+    assertThat(source.queuePurge(from).getMessageCount()).isEqualTo(7);
+
+    target.queueDelete(to);
+    target.queueDeclare(to, true, false, false, null);
+    publish(7, 1);
+    resume();
+    assertThat(receive(target, to, 1)).containsExactly(7);
+  }
+
   /** Pauses the shovel with five messages in its transit queue. */
   private void leaveInTransit(Route route, Map<String, Object> ofSource) throws Exception {
     declare(route, ofSource, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));

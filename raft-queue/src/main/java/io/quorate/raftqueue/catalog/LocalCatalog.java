@@ -407,8 +407,8 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
-  public @Nullable String obstacleToMove(QueueDefinition queue) {
-    return QueueMove.obstacle(queue, read(s -> s.queues().transitQueuesOf(queue)));
+  public List<QueueDefinition> transitQueuesOf(QueueDefinition source) {
+    return read(s -> s.queues().transitQueuesOf(source));
   }
 
   @Override

@@ -58,9 +58,16 @@ public interface Catalog extends QueuePlaces {
         .toList();
   }
 
+  /** The {@link #transitQueues} that get their messages from a queue. */
+  default List<QueueDefinition> transitQueuesOf(QueueDefinition source) {
+    return transitQueues().stream()
+        .filter(transit -> TransitQueue.of(source, List.of(transit)) != null)
+        .toList();
+  }
+
   /** Why a queue cannot move to another shard; null if it can. */
   default @Nullable String obstacleToMove(QueueDefinition queue) {
-    return QueueMove.obstacle(queue, transitQueues());
+    return QueueMove.obstacle(queue, transitQueuesOf(queue));
   }
 
   /** The settings of a queue that are in force now. Matches patterns: not for each message. */

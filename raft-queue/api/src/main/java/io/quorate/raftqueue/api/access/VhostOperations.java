@@ -229,7 +229,26 @@ public final class VhostOperations {
 
   /** Completes with the number of removed messages. */
   public CompletableFuture<Long> purgeQueue(String name) {
-    return readableQueue(name).thenCompose(found -> ask(found, queue -> broker.purge(queue.ref())));
+    return readableQueue(name).thenCompose(found -> ask(found, this::purge));
+  }
+
+  /** The source goes first, or it would fill its transit queues again. */
+  private CompletableFuture<Long> purge(QueueDefinition source) {
+    CompletableFuture<Long> removed = broker.purge(source.ref());
+    for (QueueDefinition transit : broker.catalog().transitQueuesOf(source)) {
+      removed =
+          removed.thenCompose(
+              sum -> orIfDeleted(broker.purge(transit.ref()), 0L).thenApply(more -> sum + more));
+    }
+    return removed;
+  }
+
+  private static <T> CompletableFuture<T> orIfDeleted(CompletableFuture<T> request, T otherwise) {
+    return request.exceptionallyCompose(
+        error ->
+            RefusedException.is(error, Reason.NOT_FOUND)
+                ? CompletableFuture.completedFuture(otherwise)
+                : CompletableFuture.failedFuture(error));
   }
 
   /** Completes with the number of ready messages; empty if there is no such queue. */
@@ -287,22 +306,14 @@ public final class VhostOperations {
   private static CompletableFuture<Void> requireNothingInTransit(
       Broker broker, QueueDefinition source) {
     return CompletableFuture.allOf(
-        broker.catalog().transitQueues().stream()
-            .filter(transit -> transit.vhost().equals(source.vhost()))
-            .filter(transit -> source.name().equals(TransitQueue.source(transit.arguments())))
+        broker.catalog().transitQueuesOf(source).stream()
             .map(transit -> requireEmptyTransit(broker, transit))
             .toArray(CompletableFuture<?>[]::new));
   }
 
   private static CompletableFuture<Void> requireEmptyTransit(
       Broker broker, QueueDefinition transit) {
-    return broker
-        .stats(transit.ref())
-        .exceptionallyCompose(
-            error ->
-                RefusedException.is(error, Reason.NOT_FOUND)
-                    ? CompletableFuture.completedFuture(QueueStats.EMPTY)
-                    : CompletableFuture.failedFuture(error))
+    return orIfDeleted(broker.stats(transit.ref()), QueueStats.EMPTY)
         .thenAccept(
             stats -> {
               if (stats.messages() > 0) {
