@@ -29,7 +29,7 @@ public final class TransitNames {
             .getBytes(StandardCharsets.UTF_8);
     int characters = Math.min(MAX_NAME_CHARACTERS, source.codePointCount(0, source.length()));
     return source.substring(0, source.offsetByCodePoints(0, characters))
-        + ".transit-"
+        + TransitQueue.INFIX
         + UUID.nameUUIDFromBytes(whose).toString().substring(24);
   }
 

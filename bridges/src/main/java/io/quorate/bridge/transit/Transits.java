@@ -16,7 +16,6 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.TransitQueue;
 import java.time.Duration;
@@ -37,32 +36,10 @@ public final class Transits implements Planner {
 
   private static final Duration RETRY = Duration.ofMillis(250);
 
-  private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  private final List<QueueDefinition> markers = new ArrayList<>();
-  private long renewAtNanos = System.nanoTime();
-
-  /** A marker that expired by a policy would strand the messages that wait for room. */
-  @Override
-  public void tick(Context context) {
-    if (System.nanoTime() - renewAtNanos < 0) {
-      return;
-    }
-    renewAtNanos = System.nanoTime() + RENEW_NANOS;
-    Broker broker = context.broker();
-    for (QueueDefinition marker : markers) {
-      if (context.leads().test(marker.ref().shard())
-          && broker.catalog().settings(marker).expires() != QueueSettings.UNLIMITED) {
-        broker.redeclare(marker.ref());
-      }
-    }
-  }
-
   @Override
   public List<BridgeSpec> plan(Broker broker) {
     Catalog catalog = broker.catalog();
     List<BridgeSpec> specs = new ArrayList<>();
-    markers.clear();
     for (QueueDefinition transit : catalog.transitQueues()) {
       String name = TransitQueue.source(transit.arguments());
       if (name == null) {
@@ -75,7 +52,6 @@ public final class Transits implements Planner {
       QueueDefinition marker =
           catalog.queue(transit.vhost(), TransitNames.endMarker(transit.name()));
       if (marker != null) {
-        markers.add(marker);
         specs.add(
             new BridgeSpec(
                 key,

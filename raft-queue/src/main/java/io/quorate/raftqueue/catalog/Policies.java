@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueType;
@@ -152,9 +153,20 @@ final class Policies {
     if (policy == null && operator == null && !QueueArguments.anySetting(queue.arguments())) {
       return QueueSettings.NONE;
     }
-    return QueueSettings.of(
-        queue.arguments(),
-        policy == null ? Map.of() : policy.settings(),
-        operator == null ? Map.of() : operator.settings());
+    return QueueSettings.of(queue.arguments(), keysFor(queue, policy), keysFor(queue, operator));
+  }
+
+  /**
+   * An end marker that expired would strand the messages in transit. It keeps the other limits,
+   * because any client can give such a name to a queue.
+   */
+  private static Map<String, Object> keysFor(
+      QueueDefinition queue, @Nullable PolicyDefinition policy) {
+    Map<String, Object> keys = policy == null ? Map.of() : policy.settings();
+    if (TransitQueue.isEndMarker(queue.name())) {
+      keys = new HashMap<>(keys);
+      keys.remove(QueueArgument.EXPIRES.policyKey());
+    }
+    return keys;
   }
 }

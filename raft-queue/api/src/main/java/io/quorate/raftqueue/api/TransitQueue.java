@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api;
 
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,12 @@ public final class TransitQueue {
 
   /** A queue with its name and this suffix ends it: its messages return, and both are deleted. */
   public static final String END = ".end";
+
+  /** Stands between the name of the source and twelve hexadecimal digits. */
+  public static final String INFIX = ".transit-";
+
+  private static final Pattern END_MARKER =
+      Pattern.compile("(?s).*" + Pattern.quote(INFIX) + "[0-9a-f]{12}" + Pattern.quote(END));
 
   /** How many messages it gets in advance: enough for each step of their way to be busy. */
   public static final int WINDOW = 8_000;
@@ -46,6 +53,11 @@ public final class TransitQueue {
             && OVERFLOW.equals(arguments.get("x-overflow"))
         ? source
         : null;
+  }
+
+  /** Whether a queue is named like one that {@linkplain #END ends} a bridge's transit queue. */
+  public static boolean isEndMarker(String name) {
+    return name.endsWith(END) && END_MARKER.matcher(name).matches();
   }
 
   /** One of these that gets its messages from a queue; null if none does. */
