@@ -3,6 +3,7 @@ package io.quorate.bridge;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,16 @@ public interface Destination {
 
     /** The last attempt has failed: the source makes it a dead letter. */
     void onGivenUp(Parcel parcel, String reason);
+
+    /** An offered message waits for a later attempt, and needs no body until {@link #reread}. */
+    default void shelve(Parcel parcel) {}
+
+    /**
+     * Completes with whether a shelved message has its body again. If not, shelve it and ask later.
+     */
+    default CompletableFuture<Boolean> reread(Parcel parcel) {
+      return CompletableFuture.completedFuture(true);
+    }
 
     /** It was not tried, and is offered again at once. */
     void onUnsent(Parcel parcel);

@@ -1,5 +1,6 @@
 package io.quorate.bridge;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
@@ -9,6 +10,7 @@ import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.ConsumerHandle;
 import io.quorate.raftqueue.api.MessageSize;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,9 +26,11 @@ public final class Parcel {
   private final boolean isRedelivered;
   private final @Nullable ConsumerHandle consumer;
   private final long bytes;
+  private final long propertyBytes;
   private Message original;
   private Message message;
   private boolean isAcked;
+  private boolean isShelved;
   private int requeues;
   private long queueId;
 
@@ -51,6 +55,7 @@ public final class Parcel {
     this.isRedelivered = isRedelivered;
     this.consumer = consumer;
     this.bytes = MessageSize.payload(message);
+    this.propertyBytes = bytes - message.getBody().size();
   }
 
   public long tag() {
@@ -115,6 +120,35 @@ public final class Parcel {
     message = original;
   }
 
+  /** Frees the memory of the body. See {@link Source#shelve}. */
+  public void shelve() {
+    isShelved = true;
+    message = withoutBody(message);
+    original = withoutBody(original);
+  }
+
+  /** The properties can be a part of the array that has the body. */
+  private static Message withoutBody(Message message) {
+    ByteString properties = ByteString.copyFrom(message.getProperties().asReadOnlyByteBuffer());
+    return message.toBuilder().clearBody().setProperties(properties).build();
+  }
+
+  /** Whether it has left the window of its bridge. It stays so while it has a body again. */
+  public boolean isShelved() {
+    return isShelved;
+  }
+
+  /** What it takes of the window of its bridge. */
+  public long windowBytes() {
+    return isShelved ? propertyBytes : bytes;
+  }
+
+  /** Takes the body of the same message, in the format to which this one has been converted. */
+  public void restoreBody(Message reread) {
+    Message same = reread.getFormat() == message.getFormat() ? reread : BasicFormat.convert(reread);
+    message = message.toBuilder().setBody(same.getBody()).build();
+  }
+
   public void setMessage(Message changed) {
     message = changed;
   }
@@ -159,6 +193,11 @@ public final class Parcel {
   /** Changes a copy of the headers. A message that is left without any has no table. */
   public void editHeaders(Consumer<Map<String, @Nullable Object>> edit) {
     message = withHeaders(message, edit);
+  }
+
+  /** Whether a message may have a header. Cheaper than to decode the headers of each message. */
+  public static boolean mentions(Message message, String header) {
+    return message.getProperties().toString(StandardCharsets.ISO_8859_1).contains(header);
   }
 
   /** As {@link #editHeaders}. */

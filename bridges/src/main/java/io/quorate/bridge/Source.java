@@ -115,6 +115,14 @@ public interface Source {
     throw new UnsupportedOperationException("a remote queue cannot delay a message");
   }
 
+  /** Forgets the body of a delivery, which makes room for others. Only a local source does. */
+  default void shelve(Parcel parcel) {}
+
+  /** Reads a shelved body again. Completes on the loop; with false if the message is gone. */
+  default CompletableFuture<Boolean> reread(Parcel parcel) {
+    return CompletableFuture.completedFuture(true);
+  }
+
   /** Gives the other deliveries back. Completes on any thread, and never fails. */
   CompletableFuture<Void> close();
 }

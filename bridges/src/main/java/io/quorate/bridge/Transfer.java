@@ -747,6 +747,33 @@ public final class Transfer implements Work {
     }
 
     @Override
+    public void shelve(Parcel parcel) {
+      if (this == output && input != null) {
+        input.source.shelve(parcel);
+        memory.release(parcel);
+        wake.run();
+      }
+    }
+
+    @Override
+    public CompletableFuture<Boolean> reread(Parcel parcel) {
+      if (this != output || input == null || !memory.reserve(parcel.bytes())) {
+        return CompletableFuture.completedFuture(false);
+      }
+      memory.onArrived(parcel);
+      return input
+          .source
+          .reread(parcel)
+          .thenApply(
+              isFound -> {
+                if (!isFound) {
+                  onStale();
+                }
+                return isFound;
+              });
+    }
+
+    @Override
     public void onUnsent(Parcel parcel) {
       if (this == output && takeBack(parcel)) {
         wake.run();

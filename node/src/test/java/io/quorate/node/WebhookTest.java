@@ -16,8 +16,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -294,6 +298,42 @@ class WebhookTest {
     hook(Map.of(), "");
     publish(new BasicProperties.Builder().headers(Map.of("x-group", "g")).build(), "m");
     await(() -> status().contains("the status 500"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"classic, 502,", "classic, 500, g", "stream, 500,"})
+  void largeRefusedMessagesHoldUpNoOtherAndArriveWhole(String type, int status, String group)
+      throws Exception {
+    AtomicInteger ofLarge = new AtomicInteger(status);
+    Set<String> taken = Collections.synchronizedSet(new LinkedHashSet<>());
+    receive(
+        (request, exchange) -> {
+          requests.clear();
+          int answer = request.body.equals("small") ? 200 : ofLarge.get();
+          if (answer == 200) {
+            taken.add(request.body.strip() + request.body.length());
+          }
+          return answer;
+        });
+    String start = type.equals("stream") ? ",'src-consumer-args':{'x-stream-offset':'first'}" : "";
+    hook(Map.of("x-queue-type", type), "'dest-retry':[0.5],'reconnect-delay':0.1" + start);
+    Map<String, Object> headers = group == null ? Map.of() : Map.of("x-group", group);
+    List<String> expected = new ArrayList<>(List.of("small5"));
+    for (String letter : List.of("a", "b", "c", "d")) {
+      String body = letter + " ".repeat(3 << 20);
+      publish(new BasicProperties.Builder().headers(headers).build(), body);
+      expected.add(letter + body.length());
+    }
+    publish(null, "small");
+    await(() -> !taken.isEmpty());
+
+    ofLarge.set(200);
+
+    awaitForwarded(5);
+    assertThat(taken).hasSameElementsAs(expected);
+    if (group != null) {
+      assertThat(taken).containsExactlyElementsOf(expected);
+    }
   }
 
   @Test

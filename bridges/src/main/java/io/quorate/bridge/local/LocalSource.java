@@ -73,7 +73,7 @@ public final class LocalSource implements Source {
   private @Nullable Reader reader;
   private @Nullable StreamFeed feed;
 
-  /** The messages that the bridge has got and not ended, and their bytes. */
+  /** The messages that the bridge has got and neither ended nor shelved, and their bytes. */
   private int held;
 
   private long heldBytes;
@@ -471,8 +471,33 @@ public final class LocalSource implements Source {
   }
 
   private void onEnded(Parcel parcel) {
-    held--;
-    heldBytes -= parcel.bytes();
+    held -= parcel.isShelved() ? 0 : 1;
+    heldBytes -= parcel.windowBytes();
+  }
+
+  @Override
+  public void shelve(Parcel parcel) {
+    long before = parcel.windowBytes();
+    held -= parcel.isShelved() ? 0 : 1;
+    parcel.shelve();
+    long freed = before - parcel.windowBytes();
+    heldBytes -= freed;
+    if (freed > 0 && reader != null && reader.handle != null) {
+      reader.handle.grant(0, freed);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Boolean> reread(Parcel parcel) {
+    QueueDefinition of = Objects.requireNonNull(queue);
+    var transformation = new QueueTransformation(context.frontend(), of);
+    return StoredMessages.read(broker, of, parcel.tag())
+        .thenApplyAsync(
+            found -> {
+              found.map(transformation::apply).ifPresent(parcel::restoreBody);
+              return found.isPresent();
+            },
+            context::post);
   }
 
   @Override
@@ -509,7 +534,7 @@ public final class LocalSource implements Source {
     byConsumer.forEach(
         (consumer, own) -> {
           if (reader != null && reader.handle == consumer && reader.cancelled == null) {
-            consumer.grant(0, own.stream().mapToLong(Parcel::bytes).sum());
+            consumer.grant(0, own.stream().mapToLong(Parcel::windowBytes).sum());
           }
           own.removeIf(Parcel::isAcked);
           for (int i = 0; i < own.size(); i += MessageSize.MAX_POSITIONS) {
@@ -530,7 +555,7 @@ public final class LocalSource implements Source {
 
   private void grantBytes(List<Parcel> parcels) {
     if (reader != null && reader.handle != null) {
-      reader.handle.grant(0, parcels.stream().mapToLong(Parcel::bytes).sum());
+      reader.handle.grant(0, parcels.stream().mapToLong(Parcel::windowBytes).sum());
     }
   }
 

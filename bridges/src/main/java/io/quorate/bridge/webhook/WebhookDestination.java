@@ -49,6 +49,8 @@ final class WebhookDestination implements Destination {
     /** Its request is under way, or it waits for its next attempt. */
     boolean isBusy;
 
+    boolean isSending;
+
     /** It has been sent in vain. */
     boolean isResting;
 
@@ -147,9 +149,16 @@ final class WebhookDestination implements Destination {
     Map<Long, Job> firstOfGroup = new HashMap<>();
     List<Job> due = new ArrayList<>();
     resting = 0;
+    long spareBytes = context.windowBytes().getAsLong() / 2;
     for (Job job : jobs) {
       Job first = job.group == 0 ? job : firstOfGroup.computeIfAbsent(job.group, group -> job);
       resting += first.isResting ? 1 : 0;
+      if (first.isResting && !job.isSending && !job.parcel.isShelved()) {
+        spareBytes -= job.parcel.bytes();
+        if (spareBytes < 0) { // or a few large ones would keep all later messages out
+          listener().shelve(job.parcel);
+        }
+      }
       if (first == job && !job.isBusy) {
         due.add(job);
       }
@@ -166,7 +175,39 @@ final class WebhookDestination implements Destination {
 
   private void send(Job job) {
     job.isBusy = true;
+    job.isSending = true;
     requests++;
+    if (job.parcel.isShelved()) {
+      context.then(
+          listener().reread(job.parcel),
+          hasBody -> onReread(job, hasBody),
+          reason -> onReread(job, false));
+    } else {
+      post(job);
+    }
+  }
+
+  private void onReread(Job job, boolean hasBody) {
+    if (isClosed) {
+      return;
+    }
+    if (hasBody) {
+      post(job);
+    } else {
+      later(FIRST_PAUSE, () -> endRequest(job));
+    }
+  }
+
+  private void endRequest(Job job) {
+    requests--;
+    job.isBusy = false;
+    job.isSending = false;
+    if (job.parcel.isShelved()) {
+      listener().shelve(job.parcel);
+    }
+  }
+
+  private void post(Job job) {
     Post post =
         Post.of(job.parcel, webhook, spec.key().name(), context.broker().catalog().membership());
     Objects.requireNonNull(poster)
@@ -178,8 +219,7 @@ final class WebhookDestination implements Destination {
     if (isClosed) {
       return;
     }
-    requests--;
-    job.isBusy = false;
+    endRequest(job);
     if (answer.kind() == Answer.Kind.TAKEN || answer.kind() == Answer.Kind.FAILED) {
       outage = isPausing ? outage : null;
       pause = Duration.ZERO;
@@ -208,6 +248,10 @@ final class WebhookDestination implements Destination {
 
   private Listener end(Job job) {
     jobs.remove(job);
+    return listener();
+  }
+
+  private Listener listener() {
     return Objects.requireNonNull(listener);
   }
 
