@@ -258,10 +258,19 @@ public final class Intake {
     return new Admitted(
         new Commit.Publish(
             message,
-            purpose.has(Rule.MAY_BE_DUPLICATE) ? options : options.asNoDuplicate().withoutNumber(),
+            againstDuplicates(options),
             queues,
             purpose.has(Rule.FILLS_QUEUE),
             isMoved || purpose.has(Rule.IS_MOVED)));
+  }
+
+  private PublishOptions againstDuplicates(PublishOptions options) {
+    if (!purpose.has(Rule.MAY_BE_DUPLICATE)) {
+      return options.asNoDuplicate().withoutNumber();
+    }
+    return purpose.has(Rule.IS_FROM_PRODUCER) || PublishHeaders.isOfTransit(options)
+        ? options
+        : options.withoutNumber();
   }
 
   // ---- storing

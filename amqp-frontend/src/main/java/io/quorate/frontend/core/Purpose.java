@@ -8,7 +8,7 @@ import java.util.Set;
  */
 public enum Purpose {
   /** A user publishes through an admin API. */
-  PUBLISH(Rule.IS_COUNTED, Rule.MAY_BE_DUPLICATE, Rule.MAY_CANCEL),
+  PUBLISH(Rule.IS_COUNTED, Rule.MAY_BE_DUPLICATE, Rule.IS_FROM_PRODUCER, Rule.MAY_CANCEL),
   /** A shovel or a link of federation publishes, as the user's own program would. */
   FORWARD(Rule.IS_COUNTED, Rule.MAY_BE_DUPLICATE, Rule.SPARES_MQTT),
   /** A message comes from the same queue in RabbitMQ. It may have been here before. */
@@ -35,8 +35,15 @@ public enum Purpose {
     /** The message counts in the publish rates of its virtual host and its exchange. */
     IS_COUNTED,
 
-    /** A queue drops it if it knows its key for deduplication, or is past its number. */
+    /**
+     * A queue drops it if it knows its key for deduplication, or the number of its transit queue.
+     */
     MAY_BE_DUPLICATE,
+    /**
+     * Its producer's number counts. A message that has waited in another queue is confirmed, so the
+     * producer's floor and epoch may have passed it.
+     */
+    IS_FROM_PRODUCER,
     /** It can cancel delayed messages. A message that a queue has stored is no such request. */
     MAY_CANCEL,
     /**

@@ -9,6 +9,7 @@ import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
+import io.quorate.bridge.ProducerNumbers;
 import io.quorate.bridge.To;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.frontend.message.BasicFormat;
@@ -18,7 +19,6 @@ import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.PublishOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -137,7 +137,10 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
       return true;
     }
     try {
-      Message message = asNoCancellation(BasicFormat.convert(parcel.message()));
+      Message message = BasicFormat.convert(parcel.message());
+      if (protection == Protection.NUMBERS) {
+        message = asNoCancellation(ProducerNumbers.remove(context, message));
+      }
       String queue = to.queue();
       channel()
           .basicPublish(
@@ -167,18 +170,14 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
     }
     List<String> route = to.routeOf(parcel.message());
     boolean isNumbered =
-        protection == Protection.NUMBERS && mentions(parcel.message(), PublishHeaders.TRANSIT);
+        protection == Protection.NUMBERS
+            && Parcel.mentions(parcel.message(), PublishHeaders.TRANSIT);
     return new Way(route, !route.get(0).isEmpty() && !isNumbered);
-  }
-
-  /** Cheaper than to decode the headers of each message. */
-  private static boolean mentions(Message message, String header) {
-    return message.getProperties().toString(StandardCharsets.ISO_8859_1).contains(header);
   }
 
   /** A Quorate stores a message with the header of a cancellation only if it has a number. */
   private Message asNoCancellation(Message message) {
-    boolean mayCancel = protection == Protection.NUMBERS && mentions(message, KeyHeaders.CANCEL);
+    boolean mayCancel = Parcel.mentions(message, KeyHeaders.CANCEL);
     Map<String, ?> headers = mayCancel ? BasicFormat.properties(message).headers() : null;
     if (headers == null
         || headers.get(KeyHeaders.CANCEL) == null

@@ -3,6 +3,8 @@ package io.quorate.bridge.amqp10;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination;
 import io.quorate.bridge.Parcel;
+import io.quorate.bridge.ProducerNumbers;
+import io.quorate.message.v1.Message;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Set;
@@ -32,6 +34,7 @@ final class Amqp10Destination implements Destination {
   private static final Set<Symbol> OF_MESSAGES =
       Set.of(AmqpError.DECODE_ERROR, AmqpError.INVALID_FIELD, LinkError.MESSAGE_SIZE_EXCEEDED);
 
+  private final Context context;
   private final Amqp10Target target;
   private final Peer peer;
 
@@ -45,6 +48,7 @@ final class Amqp10Destination implements Destination {
   private long unanswered;
 
   Amqp10Destination(Context context, Amqp10Target target) {
+    this.context = context;
     this.target = target;
     this.peer = new Peer(context, context.network().choose(target.uris()), this::onLost);
   }
@@ -100,7 +104,10 @@ final class Amqp10Destination implements Destination {
     }
     ProtonBuffer encoded;
     try {
-      encoded = target.encode(parcel.message());
+      Message message = parcel.message();
+      encoded =
+          target.encode(
+              Peer.isQuorate(sender()) ? ProducerNumbers.remove(context, message) : message);
     } catch (RuntimeException e) {
       listener().onInvalid(parcel, Context.reason(e));
       return true;

@@ -12,7 +12,6 @@ import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
 import io.quorate.bridge.StreamPlace;
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.frontend.core.ServerProperties;
 import io.quorate.frontend.core.StreamOptions;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.BasicFormat;
@@ -114,9 +113,7 @@ public final class Amqp10Source implements Source {
   }
 
   private boolean isQuorate() {
-    Map<Symbol, Object> server =
-        Objects.requireNonNull(receiver).getConnection().getRemoteProperties();
-    return server != null && server.containsKey(Symbol.valueOf(ServerProperties.LEVEL));
+    return Peer.isQuorate(Objects.requireNonNull(receiver));
   }
 
   /**

@@ -16,9 +16,11 @@ import io.netty.handler.ssl.SslHandler;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.Connections;
+import io.quorate.frontend.core.ServerProperties;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -192,6 +194,11 @@ final class Peer {
 
   private void write(ProtonBuffer output) {
     Objects.requireNonNull(socket).writeAndFlush(Unpooled.wrappedBuffer(bytes(output)));
+  }
+
+  static boolean isQuorate(Link<?> link) {
+    Map<Symbol, Object> server = link.getConnection().getRemoteProperties();
+    return server != null && server.containsKey(Symbol.valueOf(ServerProperties.LEVEL));
   }
 
   static byte[] bytes(ProtonBuffer buffer) {
