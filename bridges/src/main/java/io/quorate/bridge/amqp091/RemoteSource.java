@@ -40,6 +40,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +59,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private static final int CHECK_SHARE = 10;
 
   private static final String FROM_VERSION_4 = "[4-9]|\\d\\d";
+
+  private static final Pattern INEQUIVALENT = Pattern.compile("inequivalent arg '([^']+)'");
 
   private static final int MAX_PREFETCH = 65_535;
 
@@ -195,14 +199,53 @@ public final class RemoteSource extends RemoteEnd implements Source {
   }
 
   /**
-   * Whether it is a quorum queue of RabbitMQ 4, whose {@code x-expires} no declaration renews. The
-   * refusal of an offset ends with the type. Blocks.
+   * Whether it may be a quorum queue of RabbitMQ 4, whose {@code x-expires} no declaration renews.
+   * The refusal of an offset ends with the type, unless a long name has cut that off. Blocks.
    */
   public static boolean ignoresDeclarations(Connection connection, String queue)
       throws IOException {
-    return !knowsTransit(connection)
-        && isRabbitMq(connection, FROM_VERSION_4)
-        && tryOffset(connection, queue).endsWith("rabbit_quorum_queue");
+    if (knowsTransit(connection) || !isRabbitMq(connection, FROM_VERSION_4)) {
+      return false;
+    }
+    String refusal = tryOffset(connection, queue);
+    return refusal.endsWith("rabbit_quorum_queue")
+        || (refusal.endsWith("...") && difference(connection, queue).startsWith("x-"));
+  }
+
+  /** Whether it is an auto-delete queue of a broker that also speaks AMQP 1.0. Blocks. */
+  public static boolean needsAnchor(Connection connection, String queue) throws IOException {
+    return isRabbitMq(connection, FROM_VERSION_4)
+        && difference(connection, queue).equals("auto_delete");
+  }
+
+  /**
+   * Only the refusal of a declaration tells that a queue is auto-delete. Returns the property that
+   * it names, which for any other queue is an argument; empty if the user may not declare.
+   */
+  private static String difference(Connection connection, String queue) throws IOException {
+    String first = difference(connection, queue, true);
+    return first.equals("durable") ? difference(connection, queue, false) : first;
+  }
+
+  private static String difference(Connection connection, String queue, boolean isDurable)
+      throws IOException {
+    try {
+      attempt(
+          connection,
+          own -> {
+            own.queueDeclarePassive(queue);
+            // If the queue has just been deleted, this one must not stay in its place.
+            return own.queueDeclare(queue, isDurable, false, false, Map.of("x-expires", 1));
+          },
+          AMQP.ACCESS_REFUSED);
+      return "";
+    } catch (IOException e) {
+      Matcher refusal = INEQUIVALENT.matcher(Connections.reason(e));
+      if (refusal.find()) {
+        return refusal.group(1);
+      }
+      throw e;
+    }
   }
 
   /** Restarts the time of {@code x-expires}. Blocks. */

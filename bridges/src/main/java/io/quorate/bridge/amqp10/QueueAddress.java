@@ -1,5 +1,7 @@
 package io.quorate.bridge.amqp10;
 
+import io.quorate.bridge.Context;
+import io.quorate.bridge.From;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.message.Addresses;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +12,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record QueueAddress(String name, BridgeUri amqp091, BridgeUri amqp10) {
   private static final String VHOST = "vhost:";
+
+  /** Of a remote source; null if its address of AMQP 1.0 names no such queue. */
+  public static @Nullable QueueAddress of(Context context, From from) {
+    BridgeUri uri = context.network().choose(from.uris());
+    return from.isAmqp10() ? ofAmqp10(uri, from.queue()) : ofAmqp091(uri, from.queue());
+  }
 
   public static QueueAddress ofAmqp091(BridgeUri uri, String name) {
     boolean isExternal = "external".equalsIgnoreCase(uri.options().get("auth_mechanism"));

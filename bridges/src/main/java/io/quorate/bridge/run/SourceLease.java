@@ -6,7 +6,6 @@ import io.quorate.bridge.amqp091.RemoteSource;
 import io.quorate.bridge.amqp10.BriefConsumer;
 import io.quorate.bridge.amqp10.QueueAddress;
 import io.quorate.bridge.local.LocalSource;
-import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.SharedConnection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -68,11 +67,7 @@ final class SourceLease {
     if (from.isLocal()) {
       return LocalSource.renew(context.broker(), from);
     }
-    BridgeUri uri = context.network().choose(from.uris());
-    QueueAddress queue =
-        from.isAmqp10()
-            ? QueueAddress.ofAmqp10(uri, from.queue())
-            : QueueAddress.ofAmqp091(uri, from.queue());
+    QueueAddress queue = QueueAddress.of(context, from);
     if (queue == null) {
       return CompletableFuture.completedFuture(null);
     } else if (needsConsumer != null) {

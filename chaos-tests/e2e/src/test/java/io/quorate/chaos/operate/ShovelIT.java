@@ -14,11 +14,13 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension;
 import io.quorate.chaos.cluster.ClusterOptions;
 import io.quorate.chaos.cluster.Requirements;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -83,9 +86,7 @@ class ShovelIT {
     rabbitMq = RabbitMq.start(home);
     cluster =
         Cluster.start(
-            ClusterOptions.named("shovel")
-                .withNodes(1)
-                .with("bridge.allow", "127.0.0.1:" + rabbitMq.amqpPort));
+            ClusterOptions.named("shovel").withNodes(1).with("bridge.allow", "127.0.0.0/8"));
     ours = Side.of(URI.create(cluster.apiUri(1)), cluster.host(1), cluster.amqpPort(1));
     theirs = Side.of(rabbitMq.api(), "127.0.0.1", rabbitMq.amqpPort);
   }
@@ -186,6 +187,83 @@ class ShovelIT {
     }
   }
 
+  private static String sourceInRabbitMq(String protocol, String queue) {
+    String key = protocol.equals("amqp10") ? "'src-address':'/queues/" : "'src-queue':'";
+    return "'src-uri':'%s','src-protocol':'%s',%s%s',".formatted(theirs.uri, protocol, key, queue);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"amqp091", "amqp10"})
+  void anAutoDeleteSourceOutlastsAPauseAndEndsWithItsShovel(String protocol) throws Exception {
+    String name = "auto" + ++count;
+    Duration limit = Duration.ofSeconds(60);
+    try (Channel from = theirs.connection.createChannel();
+        Channel to = ours.connection.createChannel()) {
+      from.queueDeclare(
+          name, protocol.equals("amqp10"), false, true, Map.of("x-single-active-consumer", true));
+      to.queueDeclare(name, true, false, false, null);
+      ours.api.put(
+          name,
+          sourceInRabbitMq(protocol, name)
+              + "'src-predeclared':true,'dest-uri':'amqp://','dest-queue':'%s'".formatted(name));
+      Await.until("a second consumer", limit, () -> from.consumerCount(name) > 1);
+
+      ours.api.pause(name);
+      Await.until("the shovel has left", limit, () -> from.consumerCount(name) == 1);
+      from.basicPublish("", name, null, new byte[] {1});
+      ours.api.resume(name);
+      assertNext(to, name, 1);
+
+      ours.api.delete(name);
+      Await.until("the source has ended", limit, () -> !isInRabbitMq(name));
+    }
+  }
+
+  private static boolean isInRabbitMq(String queue) throws IOException {
+    Channel channel = theirs.connection.createChannel();
+    try {
+      channel.queueDeclarePassive(queue);
+      return true;
+    } catch (IOException notFound) {
+      return false;
+    } finally {
+      channel.abort();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"amqp091,local", "amqp091,amqp091", "amqp091,amqp10", "amqp10,amqp10"})
+  void aMessageArrivesAfterItsProducersFloorAndEpochHavePassedIt(String in, String out)
+      throws Exception {
+    String name = "numbered" + ++count;
+    try (Channel from = theirs.connection.createChannel();
+        Channel to = ours.connection.createChannel()) {
+      from.queueDeclare(name, true, false, false, null);
+      to.queueDeclare(name, true, false, false, null);
+      to.basicPublish("", name, numbered(3, 2), new byte[] {3});
+      assertNext(to, name, 3);
+      from.basicPublish("", name, numbered(1, 1), new byte[] {1});
+      from.basicPublish("", name, numbered(2, 2), new byte[] {2});
+
+      String key = out.equals("amqp10") ? "'dest-address':'/queues/" : "'dest-queue':'";
+      ours.api.put(
+          name,
+          sourceInRabbitMq(in, name)
+              + "'dest-uri':'%s','dest-protocol':'%s',%s%s'".formatted(ours.uri, out, key, name));
+
+      assertNext(to, name, 1);
+      assertNext(to, name, 2);
+      ours.api.delete(name);
+    }
+  }
+
+  private static BasicProperties numbered(int number, int epoch) {
+    Map<String, Object> headers =
+        new HashMap<>(Map.of("x-producer", "p", "x-producer-epoch", epoch));
+    headers.putAll(Map.of("x-sequence", number, "x-sequence-floor", number));
+    return new BasicProperties.Builder().headers(headers).build();
+  }
+
   /** A requeue would drop the message, and a consumer would delete the auto-delete queue. */
   @Test
   void theSourcesInRabbitMqDoNotExpireWhileTheDestinationIsMissing() throws Exception {
@@ -195,8 +273,10 @@ class ShovelIT {
       List<String> names = new ArrayList<>();
       for (String source :
           List.of("'src-queue':'", "'src-protocol':'amqp10','src-address':'/queues/")) {
-        for (boolean isQuorum : List.of(true, false)) {
-          String name = "expiring" + ++count;
+        for (int kind = 0; kind < 4; kind++) {
+          boolean isQuorum = kind % 2 == 0;
+          // RabbitMQ cuts the type off an error with a long name.
+          String name = "expiring" + ++count + "x".repeat(kind < 2 ? 0 : 180);
           names.add(name);
           Map<String, Object> quorum = Map.of("x-queue-type", "quorum", "x-delivery-limit", 0);
           from.queueDeclare(name, true, false, !isQuorum, isQuorum ? quorum : null);
