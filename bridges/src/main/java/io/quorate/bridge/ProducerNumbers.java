@@ -8,6 +8,7 @@ import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.PublishOptions;
+import java.util.List;
 
 /**
  * Another Quorate takes a bridge for a publisher, and would drop or refuse a message that its
@@ -23,7 +24,7 @@ public final class ProducerNumbers {
       return message;
     }
     if (message.getFormat() == Message.Format.AMQP_1_0) {
-      Amqp10Message read = Amqp10Message.read(message.getProperties());
+      Amqp10Message read = Amqp10Message.read(message.getProperties()).sendTo("", List.of(""));
       Message hidden = read.toStored(read.options().withDelay(0));
       return message.toBuilder().setProperties(hidden.getProperties()).build();
     }

@@ -205,7 +205,7 @@ class ShovelIT {
       ours.api.put(
           name,
           sourceInRabbitMq(protocol, name)
-              + "'src-predeclared':true,'dest-uri':'amqp://','dest-queue':'%s'".formatted(name));
+              + "'dest-uri':'amqp://','dest-queue':'%s'".formatted(name));
       Await.until("a second consumer", limit, () -> from.consumerCount(name) > 1);
 
       ours.api.pause(name);
