@@ -119,9 +119,15 @@ class ShovelRightsTest extends ShovelFixture {
         .contains("only an administrator");
     user.succeed("PUT", path, value.formatted("amqp://"));
     awaitState("terminated", "read access to queue");
-    addUser(api, name, "policymaker", ".*");
-    publish(0, 1);
-    assertThat(receive(target, to, 1)).containsExactly(0);
+    for (int i = 0; i < 4; i++) { // the periodic check can come before the message
+      addUser(api, name, "policymaker", ".*");
+      publish(0, 1);
+      assertThat(receive(target, to, 1)).containsExactly(0);
+      api.succeed("PUT", "permissions/%2F/" + name, "{'configure':'.*','write':'.*','read':''}");
+      publish(1, 1);
+      awaitState("terminated", "read access to queue");
+      assertThat(receive(source, from, 1)).containsExactly(1);
+    }
     api.succeed("DELETE", "users/" + name, "");
     awaitState("terminated", "may not connect");
   }

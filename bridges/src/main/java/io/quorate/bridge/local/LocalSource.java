@@ -264,15 +264,8 @@ public final class LocalSource implements Source {
       listener().onInterrupted(); // the next source deletes the marker
       return;
     }
-    long version = broker.catalog().accessVersion();
-    if (version != checkedVersion) {
-      checkedVersion = version;
-      try {
-        requireRights(end, from);
-      } catch (RefusedException e) {
-        listener().onLost(Context.reason(e));
-        return;
-      }
+    if (!checkRights()) {
+      return;
     }
     if (lacksMemory) {
       if (held == 0) {
@@ -286,6 +279,21 @@ public final class LocalSource implements Source {
     } else if (reader != null) {
       reader.grant(room - Math.max(0, kept - MAX_KEPT));
     }
+  }
+
+  /** If the user has lost a right, tells the listener, which closes this source. */
+  private boolean checkRights() {
+    long version = broker.catalog().accessVersion();
+    if (version != checkedVersion) {
+      checkedVersion = version;
+      try {
+        requireRights(end, from);
+      } catch (RefusedException e) {
+        listener().onLost(Context.reason(e));
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Such a transit queue gets no more messages, and is not deleted while it has a consumer. */
@@ -405,6 +413,7 @@ public final class LocalSource implements Source {
     }
 
     private void deliver(List<Delivery> deliveries) {
+      checkRights();
       credit -= deliveries.size();
       MessageCounts.OfVhost counts = counts();
       for (Delivery one : deliveries) {
