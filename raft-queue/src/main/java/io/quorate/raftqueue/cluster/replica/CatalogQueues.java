@@ -115,6 +115,11 @@ public final class CatalogQueues implements QueueDefinitions {
   }
 
   @Override
+  public boolean isDeleted(long queueId) {
+    return catalog.isDeleted(queueId);
+  }
+
+  @Override
   public void delete(long queueId, @Nullable String user) {
     QueueDefinition queue = catalog.queue(queueId);
     boolean isRemnant = queue != null && queue.isRemnant();
