@@ -207,7 +207,7 @@ class DeadLettersTest extends ChannelFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3})
+  @ValueSource(ints = {1, 2, 3, 20})
   void dead_letters_do_not_block_each_other_in_a_ring_of_full_queues(int size) throws Exception {
     for (int i = 0; i < size; i++) {
       declareLimited(name + i, name + (i + 1) % size);
@@ -221,6 +221,26 @@ class DeadLettersTest extends ChannelFixture {
     for (int i = 0; i < size; i++) {
       assertThat(text(await(name + (i + 1) % size))).isEqualTo(name + i);
     }
+  }
+
+  @Test
+  void dead_letters_with_different_routes_do_not_block_each_other() throws Exception {
+    Map<String, Object> arguments =
+        Map.of(
+            "x-max-length", 1,
+            "x-overflow", "reject-publish",
+            "x-dead-letter-exchange", "amq.direct",
+            "x-dead-letter-strategy", "at-least-once");
+    for (int i = 0; i < 2; i++) {
+      channel.queueDeclare(name + i, true, false, false, arguments);
+      channel.basicReject(hold(name + i), false);
+    }
+
+    channel.queueBind(name + 0, "amq.direct", name + 1);
+    channel.queueBind(name + 1, "amq.direct", name + 0);
+
+    assertThat(text(await(name + 0))).isEqualTo(name + 1);
+    assertThat(text(await(name + 1))).isEqualTo(name + 0);
   }
 
   @Test

@@ -1,10 +1,12 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.BoundedRouting;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.DeadLetterFormat;
+import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
@@ -15,18 +17,24 @@ import java.util.Set;
 
 /**
  * One search for a ring of queues that dead-letter to each other, and that their waiting dead
- * letters can fill. It follows the way that a message would take if each queue rejected it.
+ * letters can fill. It follows the way that a message would take if each queue rejected it, and the
+ * ways that the queue's other letters can take.
+ *
+ * <p>A search that is too costly counts as a ring, since a ring that is missed waits for ever.
  */
 final class LetterRing {
 
   // The search runs on the thread of a shard, for each attempt of a dead letter.
-  private static final int MAX_QUEUES = 16;
+  private static final int MAX_QUEUES = 64;
+  private static final int MAX_BINDINGS = 1_000;
   private static final long MAX_STEPS_OF_ROUTE = 10_000;
 
   private final Catalog catalog;
   private final CurrentCatalog current;
   private final DeadLetterFormat format;
   private final Set<Long> visited = new HashSet<>();
+  private final Set<String> visitedExchanges = new HashSet<>();
+  private int visitedBindings;
 
   LetterRing(Catalog catalog, CurrentCatalog current, DeadLetterFormat format) {
     this.catalog = catalog;
@@ -34,7 +42,7 @@ final class LetterRing {
     this.format = format;
   }
 
-  /** Whether a message that enters a queue would come back to its source. */
+  /** Whether a message that enters a queue may wait for its source. */
   boolean has(Message message, long sourceId, long queueId) {
     QueueDefinition queue = catalog.queue(queueId);
     if (queue == null) {
@@ -48,26 +56,59 @@ final class LetterRing {
     if (queueId == sourceId) {
       return true;
     }
-    if (visited.size() == MAX_QUEUES || !visited.add(queueId)) {
+    if (!visited.add(queueId)) {
       return false;
+    }
+    if (visited.size() > MAX_QUEUES) {
+      return true;
     }
     DeadLetterFormat.Letter letter =
         format.format(
             message,
             new DeadLetterFormat.Death(
                 queue.name(), "rejected", 0, exchange, settings.deadLetterRoutingKey(), 0));
-    return route(queue.vhost(), exchange, letter).stream()
-        .anyMatch(next -> has(letter.message(), sourceId, next.id()));
+    return hasOnRoute(letter, sourceId, queue.vhost(), exchange)
+        || (!routesAllAlike(queue.vhost(), exchange, settings)
+            && hasOnBindings(letter.message(), sourceId, queue.vhost(), exchange));
   }
 
-  private List<QueueRef> route(String vhost, String exchange, DeadLetterFormat.Letter letter) {
+  private boolean routesAllAlike(String vhost, String name, QueueSettings settings) {
+    ExchangeDefinition exchange = catalog.exchange(vhost, name);
+    return exchange == null
+        || (settings.deadLetterRoutingKey() != null
+            && (exchange.isTopic() || exchange.type().equals("direct")));
+  }
+
+  private boolean hasOnRoute(
+      DeadLetterFormat.Letter letter, long sourceId, String vhost, String exchange) {
     try {
       BoundedRouting bounded =
           new BoundedRouting(letter.properties(), steps -> {}, MAX_STEPS_OF_ROUTE);
       List<QueueRef> queues = current.route(vhost, exchange, letter.routingKeys(), bounded);
-      return queues == null ? List.of() : queues;
+      return queues != null
+          && queues.stream().anyMatch(next -> has(letter.message(), sourceId, next.id()));
     } catch (RefusedException tooCostly) {
-      return List.of();
+      return true;
     }
+  }
+
+  private boolean hasOnBindings(Message message, long sourceId, String vhost, String exchange) {
+    if (!visitedExchanges.add(exchange)) {
+      return false;
+    }
+    List<BindingDefinition> bindings = catalog.bindingsFrom(vhost, exchange);
+    visitedBindings += bindings.size();
+    if (visitedBindings > MAX_BINDINGS || visitedExchanges.size() > MAX_QUEUES) {
+      return true;
+    }
+    for (BindingDefinition binding : bindings) {
+      QueueDefinition next = catalog.queue(vhost, binding.destination());
+      if (binding.toQueue()
+          ? next != null && has(message, sourceId, next.ref().id())
+          : hasOnBindings(message, sourceId, vhost, binding.destination())) {
+        return true;
+      }
+    }
+    return false;
   }
 }
