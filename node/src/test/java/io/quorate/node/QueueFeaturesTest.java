@@ -79,6 +79,31 @@ class QueueFeaturesTest {
     connections.forEach(Connection::abort);
   }
 
+  @Test
+  void aDeadLetterArrivesThatFitsIntoNoOperationWithItsTargets() throws Exception {
+    Map<String, Object> withLongRefusal =
+        Map.of(
+            "x-max-length",
+            0,
+            "x-overflow",
+            "reject-publish-dlx",
+            "x-dead-letter-exchange",
+            "",
+            "x-dead-letter-routing-key",
+            "k".repeat(120_000));
+    for (int i = 0; i < 10; i++) { // exclusive queues are in one shard
+      channel.queueDeclare("q" + i, false, true, false, i == 0 ? null : withLongRefusal);
+      channel.queueBind("q" + i, "amq.fanout", "");
+    }
+    Map<String, Object> expiring =
+        Map.of("x-message-ttl", 0, "x-dead-letter-exchange", "amq.fanout");
+    channel.queueDeclare("source", false, true, false, expiring);
+
+    channel.basicPublish("", "source", null, new byte[16 << 20]);
+
+    await(() -> channel.messageCount("q0") == 1);
+  }
+
   // ---- rate
 
   @Test

@@ -211,8 +211,10 @@ public final class QueueRequests {
    *
    * @param bytes of bodies and properties
    */
-  public CompletableFuture<Void> requireRoom(QueueRef queue, long messages, long bytes) {
-    Room.Builder room = Room.newBuilder().setMessages(messages).setBytes(bytes);
+  public CompletableFuture<Void> requireRoom(
+      QueueRef queue, long messages, long bytes, boolean hasDelayed) {
+    Room.Builder room =
+        Room.newBuilder().setMessages(messages).setBytes(bytes).setHasDelayed(hasDelayed);
     return sender.apply(queue, Request.newBuilder().setRoom(room)).thenApply(reply -> null);
   }
 

@@ -193,6 +193,12 @@ public final class DeduplicationKeys {
     return known == null ? null : known.source();
   }
 
+  /** The position of the message with whose removal a key ends; 0 if there is none. */
+  public long holderOf(long high, long low) {
+    Key known = keys.size() == windowSize ? null : keys.get(new Key(high, low, 0, 0, 0, null));
+    return known == null || known.untilMs != WHILE_QUEUED ? 0 : known.position;
+  }
+
   public int windowSize() {
     return windowSize;
   }
@@ -279,7 +285,10 @@ public final class DeduplicationKeys {
 
   boolean isDuplicate(KeyRule rule) {
     Key known = keys.get(new Key(rule.getHigh(), rule.getLow(), 0, 0, 0, null));
-    if (known == null || known.untilMs <= rule.getNowMs() || rule.getIsDeadLetter()) {
+    if (known == null
+        || known.untilMs <= rule.getNowMs()
+        || rule.getIsDeadLetter()
+        || known.position == rule.getDoomedPosition()) {
       return false;
     }
     if (!rule.hasSettings()) {

@@ -142,6 +142,7 @@ final class EntryApplier {
       }
       case RETAIN -> streams.applyRetain(operation.getRetain());
       case SHORTEN_DELAYS -> messages.applyShortenDelays(operation.getShortenDelays());
+      case MARK_REPLACED -> messages.applyMarkReplaced(operation.getMarkReplaced());
       case END_TTL -> messages.applyEndTtl(operation.getEndTtl());
       case FORGET_KEYS -> messages.applyForgetKeys(operation.getForgetKeys());
       case CONTINUE_CANCELLATIONS -> messages.applyContinue(operation.getContinueCancellations());

@@ -400,6 +400,15 @@ final class MessageApplier {
     }
   }
 
+  void applyMarkReplaced(DeliveredMessages replaced) {
+    QueueState queue = reachMessages(replaced.getQueueId());
+    for (long position : replaced.getPositionsList()) {
+      if (queue != null && queue.messages().has(position)) {
+        setValue(queue, Column.REPLACED, position, 1);
+      }
+    }
+  }
+
   /** Nobody has had these messages, so their counts and delays stay. */
   void undoWithdrawal(DeliveredMessages held) {
     QueueState queue = reachMessages(held.getQueueId());

@@ -59,6 +59,7 @@ final class BatchMaker {
     ACK,
     REQUEUE,
     SHORTEN_DELAYS,
+    MARK_REPLACED,
     END_TTL,
     PURGE,
     WATERMARK,
@@ -147,7 +148,14 @@ final class BatchMaker {
     boolean leaders =
         switch (step.kind()) {
           case OPEN, WATERMARK, CONSUMED, END, PURGE, CREATE, DELETE, FORGET -> true;
-          case DROP, PARK, RECOVER, SHORTEN_DELAYS, END_TTL, FORGET_KEYS, CONTINUE_CANCELLATIONS ->
+          case DROP,
+              PARK,
+              RECOVER,
+              SHORTEN_DELAYS,
+              MARK_REPLACED,
+              END_TTL,
+              FORGET_KEYS,
+              CONTINUE_CANCELLATIONS ->
               true;
           case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> step.session() == 0;
           case ENQUEUE, ENQUEUE_WITH_RULES, ACK, REQUEUE, PAUSE -> step.session() == 0;
@@ -262,6 +270,8 @@ final class BatchMaker {
       case ENQUEUE_WITH_KEYS, CANCEL_DELAYED -> operation.setEnqueue(keyed(step, position));
       case CONTINUE_CANCELLATIONS ->
           operation.getContinueCancellationsBuilder().setQueueId(queue).setLimit(positions.size());
+      case MARK_REPLACED ->
+          operation.getMarkReplacedBuilder().setQueueId(queue).addAllPositions(positions);
       case END_TTL -> operation.getEndTtlBuilder().setQueueId(queue).setBelowPosition(position);
       case FORGET_KEYS ->
           operation.setForgetKeys(
@@ -428,6 +438,7 @@ final class BatchMaker {
             .setNowMs(number)
             .setUntilMs(ends[step.positions().size() % 3])
             .setWindowSize(1 + number % 4)
+            .setDoomedPosition(bodies % 4)
             .setIsDeadLetter(number % 7 == 3);
         if (bodies % 5 != 0) {
           addSettings(placement.getKeyBuilder(), step.positions().size());

@@ -65,6 +65,7 @@ final class ShardModel {
     int returns;
     long failures;
     long delayKey;
+    boolean isReplaced;
     long retryFrom;
     final Map<String, Annotation> annotations = new LinkedHashMap<>();
 
@@ -194,6 +195,7 @@ final class ShardModel {
                   key ->
                       key.isSame(rule)
                           && key.rule.getUntilMs() > rule.getNowMs()
+                          && key.position != rule.getDoomedPosition()
                           && fits(key, rule));
     }
 
@@ -604,6 +606,7 @@ final class ShardModel {
           hasRoom = cancelledInEntry < limit;
         }
       }
+      case MARK_REPLACED -> markReplaced(operation.getMarkReplaced());
       case END_TTL -> endTtl(operation.getEndTtl());
       case FORGET_KEYS -> {
         ForgetKeys forget = operation.getForgetKeys();
@@ -632,6 +635,12 @@ final class ShardModel {
           throw new AssertionError("no such operation is generated");
     }
     return Outcome.ACCEPTED;
+  }
+
+  private void markReplaced(DeliveredMessages replaced) {
+    for (QueuedMessage m : queues.getOrDefault(replaced.getQueueId(), new Queue()).messages) {
+      m.isReplaced |= replaced.getPositionsList().contains(m.position);
+    }
   }
 
   private void endTtl(EndTtl end) {
@@ -872,7 +881,8 @@ final class ShardModel {
         message.isHistory ? 1L : 0L,
         message.delayKey,
         message.placement.getTtlFromMs(),
-        message.retryFrom);
+        message.retryFrom,
+        message.isReplaced ? 1L : 0L);
   }
 
   private static long digest(long queue, String producer, long epoch, Set<Long> numbers) {

@@ -49,7 +49,8 @@ final class OperatorCommands {
                 .addOperationsBuilder()
                 .mergeFrom(ShardScript.publishing(parts[1]))
                 .getEnqueueBuilder()
-                .setNeedsRoom(true);
+                .setNeedsRoom(true)
+                .setIsMoved(true);
         case "send" ->
             transaction.addOutgoing(Outbox.outgoing(0, 1, ShardScript.publishing(parts[1])));
         case "held" -> {}

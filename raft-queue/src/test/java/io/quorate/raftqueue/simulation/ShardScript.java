@@ -173,6 +173,7 @@ final class ShardScript {
                   (int) number(words, "burst-steps", Bounds.DEFAULT.burstSteps()),
                   Bounds.DEFAULT.idleMs(),
                   number(words, "unacked", Bounds.DEFAULT.unacked())));
+      case "list-queues" -> shard.listsQueues = true;
       case "slow-letters" -> shard.areLettersSlow = true;
       case "answer-letter" -> shard.answerLetter();
       case "leave-remnant" -> shard.leaveRemnant();

@@ -18,7 +18,18 @@ public final class MessageSize {
   /** What it costs to put a message into one more queue, as so many bytes. */
   public static final long QUEUE_COST = 64;
 
+  /** What a leader usually adds to an operation for each queue of a message. */
+  public static final int PLACEMENT_BYTES = 32;
+
+  /** The most for a message with keys, whose placement can name two exchanges. */
+  private static final int KEYED_PLACEMENT_BYTES = 2_400;
+
   private MessageSize() {}
+
+  /** The most that a leader adds to an operation for a queue that takes the message. */
+  public static long maxPlacement(boolean hasKeys) {
+    return hasKeys ? KEYED_PLACEMENT_BYTES : 2 * PLACEMENT_BYTES;
+  }
 
   /** What a publish counts against the budget of a shard, in which it enters so many queues. */
   public static long cost(Message message, int queues) {

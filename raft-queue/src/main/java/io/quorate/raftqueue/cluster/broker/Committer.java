@@ -67,12 +67,6 @@ final class Committer {
   /** Maximum size of a commit: one Raft entry. */
   private static final int MAX_BYTES = MessageSize.MAX_OPERATION_BYTES;
 
-  /** What the leader may add for each queue of a message. */
-  private static final int PLACEMENT_BYTES = 32;
-
-  /** The same for a message with keys, whose placement can name two exchanges. */
-  private static final int KEYED_PLACEMENT_BYTES = 2_400;
-
   /** See {@code StoreOffset.expected_offset}. */
   private static final long NO_OFFSET = -1;
 
@@ -256,7 +250,7 @@ final class Committer {
       }
     }
     long size = transaction.build().getSerializedSize();
-    long bytes = Math.max(size + queues * PLACEMENT_BYTES, largestForwarded);
+    long bytes = Math.max(size + queues * MessageSize.PLACEMENT_BYTES, largestForwarded);
     long cost = size + queues * MessageSize.QUEUE_COST;
     if (bytes > MAX_BYTES) {
       return RefusedException.future(
@@ -304,7 +298,7 @@ final class Committer {
 
   /** Another shard cannot refuse what is committed, so it must fit whatever its leader adds. */
   private static long placedBytes(Enqueue enqueue) {
-    long each = enqueue.hasKeys() ? KEYED_PLACEMENT_BYTES : 2 * PLACEMENT_BYTES;
+    long each = MessageSize.maxPlacement(enqueue.hasKeys());
     return enqueue.getSerializedSize() + (enqueue.getQueueIdsCount() + 1) * each;
   }
 
@@ -445,10 +439,11 @@ final class Committer {
   /** A queue that is gone is not full: it fails only the messages that need it. */
   private CompletableFuture<Void> requireRoom(QueueRef queue, List<Commit.Publish> messages) {
     long bytes = messages.stream().mapToLong(one -> MessageSize.payload(one.message())).sum();
+    boolean hasDelayed = messages.stream().anyMatch(one -> one.options().delayMs() > 0);
     boolean isNeeded = messages.stream().anyMatch(Commit.Publish::needsQueues);
     return client(queue.shard())
         .requests()
-        .requireRoom(queue, messages.size(), bytes)
+        .requireRoom(queue, messages.size(), bytes, hasDelayed)
         .exceptionallyCompose(
             failure ->
                 !isNeeded && RefusedException.is(failure, Reason.NOT_FOUND)

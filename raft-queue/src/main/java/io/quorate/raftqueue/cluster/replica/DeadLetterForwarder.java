@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.DelayHeader;
 import io.quorate.raftqueue.api.KeyHeaders;
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -22,9 +23,11 @@ import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.client.JoinedCompletion;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +47,9 @@ public final class DeadLetterForwarder {
 
   private static final Logger LOG = LoggerFactory.getLogger(DeadLetterForwarder.class);
   private static final long LOG_INTERVAL_MS = 60_000;
+
+  /** Room in an operation for the number, the delay and the other options of a letter. */
+  private static final long OPTIONS_BYTES = 1_024;
 
   private final CostlyLetters costly = new CostlyLetters();
   private final LongAdder lost = new LongAdder();
@@ -179,28 +185,57 @@ public final class DeadLetterForwarder {
                 PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)),
                 keys)
             .asNoDuplicate(); // not each protocol has its deaths among the headers
-    broker
-        .get()
-        .publish(
-            formatted.message(),
-            options,
-            targets,
-            outcome -> {
-              if (outcome == Outcome.UNKNOWN) {
-                return; // the node stops
-              }
-              if (outcome == Outcome.ACCEPTED && isRetainedWill(source)) {
-                sendLateCopy(source.vhost(), formatted, targets, done);
-              } else if (outcome == Outcome.ACCEPTED) {
-                done.accept(Fate.TAKEN);
-              } else if (route.getIsAtLeastOnce()) {
-                done.accept(hasNone(targets, outcome, isKept) ? Fate.UNWANTED : Fate.UNSETTLED);
-              } else {
-                done.accept(
-                    lost(
-                        source, exchange, Fate.REFUSED, "its queue is full, set aside or deleted"));
-              }
-            });
+    publishInParts(
+        formatted.message(),
+        options,
+        targets,
+        outcome -> {
+          if (outcome == Outcome.UNKNOWN) {
+            return; // the node stops
+          }
+          if (outcome == Outcome.ACCEPTED && isRetainedWill(source)) {
+            sendLateCopy(source.vhost(), formatted, targets, done);
+          } else if (outcome == Outcome.ACCEPTED) {
+            done.accept(Fate.TAKEN);
+          } else if (route.getIsAtLeastOnce()) {
+            done.accept(hasNone(targets, outcome, isKept) ? Fate.UNWANTED : Fate.UNSETTLED);
+          } else {
+            done.accept(
+                lost(source, exchange, Fate.REFUSED, "its queue is full, set aside or deleted"));
+          }
+        });
+  }
+
+  /** A shard refuses a message that does not fit into one operation together with its targets. */
+  private void publishInParts(
+      Message letter, PublishOptions options, List<QueueRef> targets, Completion done) {
+    MessageKeys keys = options.keys();
+    long room =
+        MessageSize.MAX_OPERATION_BYTES
+            - OPTIONS_BYTES
+            - letter.getSerializedSize()
+            - (keys == null ? 0 : keys.getSerializedSize());
+    List<List<QueueRef>> parts = new ArrayList<>();
+    long left = 0;
+    for (QueueRef target : targets) {
+      long bytes = Long.BYTES + MessageSize.maxPlacement(keys != null) + refusalBytes(target);
+      if (bytes > left) {
+        parts.add(new ArrayList<>());
+        left = room;
+      }
+      parts.get(parts.size() - 1).add(target);
+      left -= bytes;
+    }
+    Completion joined = new JoinedCompletion(done, parts.size());
+    parts.forEach(part -> broker.get().publish(letter, options, part, joined));
+  }
+
+  /** A queue that dead-letters what it refuses adds its own route to the operation. */
+  private long refusalBytes(QueueRef target) {
+    QueueDefinition queue = catalog.queue(target.id());
+    QueueSettings settings = queue == null ? QueueSettings.NONE : catalog.settings(queue);
+    LetterRoute route = settings.deadLettersRefused() ? DeadLetter.routeOf(settings) : null;
+    return route == null ? 0 : route.getSerializedSize();
   }
 
   /** Null if that takes too much work. No publisher can be refused, so the letter has to wait. */

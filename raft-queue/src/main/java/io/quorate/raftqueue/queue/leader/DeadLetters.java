@@ -52,10 +52,11 @@ final class DeadLetters extends Forwarder {
   /**
    * The operation that drops messages, as dead letters if the queue has an exchange for them.
    *
-   * @param settings those that chose the messages, read with a {@link CatalogProof}. A second read
-   *     could find their policy deleted, and its dead-letter exchange with it
+   * @param settings those that chose the messages, read with this proof. A second read could find
+   *     their policy deleted, and its dead-letter exchange with it
    */
-  Drop.Builder drop(Removal removal, List<Long> positions, QueueSettings settings) {
+  Drop.Builder drop(
+      Removal removal, List<Long> positions, QueueSettings settings, CatalogProof current) {
     Drop.Builder drop = removal.toDrop(queue.id()).addAllPositions(positions);
     LetterRoute route = routeOf(settings);
     drop.setDeadLetter(route != null);
@@ -63,7 +64,7 @@ final class DeadLetters extends Forwarder {
   }
 
   /** For a message that the length limit of these settings refuses. */
-  Placement refusal(QueueSettings settings) {
+  Placement refusal(QueueSettings settings, CatalogProof current) {
     LetterRoute route = settings.deadLettersRefused() ? routeOf(settings) : null;
     Placement.Builder refusal =
         Placement.newBuilder().setRefused(true).setDeadLetter(route != null);

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,7 @@ final class Deduplication {
   private static final long FORGET_AFTER_MS = 1_000;
 
   private final QueueContext queue;
+  private final LongPredicate isDoomed;
 
   /** Whether an operation that forgets keys is in the log and not applied. */
   private boolean isForgetting;
@@ -33,7 +35,11 @@ final class Deduplication {
   private QueueSettings converted = QueueSettings.NONE;
   private KeySettings conversion = keySettings(QueueSettings.NONE);
 
-  Deduplication(QueueContext queue) {
+  /**
+   * @param isDoomed whether the message at a position is going to be dropped undelivered
+   */
+  Deduplication(QueueContext queue, LongPredicate isDoomed) {
+    this.isDoomed = isDoomed;
     this.queue = queue;
   }
 
@@ -65,6 +71,10 @@ final class Deduplication {
       KeyExchange source = known == null ? null : known.sourceOf(key.getHigh(), key.getLow());
       if (source != null && queue.isDeleted(source)) {
         rule.setDeletedExchange(source);
+      }
+      long twin = known == null ? 0 : known.holderOf(key.getHigh(), key.getLow());
+      if (twin != 0 && rule.getUntilMs() == DeduplicationKeys.WHILE_QUEUED && isDoomed.test(twin)) {
+        rule.setDoomedPosition(twin);
       }
     }
     return rule.build();

@@ -200,6 +200,11 @@ final class FifoLeader extends ScheduledQueue
   }
 
   @Override
+  public void proposeReplaced(DeliveredMessages.Builder replaced) {
+    context.append(Operation.newBuilder().setMarkReplaced(replaced.setQueueId(id())));
+  }
+
+  @Override
   public int level() {
     return context.definitions().level();
   }
@@ -291,7 +296,7 @@ final class FifoLeader extends ScheduledQueue
     if (placement.hasCancellation()) {
       rules.delays.endCancellation(placement.getCancellation());
     } else {
-      rules.length.onApplied(MessageStore.payload(message));
+      rules.length.onApplied(MessageStore.payload(message), placement.getReadyAtMs() != 0);
       promised.onUnplaced();
     }
   }
@@ -361,6 +366,7 @@ final class FifoLeader extends ScheduledQueue
       touch();
       return released;
     }
+    rules.beforeDelivery(state.messages());
     rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps));
     deadLetters.forward(state.messages());
     return released + deliverer.steps();
@@ -446,7 +452,6 @@ final class FifoLeader extends ScheduledQueue
   /** Takes a message from its consumer, if one has it: it was acked or rejected. */
   private @Nullable Unacked onRemoved(long position) {
     Unacked message = states.onRemoved(position);
-    rules.length.onRemoved(position);
     if (message != null) {
       message.consumer().idleSinceNanos = context.burstNanos();
     }
@@ -460,14 +465,7 @@ final class FifoLeader extends ScheduledQueue
       watermark.onUncountedDelivery(position);
     }
     rules.retries.onRequeued(state.messages(), position);
-    Unacked delivery = states.unacked().get(position);
-    if (delivery != null && !delivery.consumer().frontend().connected) {
-      rules.length.spareWhenReady(position);
-    }
-    boolean isByBroker =
-        state.messages().deliveryCount(position) == 0
-            || (delivery != null && delivery.consumer().isBridge());
-    onReturned(state.messages(), position, readyAtMs, isByBroker);
+    onReturned(state.messages(), position, readyAtMs);
   }
 
   @Override
@@ -485,16 +483,13 @@ final class FifoLeader extends ScheduledQueue
       touch();
       return;
     }
-    onReturned(state.messages(), position, state.messages().value(Column.READY_AT, position), true);
+    onReturned(state.messages(), position, state.messages().value(Column.READY_AT, position));
   }
 
-  private void onReturned(
-      QueueMessages messages, long position, long readyAtMs, boolean isByBroker) {
+  private void onReturned(QueueMessages messages, long position, long readyAtMs) {
+    boolean isByClient = states.unacked().isGivenBack(position);
     if (states.onReturned(messages, position, readyAtMs)) {
-      if (isByBroker) {
-        rules.length.spareWhenReady(position);
-      }
-      rules.onReady(messages, position);
+      rules.onReady(messages, position, isByClient);
     }
     touch();
   }
@@ -522,7 +517,6 @@ final class FifoLeader extends ScheduledQueue
     QueueMessages messages = state.messages();
     purging = false;
     states.onPurged(messages);
-    rules.length.onPurged(messages);
     watermark.onPurged(messages);
     deadLetters.list(messages);
 

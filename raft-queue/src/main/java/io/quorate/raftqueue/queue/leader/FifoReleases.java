@@ -56,9 +56,9 @@ final class FifoReleases implements QueueLeader.Releases {
     List<Long> valid =
         queue.states.unacked().decideRelease(frontend, messages, meant, operation.hasRequeue());
     if (operation.hasAck() && messages.getRejected()) {
+      CatalogProof proof = Objects.requireNonNull(current);
       Drop.Builder drop =
-          queue.deadLetters.drop(
-              Removal.REJECTED, valid, queue.settings(Objects.requireNonNull(current)));
+          queue.deadLetters.drop(Removal.REJECTED, valid, queue.settings(proof), proof);
       if (drop.getDeadLetter()) {
         drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED);
         return operation.toBuilder().setDrop(drop).build();
@@ -69,8 +69,8 @@ final class FifoReleases implements QueueLeader.Releases {
             && !messages.getFeedback().getFailed()
             && !valid.isEmpty()
             && (messages.getFeedback().getIsUncounted() || isWithBridge(valid.get(0)));
-    if (operation.hasRequeue() && (isUncounted || messages.getFeedback().getIsByNode())) {
-      valid.forEach(queue.rules.length::spareWhenReady);
+    if (operation.hasRequeue() && !isUncounted && !messages.getFeedback().getIsByNode()) {
+      valid.forEach(queue.states.unacked()::onGivenBack);
     }
     if (operation.hasAck() && !messages.getRejected()) {
       queue.statistics().onAckedByClient(valid.size());

@@ -4,6 +4,7 @@ import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.Get;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
+import io.quorate.link.v1.Room;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Purge;
@@ -65,8 +66,9 @@ final class FifoRequests {
         return purge(queue, frontend, request);
       }
       case ROOM -> {
-        long bytes = request.getRoom().getBytes();
-        if (queue.rules.length.hasRoom(queue.settings(), request.getRoom().getMessages(), bytes)) {
+        Room room = request.getRoom();
+        if (queue.rules.length.hasRoom(
+            queue.settings(), room.getMessages(), room.getBytes(), room.getHasDelayed())) {
           frontend.confirm(id);
         } else {
           frontend.refuse(

@@ -97,8 +97,7 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
         queue.states.unacked().positionsOf(consumer -> consumer.frontend() == lost)) {
       queue.watermark.onUncountedDelivery(position);
       queue.states.reclaim(messages, position);
-      queue.rules.length.spareWhenReady(position);
-      queue.rules.onReady(messages, position);
+      queue.rules.onReady(messages, position, false);
       queue.touch();
     }
   }

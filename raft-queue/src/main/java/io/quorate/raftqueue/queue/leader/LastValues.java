@@ -1,14 +1,20 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Enqueue;
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +22,24 @@ import org.jspecify.annotations.Nullable;
  * A queue that keeps only the last message of each routing key ({@code x-last-value}). The hash of
  * the routing key is the {@link Column#KEY} of a message. A delayed message replaces none until its
  * delay has passed, because it can still be cancelled.
+ *
+ * <p>A replaced message that is not ready can outlast the later value, and this leader. So it gets
+ * {@link Column#REPLACED} before that value is delivered.
  */
 final class LastValues {
+
+  private record Value(long key, long position) {
+    static final Comparator<Value> ORDER =
+        Comparator.comparingLong(Value::key).thenComparingLong(Value::position);
+  }
+
+  private static final class Keys {
+    /** The last position of each key. */
+    final Map<Long, Long> last = new HashMap<>();
+
+    /** Messages that await their first delay, and that nothing has replaced. */
+    final SortedSet<Value> delayed = new TreeSet<>(Value.ORDER);
+  }
 
   /** How long an empty message stays that removes another one with its routing key. */
   private static final long REMOVAL_MS = TimeUnit.DAYS.toMillis(1);
@@ -27,8 +49,8 @@ final class LastValues {
 
   private final QueueContext queue;
 
-  /** The last position of each key. Null in other queues, and before the first delivery. */
-  private @Nullable Map<Long, Long> lastValues;
+  /** Null in other queues, and while the settings are unknown. */
+  private @Nullable Keys keys;
 
   /** Messages that later ones replace. */
   private final List<Long> replaced = new ArrayList<>();
@@ -48,61 +70,82 @@ final class LastValues {
   }
 
   void onEnqueued(QueueMessages messages, long position) {
-    if (lastValues != null && !queue.messages().awaitsFirstDelay(messages, position)) {
+    Keys known = keys;
+    if (known != null && queue.messages().awaitsFirstDelay(messages, position)) {
+      known.delayed.add(new Value(messages.value(Column.KEY, position), position));
+    } else {
       onReady(messages, position);
     }
   }
 
-  /** A message is ready, or ready again: drops it or another one with its routing key. */
+  /** A message is ready, or ready again: drops it or others with its routing key. */
   void onReady(QueueMessages messages, long position) {
-    Map<Long, Long> known = lastValues;
+    Keys known = keys;
     long key = known == null ? 0 : messages.value(Column.KEY, position);
-    if (known != null && key != 0) {
-      replaceEarlier(known, key, position);
+    if (known == null || key == 0) {
+      return;
     }
-  }
-
-  private void replaceEarlier(Map<Long, Long> known, long key, long position) {
-    Long other = known.put(key, position);
-    if (other != null && other > position) {
-      known.put(key, other);
+    if (!known.delayed.isEmpty()) {
+      Value own = new Value(key, position);
+      known.delayed.remove(own);
+      SortedSet<Value> earlier = known.delayed.subSet(new Value(key, 0), own);
+      earlier.forEach(value -> replaced.add(value.position()));
+      earlier.clear();
+    }
+    if (isReplaced(messages, position)) {
       replaced.add(position);
-    } else if (other != null && other < position) {
+      return;
+    }
+    Long other = known.last.put(key, position);
+    if (other != null && other < position) {
       replaced.add(other);
     }
   }
 
   boolean isReplaced(QueueMessages messages, long position) {
-    Map<Long, Long> known = lastValues;
-    return known != null
-        && known.getOrDefault(messages.value(Column.KEY, position), position) > position;
+    Keys known = keys;
+    return messages.value(Column.REPLACED, position) != 0
+        || (known != null
+            && known.last.getOrDefault(messages.value(Column.KEY, position), position) > position);
   }
 
-  /** Also begins or ends to follow the keys, as the settings say. */
-  boolean anyReplaced(QueueMessages messages, QueueSettings settings) {
+  /** Begins or ends to follow the keys, as the settings say. */
+  void follow(QueueMessages messages, QueueSettings settings) {
     if (!settings.lastValue()) {
-      lastValues = null;
+      keys = null;
       replaced.clear();
-      return false;
-    }
-    if (lastValues == null || lastValues.size() > 2 * messages.count() + MAX_STALE_VALUES) {
-      Map<Long, Long> found = new HashMap<>();
-      lastValues = found;
+    } else if (keys == null
+        || keys.last.size() + keys.delayed.size() > 2 * messages.count() + MAX_STALE_VALUES) {
+      keys = new Keys();
       for (long chunk : messages.chunksWith(Column.KEY)) {
-        messages.forEachValue(
-            chunk,
-            Column.KEY,
-            (at, key) -> {
-              if (!queue.messages().awaitsFirstDelay(messages, at)) {
-                replaceEarlier(found, key, at);
-              }
-            });
+        messages.forEachValue(chunk, Column.KEY, (at, key) -> onEnqueued(messages, at));
       }
     }
+  }
+
+  /** Writes down which of the replaced messages cannot be dropped yet. */
+  void markReplaced(QueueMessages messages) {
+    follow(messages, queue.settings());
+    if (replaced.isEmpty() || queue.level() < Release.LEVEL_3) {
+      return;
+    }
+    List<Long> away =
+        replaced.stream()
+            .filter(at -> messages.has(at) && !queue.messages().isReady(at))
+            .filter(at -> messages.value(Column.REPLACED, at) == 0)
+            .toList();
+    replaced.removeIf(at -> !queue.messages().isReady(at));
+    for (int from = 0; from < away.size(); from += MessageSize.MAX_POSITIONS) {
+      int to = Math.min(away.size(), from + MessageSize.MAX_POSITIONS);
+      queue.proposeReplaced(DeliveredMessages.newBuilder().addAllPositions(away.subList(from, to)));
+    }
+  }
+
+  boolean anyReplaced() {
     return !replaced.isEmpty();
   }
 
-  List<Long> takeReplaced(QueueMessages messages, QueueSettings settings) {
-    return anyReplaced(messages, settings) ? queue.messages().takeReady(replaced) : List.of();
+  List<Long> takeReplaced(QueueSettings settings) {
+    return settings.lastValue() ? queue.messages().takeReady(replaced) : List.of();
   }
 }

@@ -3,8 +3,6 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueSettings.Overflow;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.HashSet;
-import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
@@ -24,6 +22,11 @@ final class LengthLimit {
 
   private long proposedBytes;
 
+  /** Those of them that have a delay, and their bytes. */
+  private long proposedDelayed;
+
+  private long proposedDelayedBytes;
+
   /** The timers of {@link #letConsumersCatchUp} that have not ended. */
   private int catchUps;
 
@@ -35,14 +38,11 @@ final class LengthLimit {
 
   private long sparedBytes;
 
-  /** Messages that are spared when their requeue is applied and their retry delay has passed. */
-  private Set<Long> returning = Set.of();
-
   /** A lower limit than these spares nothing. */
   private QueueSettings sparedUnder = QueueSettings.NONE;
 
-  /** Whether the leadership began with an excess, and the catalog may not know the limit yet. */
-  private boolean awaitsDefinition;
+  /** Whether all of them are spared until a current catalog tells the limit. */
+  private boolean awaitsLimit;
 
   /**
    * @param credit as {@link Dispatch#credit}
@@ -56,27 +56,35 @@ final class LengthLimit {
     return proposed;
   }
 
-  void onProposed(long bytes) {
+  void onProposed(long bytes, boolean isDelayed) {
+    if (isDelayed) {
+      proposedDelayed++;
+      proposedDelayedBytes += bytes;
+    }
     proposed++;
     proposedBytes += bytes;
   }
 
   /** A proposed message is in the queue, or is not going to be. */
-  void onApplied(long bytes) {
+  void onApplied(long bytes, boolean isDelayed) {
+    if (isDelayed) {
+      proposedDelayed--;
+      proposedDelayedBytes -= bytes;
+    }
     proposed--;
     proposedBytes -= bytes;
   }
 
   /** Whether no limit refuses messages that are published now. */
-  boolean hasRoom(QueueSettings rules, long messages, long bytes) {
+  boolean hasRoom(QueueSettings rules, long messages, long bytes, boolean isDelayed) {
     return rules.overflow() == Overflow.DROP_HEAD
         || !rules.limitsLength()
-        || !isFull(rules, messages, bytes, rules.keepsDeadLetters());
+        || !isFull(rules, messages, bytes, isDelayed, rules.keepsDeadLetters());
   }
 
   /** Whether a queue that refuses a message would take it if it had no waiting dead letters. */
-  boolean hasRoomWithoutLetters(QueueSettings rules, long bytes) {
-    return !isFull(rules, 1, bytes, false);
+  boolean hasRoomWithoutLetters(QueueSettings rules, long bytes, boolean isDelayed) {
+    return !isFull(rules, 1, bytes, isDelayed, false);
   }
 
   /** Whether one more message could push another out. No consumer is relied on to take one. */
@@ -93,7 +101,6 @@ final class LengthLimit {
    */
   void spareExcess(long maxUnacked) {
     if (maxUnacked > 0) {
-      awaitsDefinition = queue.definition() == null;
       spare(maxUnacked, queue.messages().readyBytes());
     }
   }
@@ -101,38 +108,18 @@ final class LengthLimit {
   /** The broker has made these messages ready again. */
   void spare(long messages, long bytes) {
     shrinkSpared(queue.settings());
-    sparedUnder = queue.settings();
     spared += messages;
     sparedBytes += bytes;
+    if (!awaitsLimit) {
+      awaitsLimit = true;
+      queue.withCurrentCatalog(this::learnLimit);
+    }
+  }
+
+  private void learnLimit(CatalogProof current) {
+    awaitsLimit = false;
+    sparedUnder = queue.settings(current);
     shrinkSpared(sparedUnder);
-  }
-
-  /** The broker, and not its consumer, is the cause of the requeue of a message. */
-  void spareWhenReady(long position) {
-    if (queue.settings().limitsLength()) {
-      if (returning.isEmpty()) {
-        returning = new HashSet<>(); // most queues never need one
-      }
-      returning.add(position);
-    }
-  }
-
-  void onReady(QueueMessages messages, long position) {
-    if (!returning.isEmpty() && returning.remove(position)) {
-      spare(1, messages.payload(position));
-    }
-  }
-
-  void onRemoved(long position) {
-    if (!returning.isEmpty()) {
-      returning.remove(position);
-    }
-  }
-
-  void onPurged(QueueMessages messages) {
-    if (!returning.isEmpty()) {
-      returning.removeIf(position -> !messages.has(position));
-    }
   }
 
   /** A ready message goes to a consumer. Returned messages are the first to go. */
@@ -147,13 +134,7 @@ final class LengthLimit {
 
   /** Messages also leave in other ways, such as by a purge. */
   void shrinkSpared(QueueSettings settings) {
-    if (awaitsDefinition) {
-      if (queue.definition() != null) {
-        awaitsDefinition = false;
-        sparedUnder = queue.settings();
-        shrinkSpared(sparedUnder);
-      }
-    } else if (sparesAny()) {
+    if (!awaitsLimit && sparesAny()) {
       boolean holds =
           settings.overflow() == Overflow.DROP_HEAD
               && settings.maxLength() >= sparedUnder.maxLength()
@@ -187,7 +168,8 @@ final class LengthLimit {
    * Whether a limit leaves no room for messages that no consumer is waiting for. Delayed messages
    * take room, and so do dead letters that stay until a queue takes them.
    */
-  private boolean isFull(QueueSettings rules, long messages, long bytes, boolean countsLetters) {
+  private boolean isFull(
+      QueueSettings rules, long messages, long bytes, boolean isDelayed, boolean countsLetters) {
     long later = queue.messages().delayedCount();
     long laterBytes = queue.messages().delayedBytes();
     if (countsLetters) {
@@ -195,6 +177,11 @@ final class LengthLimit {
       laterBytes += queue.messages().letterBytes();
     }
 
+    if (isDelayed // no consumer's credit makes room for it
+        && (later + proposedDelayed + messages > rules.maxLength()
+            || laterBytes + proposedDelayedBytes + bytes > rules.maxBytes())) {
+      return true;
+    }
     long waiting =
         queue.messages().readyCount() + later + proposed - credit.getAsLong() + messages - 1;
     return waiting >= rules.maxLength()

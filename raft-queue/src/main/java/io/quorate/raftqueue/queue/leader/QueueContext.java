@@ -70,4 +70,6 @@ interface QueueContext {
   void propose(ContinueCancellations.Builder next);
 
   void proposeShorterDelays(DeliveredMessages.Builder delays);
+
+  void proposeReplaced(DeliveredMessages.Builder replaced);
 }

@@ -68,6 +68,12 @@ final class QueueLeaders {
   /** Whether all consumers of earlier leaders were handed over, or are gone. */
   private boolean consumersKnown;
 
+  /**
+   * Whether a queue that has needed its leader from the beginning may still lack it. With many
+   * queues or an old catalog, that outlasts the handover.
+   */
+  boolean isWakingQueues = true;
+
   private boolean catalogRefreshed;
   private boolean delivering;
 

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
+import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ final class QueueRules {
             queue,
             () -> queue.leaders.consumersKnown(queue.id()),
             queue.deletion()::closeIfExpired);
-    this.deduplication = new Deduplication(queue);
+    this.deduplication = new Deduplication(queue, this::isDoomed);
     this.retries = new RetryDelays(queue);
     this.expiry = new Expiry(queue);
     this.deliveryLimit = new DeliveryLimit(queue);
@@ -72,6 +73,7 @@ final class QueueRules {
   /** The leadership begins with these messages. */
   void begin(QueueMessages messages) {
     expiry.watchAll(messages);
+    lastValues.follow(messages, queue.settings()); // before an ack removes a last value
     length.spareExcess(queue.watermark.maxUnacked());
   }
 
@@ -117,13 +119,13 @@ final class QueueRules {
     if (current != null
         && !isKnown
         && !enqueue.hasForwarder()
-        && !length.hasRoom(settings, 1, bytes)
+        && !length.hasRoom(settings, 1, bytes, enqueue.getDelayMs() > 0)
         && !passesWaitingLetters(enqueue, settings, bytes)) {
       return enqueue.getIsKeptIfRefused()
           ? Placement.newBuilder().setRefused(true).build()
-          : queue.deadLetters.refusal(settings);
+          : queue.deadLetters.refusal(settings, current);
     }
-    length.onProposed(bytes);
+    length.onProposed(bytes, enqueue.getDelayMs() > 0);
     QueueSettings present = current == null ? QueueSettings.NONE : settings;
     long ownTtl = Math.min(Expiry.ownTtl(enqueue), LastValues.ttl(present, enqueue));
     long ttl = Math.min(ownTtl, present.messageTtl());
@@ -148,16 +150,22 @@ final class QueueRules {
     return placement.build();
   }
 
-  /** In a ring of queues, the dead letters of each would wait for those of the next for ever. */
+  /**
+   * In a ring of queues, the dead letters of each would wait for those of the next for ever. An
+   * operator's move adds no message, and may be the only way to let the letters leave.
+   */
   private boolean passesWaitingLetters(Enqueue enqueue, QueueSettings settings, long bytes) {
+    if (!length.hasRoomWithoutLetters(settings, bytes, enqueue.getDelayMs() > 0)) {
+      return false;
+    }
     String producer = enqueue.getProducer().getName();
     return enqueue.getIsKeptIfRefused()
-        && length.hasRoomWithoutLetters(settings, bytes)
-        && queue.context.isInRing(enqueue.getMessage(), DeadLetter.queueId(producer), queue.id());
+        ? queue.context.isInRing(enqueue.getMessage(), DeadLetter.queueId(producer), queue.id())
+        : enqueue.getNeedsRoom() && enqueue.getIsMoved();
   }
 
   void onEnqueued(QueueMessages messages, long position) {
-    length.onApplied(messages.payload(position));
+    length.onApplied(messages.payload(position), messages.value(Column.READY_AT, position) != 0);
 
     expiry.onEnqueued(messages, position);
     lastValues.onEnqueued(messages, position);
@@ -175,15 +183,27 @@ final class QueueRules {
         messages, delays.passedUpToMs(), max, position -> onDelayPassed(messages, position));
   }
 
+  void beforeDelivery(QueueMessages messages) {
+    lastValues.markReplaced(messages);
+  }
+
   void onDelayPassed(QueueMessages messages, long position) {
-    length.onReady(messages, position);
+    if (messages.deliveryCount(position) > 0) { // a new leader cannot tell who has requeued it
+      length.spare(1, messages.payload(position));
+    }
     expiry.onDelayPassed(messages, position);
     lastValues.onReady(messages, position);
   }
 
-  /** A message was requeued, or its consumer was lost. */
-  void onReady(QueueMessages messages, long position) {
-    length.onReady(messages, position);
+  /**
+   * A message is ready again. It pushes nothing out of a full queue unless a client wanted that.
+   *
+   * @param isByClient as {@link UnackedMessages#isGivenBack}
+   */
+  void onReady(QueueMessages messages, long position, boolean isByClient) {
+    if (!isByClient) {
+      length.spare(1, messages.payload(position));
+    }
     expiry.onReady(messages, position);
     deliveryLimit.onReady(messages, position);
     lastValues.onReady(messages, position);
@@ -191,22 +211,34 @@ final class QueueRules {
 
   /** Whether a message must not be delivered any more, by settings that may be out of date. */
   boolean isUnfit(QueueMessages messages, long position, QueueSettings settings) {
-    return removalOf(messages, position, settings) != null;
+    return removalOf(messages, position, messages.deliveryCount(position), settings) != null;
+  }
+
+  /**
+   * Whether a message is unfit, or will be after its requeue. Its drop may not be in the log yet.
+   */
+  private boolean isDoomed(long position) {
+    QueueMessages messages = queue.stored();
+    boolean isGivenBack = queue.states.unacked().isGivenBack(position);
+    if (messages == null || !(isGivenBack || queue.states.isReady(position))) {
+      return false;
+    }
+    int deliveryCount = messages.deliveryCount(position) + (isGivenBack ? 1 : 0);
+    return removalOf(messages, position, deliveryCount, queue.settings()) != null;
   }
 
   /** False if the present settings let the message stay. */
   boolean dropIfUnfit(QueueMessages messages, long position, CatalogProof current) {
     QueueSettings settings = queue.settings(current);
-    Removal removal = removalOf(messages, position, settings);
+    Removal removal = removalOf(messages, position, messages.deliveryCount(position), settings);
     if (removal != null) {
-      drop(messages, List.of(position), removal, settings);
+      drop(messages, List.of(position), removal, settings, current);
     }
     return removal != null;
   }
 
   private @Nullable Removal removalOf(
-      QueueMessages messages, long position, QueueSettings settings) {
-    int deliveryCount = messages.deliveryCount(position);
+      QueueMessages messages, long position, int deliveryCount, QueueSettings settings) {
     if (expiry.isExpired(messages, position, deliveryCount, settings)) {
       return Removal.EXPIRED;
     } else if (DeliveryLimit.isExceeded(deliveryCount, settings)) {
@@ -232,7 +264,7 @@ final class QueueRules {
     length.shrinkSpared(known);
     boolean keepsAll = waiting || (held > 0 && held == queue.states.readyCount());
     boolean isAnyDue =
-        lastValues.anyReplaced(messages, known)
+        lastValues.anyReplaced()
             || deliveryLimit.anyExceeded()
             || (!keepsAll && (expiry.anyDue() || length.isExceeded(known, held)));
     CatalogProof current = isAnyDue ? queue.currentCatalog() : null;
@@ -249,13 +281,18 @@ final class QueueRules {
 
   private void dropDue(QueueMessages messages, boolean keepsAll, long held, CatalogProof current) {
     QueueSettings settings = queue.settings(current);
-    drop(messages, lastValues.takeReplaced(messages, settings), Removal.REPLACED, settings);
+    drop(messages, lastValues.takeReplaced(settings), Removal.REPLACED, settings, current);
     drop(
-        messages, deliveryLimit.takeExceeded(messages, settings), Removal.DELIVERY_LIMIT, settings);
+        messages,
+        deliveryLimit.takeExceeded(messages, settings),
+        Removal.DELIVERY_LIMIT,
+        settings,
+        current);
     if (keepsAll) {
       return;
     }
-    drop(messages, expiry.takeExpired(messages, settings, held), Removal.EXPIRED, settings);
+    drop(
+        messages, expiry.takeExpired(messages, settings, held), Removal.EXPIRED, settings, current);
     List<Long> excess = new ArrayList<>();
     long oldest;
     while (excess.size() < MessageSize.MAX_POSITIONS // the rest when these are gone
@@ -264,21 +301,26 @@ final class QueueRules {
       queue.states.drop(messages, oldest);
       excess.add(oldest);
     }
-    proposeDrop(excess, Removal.OVER_LENGTH, settings);
+    proposeDrop(excess, Removal.OVER_LENGTH, settings, current);
   }
 
   private void drop(
-      QueueMessages messages, List<Long> positions, Removal removal, QueueSettings settings) {
+      QueueMessages messages,
+      List<Long> positions,
+      Removal removal,
+      QueueSettings settings,
+      CatalogProof current) {
     positions.forEach(position -> queue.states.drop(messages, position));
-    proposeDrop(positions, removal, settings);
+    proposeDrop(positions, removal, settings, current);
   }
 
-  private void proposeDrop(List<Long> positions, Removal removal, QueueSettings settings) {
+  private void proposeDrop(
+      List<Long> positions, Removal removal, QueueSettings settings, CatalogProof current) {
     for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
       List<Long> some =
           positions.subList(from, Math.min(positions.size(), from + MessageSize.MAX_POSITIONS));
       queue.context.append(
-          Operation.newBuilder().setDrop(queue.deadLetters.drop(removal, some, settings)));
+          Operation.newBuilder().setDrop(queue.deadLetters.drop(removal, some, settings, current)));
     }
   }
 

@@ -49,6 +49,7 @@ final class QueueUpkeep {
       attendBacklog();
     }
     boolean hasMore = agenda.review(context.burstNanos(), context.bounds(), attend);
+    queues.isWakingQueues &= hasMore || next < backlog.length || !queues.isCatalogRefreshed();
     if (restIdleQueues() || hasMore || next < backlog.length) {
       queues.turns.scheduleNextBurst();
     }

@@ -55,6 +55,9 @@ final class UnackedMessages {
   /** Those of {@link #requeuing} that were to be requeued once more. */
   private final Set<Long> requeuedAgain = new HashSet<>();
 
+  /** See {@link #isGivenBack}. */
+  private Set<Long> givenBack = Set.of();
+
   /** Ready messages whose removal is in the log and not applied: their bytes by position. */
   private final Map<Long, Long> leaving = new HashMap<>();
 
@@ -154,6 +157,7 @@ final class UnackedMessages {
 
   /** The message was acked, requeued or purged. */
   @Nullable Unacked remove(long position) {
+    forgetGivenBack(position);
     boolean wasHeld = held.remove(position);
     Unacked removed = take(position);
     if (removed != null || wasHeld) {
@@ -200,7 +204,30 @@ final class UnackedMessages {
    */
   boolean endRequeue(long position) {
     requeuing.remove(position);
+    forgetGivenBack(position);
     return requeuedAgain.remove(position);
+  }
+
+  /** The consumer of a message has asked for a requeue that counts. A bridge is no client. */
+  void onGivenBack(long position) {
+    Unacked message = messages.get(position);
+    if (message != null && !message.consumer().isBridge()) {
+      if (givenBack.isEmpty()) {
+        givenBack = new HashSet<>(); // most queues never need one
+      }
+      givenBack.add(position);
+    }
+  }
+
+  /** Whether a client has asked this leader for a requeue that is not applied yet. */
+  boolean isGivenBack(long position) {
+    return !givenBack.isEmpty() && givenBack.contains(position);
+  }
+
+  private void forgetGivenBack(long position) {
+    if (!givenBack.isEmpty()) {
+      givenBack.remove(position);
+    }
   }
 
   boolean anyRequeuing() {

@@ -46,7 +46,7 @@ final class Watermark {
   long maxUnacked() {
     QueueState state = queue.state();
     long first = state == null ? -1 : state.messages().firstFrom(0);
-    return state == null || first < 0 || !anyMayBeUnacked()
+    return state == null || first < 0 || !(anyMayBeUnacked() || queue.leaders.isWakingQueues)
         ? 0
         : Math.max(0, state.deliveryWatermark() - first + 1);
   }

@@ -35,5 +35,7 @@ public enum Column {
    */
   TTL_FROM,
   /** The time to which the queue's retry delay was added for {@link #READY_AT}. From level 3 on. */
-  RETRY_FROM
+  RETRY_FROM,
+  /** 1 if a later value has replaced a message that was not ready. From level 3 on. */
+  REPLACED
 }
