@@ -53,6 +53,7 @@ class ShardStatePropertyTest {
             Tuple.of(3, Kind.CANCEL_DELAYED),
             Tuple.of(1, Kind.CONTINUE_CANCELLATIONS),
             Tuple.of(1, Kind.FORGET_KEYS),
+            Tuple.of(1, Kind.MARK_REPLACED),
             Tuple.of(1, Kind.END_TTL),
             Tuple.of(3, Kind.DROP),
             Tuple.of(2, Kind.PARK),
