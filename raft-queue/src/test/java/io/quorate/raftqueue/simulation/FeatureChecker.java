@@ -124,7 +124,8 @@ final class FeatureChecker {
       return true;
     }
     if (rules.cacheSize() == 0 && rules.cacheTtl() == 0) {
-      return twin.removed;
+      long latestMs = sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS;
+      return twin.removed || (twin.expiresAtMs != 0 && latestMs >= twin.expiresAtMs);
     }
     List<TrackedMessage> all = stored.getOrDefault(twin.queue, List.of());
     long ageMs = sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS - published.get(twin.payload).atMs();

@@ -224,7 +224,9 @@ final class QueueRules {
       return false;
     }
     int deliveryCount = messages.deliveryCount(position) + (isGivenBack ? 1 : 0);
-    return removalOf(messages, position, deliveryCount, queue.settings()) != null;
+    return !isGivenBack && queue.mayBeUnacked(position) // nothing expires at its consumer
+        ? DeliveryLimit.isExceeded(deliveryCount, queue.settings())
+        : removalOf(messages, position, deliveryCount, queue.settings()) != null;
   }
 
   /** False if the present settings let the message stay. */
