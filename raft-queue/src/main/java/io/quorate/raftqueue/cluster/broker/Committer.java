@@ -11,6 +11,7 @@ import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -326,8 +327,15 @@ final class Committer {
   private TreeMap<Integer, Long> weights(Commit commit) {
     TreeMap<Integer, Long> weights = new TreeMap<>();
     for (Commit.Release release : commit.releases()) {
-      weights.merge(
-          release.queue().shard(), (long) release.positions().size() * MAX_BYTES, Long::sum);
+      // Only in the home does one entry replace a message. Between an ack and a publish that are
+      // forwarded, a resumed MQTT session would find no packet ids, and begin without any.
+      QueueDefinition queue = catalog.queue(release.queue().id());
+      boolean hasPacketIds =
+          queue != null
+              && queue.name().startsWith(InternalQueues.MQTT_PACKETS)
+              && queue.isInternal();
+      long deliveries = hasPacketIds ? 1 << 16 : release.positions().size(); // more than all ids
+      weights.merge(release.queue().shard(), deliveries * MAX_BYTES, Long::sum);
     }
     for (Commit.Withdrawal one : commit.withdrawals()) {
       weights.merge(one.queue().shard(), (long) one.positions().size() * MAX_BYTES, Long::sum);
