@@ -2,7 +2,10 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.CatalogChange.PutMembership;
+import io.quorate.raftqueue.api.CatalogResult;
+import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.State;
@@ -12,7 +15,9 @@ import io.quorate.raftqueue.api.QueueRef;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
@@ -139,6 +144,32 @@ class MembershipTest {
       cluster.start(2);
       awaitRest(cluster, 2);
     }
+  }
+
+  @Test
+  void anOutboxDropsItsPartForARemovedNode() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.startAll();
+      int shard = QueueRef.localShard(3);
+      DeclareQueue local = new DeclareQueue("/", "t", false, false, false, null, shard, Map.of());
+      CatalogResult declared = cluster.broker(3).changeCatalog(local).get(20, TimeUnit.SECONDS);
+      QueueRef durable = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
+      List<QueueRef> both = List.of(((CatalogResult.Queue) declared).queue().ref(), durable);
+      cluster.stop(3);
+      Commit.Publish part =
+          new Commit.Publish(ClusterMemberTest.message("m"), PublishOptions.NONE, both);
+      cluster.broker(1).commit(new Commit(List.of(part), List.of())).get(60, TimeUnit.SECONDS);
+      TestCluster.await(() -> outboxMessages(cluster) > 0);
+
+      set(cluster, 1, 3, State.LEAVING);
+
+      TestCluster.await(LIMIT, () -> cluster.member(1).members.isRemoved(3));
+      TestCluster.await(() -> outboxMessages(cluster) == 0);
+    }
+  }
+
+  private static double outboxMessages(TestCluster cluster) {
+    return Collections.max(cluster.gauges("quorate.outbox.messages"));
   }
 
   @Test

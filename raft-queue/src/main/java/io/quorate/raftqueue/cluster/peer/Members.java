@@ -118,6 +118,11 @@ public final class Members {
     return known != null && known.state() == Membership.State.STANDBY;
   }
 
+  public boolean isRemoved(int node) {
+    Membership.Node known = current().nodes().get(node);
+    return known != null && known.state() == Membership.State.REMOVED;
+  }
+
   /** The nodes that should have a replica of a group; none if the group is unknown. */
   public List<Integer> replicas(int group) {
     return current().groups().getOrDefault(group, List.of());

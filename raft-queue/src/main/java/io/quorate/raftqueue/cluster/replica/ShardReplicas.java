@@ -261,8 +261,8 @@ public final class ShardReplicas implements ReplicaServices {
   public void send(int shard, Operation operation, Consumer<Boolean> done) {
     boolean replicated = new QueueRef(0, shard).replicated();
     ShardClient client = clients.get(shard);
-    if (client == null) {
-      done.accept(!replicated); // the local shard of a removed node
+    if (client == null || (!replicated && members.isRemoved(QueueRef.nodeOfLocalShard(shard)))) {
+      done.accept(!replicated); // a local shard has ended with its node
       return;
     }
     client.send(
