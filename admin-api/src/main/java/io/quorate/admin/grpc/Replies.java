@@ -91,7 +91,7 @@ final class Replies {
       // With a handler set, gRPC discards a reply to a cancelled call without an exception.
       stream.setOnCancelHandler(() -> ended.complete(null));
     }
-    Call call = newCall();
+    Call call = newCall(Authorization.user());
     Executor inContext = Context.current().fixedContextExecutor(executor);
     Supplier<CompletableFuture<T>> work =
         () ->
@@ -155,14 +155,14 @@ final class Replies {
   }
 
   /** Statistics get three quarters of the deadline; the rest is for the reply. */
-  Call newCall() {
+  Call newCall(UserDefinition user) {
     Deadline deadline = Context.current().getDeadline();
     long callMs = settings.millis(AdminSettings.REQUEST_TIMEOUT);
     if (deadline != null) {
       callMs = Math.min(callMs, Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS)));
     }
     return new Call(
-        Authorization.user(),
+        user,
         callMs,
         Math.max(1, Math.min(settings.millis(AdminSettings.STATS_TIMEOUT), callMs * 3 / 4)));
   }

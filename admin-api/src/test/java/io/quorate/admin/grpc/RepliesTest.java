@@ -27,7 +27,8 @@ class RepliesTest {
     Deadline deadline = Deadline.after(1, TimeUnit.SECONDS, stoppedClock);
     ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     try (Context.CancellableContext caller = Context.ROOT.withDeadline(deadline, timer)) {
-      Replies.Call call = caller.call(new Replies(SettingValues.DEFAULTS, Runnable::run)::newCall);
+      Replies.Call call =
+          caller.call(() -> new Replies(SettingValues.DEFAULTS, Runnable::run).newCall(null));
 
       assertThat(call.callMs()).isEqualTo(1_000);
       assertThat(call.statsMs()).isEqualTo(750);
