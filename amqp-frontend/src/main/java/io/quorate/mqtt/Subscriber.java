@@ -328,6 +328,9 @@ final class Subscriber {
         changes.add(queues.unbind(binding));
       }
     }
+    if (ended.isEmpty()) {
+      return all(changes);
+    }
     // The last position is known only when the bindings are gone.
     ended.forEach(filter -> subscriptions.onUnsubscribed(filter, Long.MAX_VALUE));
     return all(changes)
