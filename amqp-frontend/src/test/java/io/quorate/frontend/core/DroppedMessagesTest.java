@@ -329,10 +329,6 @@ class DroppedMessagesTest {
 
   @Test
   void retained_messages_that_a_new_subscriber_does_not_get() throws Exception {
-    Map<String, Object> refusing = Map.of("max-length", 0L, "overflow", "reject-publish");
-    broker.changeCatalog(
-        new CatalogChange.PutPolicy(
-            new PolicyDefinition("/", name, false, name, "queues", 0, refusing)));
     try (RawMqttClient client = new RawMqttClient(broker.port(), false)) {
       client.connect(name, true, 0);
       client.publish(3, name + "/refused", 1, "kept"); // QoS 1, retained
@@ -344,11 +340,14 @@ class DroppedMessagesTest {
       // The queue has room for as many messages as its consumer has credit. Delayed ones use it up.
       BasicProperties delayed =
           new BasicProperties.Builder().headers(Map.of("x-delay", 3_600_000)).build();
-      do {
-        for (int i = 0; i < 500; i++) {
-          channel.basicPublish("amq.topic", name + "-delayed", delayed, new byte[1]);
-        }
-      } while (channel.waitForConfirms(20_000));
+      for (int i = 0; i < 2_000; i++) {
+        channel.basicPublish("amq.topic", name + "-delayed", delayed, new byte[1]);
+      }
+      channel.waitForConfirmsOrDie(20_000);
+      Map<String, Object> refusing = Map.of("max-length", 0L, "overflow", "reject-publish");
+      broker.changeCatalog(
+          new CatalogChange.PutPolicy(
+              new PolicyDefinition("/", name, false, name, "queues", 0, refusing)));
 
       client.subscribe(name + "/#", 0);
 
