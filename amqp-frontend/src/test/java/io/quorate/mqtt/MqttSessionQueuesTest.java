@@ -340,6 +340,33 @@ class MqttSessionQueuesTest {
   }
 
   @Test
+  void a_retained_message_is_delivered_and_removed_at_the_quota() throws Exception {
+    int retained = QOS_1 | 1;
+    try (TestBroker own = TestBroker.withShards(1);
+        RawMqttClient client = new RawMqttClient(own.port(), true);
+        RawMqttClient publisher = new RawMqttClient(own.port(), true)) {
+      publisher.connect("publisher", true, 0);
+      publisher.publish(retained, id, 1, "state");
+      assertThat(publisher.next()).isEqualTo("PUBACK 0001");
+      VhostDefinition vhost = Objects.requireNonNull(own.queues().catalog().vhost("/"));
+      own.changeCatalog(
+          new CatalogChange.PutVhost(vhost.withLimits(Map.of(VhostDefinition.MAX_BYTES, 1L))));
+      do {
+        publisher.publish(retained, "other", 1, "more");
+      } while ("PUBACK 0001".equals(publisher.next()));
+
+      client.connect(id, false, 0);
+      subscribe(client, id, 1);
+      publisher.publish(retained, id, 2, "");
+
+      assertThat(publisher.next()).isEqualTo("PUBACK 0002");
+      assertThat(client.next()).endsWith(" state");
+      publisher.publish(QOS_1, id, 3, "");
+      assertThat(publisher.next()).startsWith("PUBACK 000397");
+    }
+  }
+
+  @Test
   void a_refused_publish_repeats_no_message_that_the_client_has_received() throws Exception {
     try (TestBroker own = TestBroker.withShards(2);
         Connection other = own.connect();

@@ -15,6 +15,7 @@ import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.RetainedExchange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Date;
@@ -36,7 +37,7 @@ public final class MqttFormat {
   public static final long NO_PUBLISHER = 0;
 
   private static final int PUBLISHED_FLAGS = 0x07;
-  private static final int FOR_NEW_SUBSCRIPTION = 0x08;
+  private static final int FOR_NEW_SUBSCRIPTION = RetainedExchange.FOR_NEW_SUBSCRIPTION;
   private static final int HAS_ARRIVAL = 0x10;
   private static final int HAS_PUBLISHER = 0x20;
   private static final int WILL = 0x40;

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api;
 
+import io.quorate.message.v1.Message;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +24,11 @@ public final class RetainedExchange {
   /** The queue drops the oldest retained message beyond this number of topics. */
   public static final int MAX_TOPICS = 1_000_000;
 
+  /** In the first octet of a stored MQTT message: it is a copy of a retained message. */
+  public static final int FOR_NEW_SUBSCRIPTION = 0x08;
+
+  private static final int RETAIN = 0x01;
+
   private static final Map<String, Object> QUEUE_ARGUMENTS =
       Map.of("x-queue-type", "classic", "x-last-value", true, "x-max-length", MAX_TOPICS);
 
@@ -43,6 +49,16 @@ public final class RetainedExchange {
         : routed.stream()
             .filter(to -> !servedIds.contains(to.id()) && isSession(catalog.queue(to.id())))
             .toList();
+  }
+
+  /** Whether it brings a retained message to a new subscription, or removes one. */
+  public static boolean isCopyOrRemoval(Message message) {
+    if (message.getFormat() != Message.Format.MQTT || message.getProperties().isEmpty()) {
+      return false;
+    }
+    int flags = message.getProperties().byteAt(0);
+    return (flags & FOR_NEW_SUBSCRIPTION) != 0
+        || ((flags & RETAIN) != 0 && message.getBody().isEmpty());
   }
 
   /** Whether it is the queue of an MQTT session. */

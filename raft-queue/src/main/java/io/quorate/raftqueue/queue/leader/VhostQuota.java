@@ -4,9 +4,11 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
 import io.quorate.log.v1.Session;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
@@ -129,7 +131,7 @@ final class VhostQuota {
       if (share != null && share != withoutQuota && !isExempt(part.getEnqueue(), share)) {
         account = share.account;
         added += addedBytes(part);
-        reserve = Math.min(reserve, share.reserve);
+        reserve = Math.min(reserve, reserve(part.getEnqueue().getMessage(), share));
       }
     }
     if (account == null) {
@@ -144,6 +146,13 @@ final class VhostQuota {
     account.proposed += added;
     proposed.add(new Proposed(session, operation.getSequence(), account, added));
     return true;
+  }
+
+  /** Retained messages leave half of the reserve to wills, without which no client gets in. */
+  private static long reserve(Message message, Share share) {
+    return share.reserve == 0 && RetainedExchange.isCopyOrRemoval(message)
+        ? RESERVE_BYTES / 2
+        : share.reserve;
   }
 
   /**
