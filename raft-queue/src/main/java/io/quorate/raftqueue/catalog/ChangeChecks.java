@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.Catalog.Effect;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -44,7 +45,7 @@ final class ChangeChecks {
         CatalogProposal.newBuilder().setOperation(encodeSupported(complete, state));
     // Not in apply: heaps differ, and replicas must apply an entry alike.
     long memory = catalog.read(CatalogState::memory);
-    if (memory > maxBytes && isAddition(complete)) {
+    if (memory > maxBytes(complete) && isAddition(complete)) {
       throw full(memory);
     }
     if (hasVerdicts(state)) {
@@ -71,6 +72,18 @@ final class ChangeChecks {
     }
   }
 
+  /**
+   * An MQTT client can need queues for its will and its packet ids to read a session that exists.
+   */
+  private long maxBytes(CatalogChange change) {
+    boolean hasReserve =
+        change instanceof CatalogChange.DeclareQueue c
+            && InternalQueues.isOfMqtt(c.name(), c.arguments())
+            && (c.name().startsWith(InternalQueues.MQTT_WILL)
+                || c.name().startsWith(InternalQueues.MQTT_PACKETS));
+    return hasReserve ? maxBytes + Math.min(maxBytes / 8, Long.MAX_VALUE - maxBytes) : maxBytes;
+  }
+
   private boolean isAddition(CatalogChange change) {
     if (change instanceof CatalogChange.DeclareQueue c) {
       return catalog.queue(c.vhost(), c.name()) == null;
@@ -91,7 +104,7 @@ final class ChangeChecks {
       effects.add(
           new Effect(
               copy.changes().count() > before,
-              memory > maxBytes && copy.memory() > memory ? full(memory) : refusal));
+              memory > maxBytes(change) && copy.memory() > memory ? full(memory) : refusal));
     }
     return effects;
   }

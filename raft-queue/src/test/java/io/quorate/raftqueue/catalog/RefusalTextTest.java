@@ -421,6 +421,25 @@ class RefusalTextTest {
   }
 
   @Test
+  void aFullCatalogHasABoundedReserveForResumedMqttSessions() {
+    LocalCatalog full = new LocalCatalog(queue -> {}, 100_000);
+    DeclareQueue packets =
+        queue("mqtt-packets-a", true, false, false, null, Map.of("x-expires", 1_000L));
+    int index = 0;
+    while (full.read(CatalogState::memory) <= 100_000) {
+      full.apply(++index, List.of(queue("q" + index, true, false, false, null, Map.of())));
+    }
+    full.propose(packets);
+    assertThatThrownBy(
+            () -> full.propose(queue(packets.name(), true, false, false, null, Map.of())))
+        .hasMessageStartingWith("the catalog is full");
+    while (full.read(CatalogState::memory) <= 112_500) {
+      full.apply(++index, List.of(queue("q" + index, true, false, false, null, Map.of())));
+    }
+    assertThatThrownBy(() -> full.propose(packets)).hasMessageStartingWith("the catalog is full");
+  }
+
+  @Test
   void aFullCatalogTakesNothingNew() {
     LocalCatalog full = new LocalCatalog(queue -> {}, 1);
     DeclareQueue queue = queue("full", true, false, false, null, Map.of());
