@@ -6,6 +6,7 @@ import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Release;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** What the MQTT connections of a node share. Thread-safe. */
 public final class MqttNode {
@@ -18,10 +19,14 @@ public final class MqttNode {
   /** How often {@link #readRetained} is to be called while the node is in use. */
   public static final int READ_RETAINED_MS = 500;
 
+  /** Without a bound, clients that connect for each message would fill the disk in an alarm. */
+  private static final long MAX_ALARM_BYTES = 4 << 20;
+
   private final FrontendContext context;
   private final RevokedWills revokedWills;
   private final RetainedMessages retained;
   private final FilterTurns filterTurns = new FilterTurns();
+  private final AtomicLong alarmBytes = new AtomicLong();
 
   public MqttNode(FrontendContext context) {
     this.context = context;
@@ -39,6 +44,18 @@ public final class MqttNode {
 
   RetainedMessages retained() {
     return retained;
+  }
+
+  /** Whether there is an alarm, and it has room for a message that blocks no connection. */
+  boolean passesAlarm(long bytes) {
+    if (context.broker().isWritable()) {
+      return false;
+    }
+    long before = alarmBytes.getAndAdd(bytes);
+    if (before == 0) {
+      context.broker().onWritable(() -> alarmBytes.set(0));
+    }
+    return before + bytes <= MAX_ALARM_BYTES;
   }
 
   /** Reads the topics that were retained meanwhile, so that no subscriber waits for many. */

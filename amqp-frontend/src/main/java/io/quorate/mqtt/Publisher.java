@@ -76,6 +76,8 @@ final class Publisher {
   /** With QoS 1 up to PUBACK, with QoS 2 up to PUBREL. */
   private int incomplete;
 
+  private boolean hasSent;
+
   Publisher(MqttConnection connection, Handshakes handshakes) {
     this.connection = connection;
     this.context = connection.context();
@@ -190,6 +192,17 @@ final class Publisher {
     @Override
     protected boolean isForSubscribers() {
       return true;
+    }
+
+    /**
+     * MQTT has no heartbeat of the server, so a client that sends one message and leaves would keep
+     * its place in the limits of connections until the alarm ends.
+     */
+    @Override
+    protected boolean passesAlarm(List<QueueRef> queues) {
+      boolean isFirst = !hasSent;
+      hasSent = true;
+      return isFirst && connection.node().passesAlarm(MessageSize.cost(stored, queues.size()));
     }
 
     @Override

@@ -202,6 +202,11 @@ public final class Publishing {
       return false;
     }
 
+    /** Whether its connection is still read, although the message came during an alarm. */
+    protected boolean passesAlarm(List<QueueRef> queues) {
+      return false;
+    }
+
     private void count(Outcome result) {
       if (span != null) {
         span.done(result);
@@ -272,7 +277,9 @@ public final class Publishing {
       answer.onUnroutable();
       return;
     }
-    pauseIfBrokerIsFull();
+    if (!answer.passesAlarm(queues)) {
+      pauseIfBrokerIsFull();
+    }
     Message stamped = arrivals.stamp(message);
     Completion then = answer.completion(stamped, queues);
     if (!answer.takeOver(stamped, options, queues, then)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.quorate.frontend.server.TestBroker;
+import io.quorate.mqtt.RawMqttClient;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -100,6 +101,30 @@ class ResourceAlarmTest {
       large.awaitAccepted(30, TimeUnit.SECONDS);
       assertThat(duringAlarm).isEqualTo(34);
       assertThat(free.messageCount("late")).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void an_mqtt_client_can_leave_after_one_message_during_an_alarm() throws Exception {
+    try (TestBroker small = TestBroker.withResidentBytes(RESIDENT_BYTES);
+        Connection filler = small.connect();
+        Connection other = small.connect();
+        RawMqttClient client = new RawMqttClient(small.port(), true)) {
+      Channel free = other.createChannel();
+      free.queueDeclare("full", true, false, false, null);
+      free.queueBind("full", "amq.topic", "topic");
+      filler.createChannel().basicPublish("", "full", null, new byte[2 * RESIDENT_BYTES]);
+      while (small.queues().isWritable()) {
+        Thread.sleep(10);
+      }
+
+      client.connect("sensor", true, 0);
+      client.publish(2, "topic", 1, "one");
+      assertThat(client.next()).isEqualTo("PUBACK 0001");
+      client.send("e000");
+
+      assertThat(client.next()).as("the node closes the socket").isNull();
+      assertThat(free.queuePurge("full").getMessageCount()).isEqualTo(2);
     }
   }
 
