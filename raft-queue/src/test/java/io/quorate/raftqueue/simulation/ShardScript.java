@@ -161,6 +161,7 @@ final class ShardScript {
       case "drop-head" -> shard.dropBeyond(Long.parseLong(first));
       case "expires" -> shard.expire(Long.parseLong(first));
       case "policy" -> shard.useSettings(QueueSettings.of(Map.of(), policy(words), Map.of()));
+      case "arguments" -> shard.useSettings(QueueSettings.of(policy(words), Map.of(), Map.of()));
       case "last-value" ->
           shard.useSettings(QueueSettings.of(Map.of("x-last-value", true), Map.of(), Map.of()));
       case "dead-letters" -> shard.keepDeadLetters();
@@ -321,6 +322,12 @@ final class ShardScript {
             .setGroup(number(words, "group", 0))
             .setDelayMs(number(words, "delay", 0))
             .setCommittedAtMs(number(words, "committed", 0));
+    if (number(words, "route", 0) != 0) {
+      enqueue.getMessageBuilder().setRoutingKey("r" + number(words, "route", 0));
+    }
+    if (number(words, "priority", 0) != 0) {
+      enqueue.setPriority((int) number(words, "priority", 0));
+    }
     if (number(words, "key", 0) != 0) {
       enqueue.getKeysBuilder().setDelayKey(number(words, "key", 0));
     }

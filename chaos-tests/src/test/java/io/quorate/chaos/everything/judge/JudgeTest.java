@@ -432,6 +432,19 @@ class JudgeTest {
   }
 
   @Test
+  void aCopyMayFollowATwinThatWasReplacedOrPushedOut() {
+    for (Planted history : List.of(queue("x-last-value", true), queue("x-max-length", 1))) {
+      history
+          .policy(DEDUPLICATION, true)
+          .publish("q", 2, "keyed", true)
+          .meanwhile()
+          .publish("q", 1, "keyed", true)
+          .ack("q", 2)
+          .isAllowed();
+    }
+  }
+
+  @Test
   void twinsDoNotExcuseEachOther() {
     queue()
         .policy(DEDUPLICATION, true)

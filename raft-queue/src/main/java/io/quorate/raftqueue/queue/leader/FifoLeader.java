@@ -17,7 +17,6 @@ import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
-import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import org.jspecify.annotations.Nullable;
 
@@ -296,7 +295,7 @@ final class FifoLeader extends ScheduledQueue
     if (placement.hasCancellation()) {
       rules.delays.endCancellation(placement.getCancellation());
     } else {
-      rules.length.onApplied(MessageStore.payload(message), placement.getReadyAtMs() != 0);
+      rules.onUnplaced(message, placement);
       promised.onUnplaced();
     }
   }

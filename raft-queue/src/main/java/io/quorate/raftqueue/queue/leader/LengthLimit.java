@@ -210,7 +210,18 @@ final class LengthLimit {
     if (held > 0) {
       bytes = count <= held ? 0 : bytes / count * (count - held);
     }
-    return settings.dropsAt(count - held, bytes)
-        && (catchUps == 0 || !queue.consumers().anyActive());
+    return dropsAt(settings, count - held, bytes);
+  }
+
+  /** As {@link #isExceeded}, if so many more messages and bytes were ready. */
+  boolean isExceededWith(QueueSettings settings, long messages, long bytes) {
+    return dropsAt(
+        settings,
+        queue.messages().readyCount() - spared + messages,
+        queue.messages().readyBytes() - sparedBytes + bytes);
+  }
+
+  private boolean dropsAt(QueueSettings settings, long messages, long bytes) {
+    return settings.dropsAt(messages, bytes) && (catchUps == 0 || !queue.consumers().anyActive());
   }
 }

@@ -317,6 +317,11 @@ final class MessageStates implements MessageView {
     return waiting >= 0 && (first < 0 || waiting < first) ? waiting : first;
   }
 
+  /** As {@link ReadyMessages#firstAbove}. */
+  long oldestReadyAbove(QueueMessages messages, long priority) {
+    return ready.firstAbove(messages, heldBack(messages), priority);
+  }
+
   // ---- groups
 
   private MessageGroups groups() {

@@ -4,6 +4,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -48,6 +49,9 @@ final class QueueRules {
   private long timerAtMs;
 
   private Timer timer = Timer.NONE;
+
+  /** Null unless such twins are possible and messages are arriving. */
+  private @Nullable DoomedTwins twins;
 
   QueueRules(FifoLeader queue) {
     this.queue = queue;
@@ -98,10 +102,21 @@ final class QueueRules {
         enqueue.hasKeys() && current != null
             ? deduplication.rule(enqueue.getKeys(), current)
             : null;
+    QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
+    if (twins == null && DoomedTwins.arePossible(queue, settings, rule != null)) {
+      twins = new DoomedTwins(queue, lastValues);
+    }
+    if (twins != null && rule != null) {
+      rule = twins.excuse(rule, settings);
+    }
     // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
     QueueState state = rule == null ? null : queue.state();
     boolean isKnown = rule != null && state != null && state.isDuplicate(rule);
-    Placement placement = place(enqueue, current, bytes, isKnown);
+    Placement placement = place(enqueue, current, settings, bytes, isKnown);
+    if (twins != null && (placement == null || !placement.getRefused())) {
+      twins.onProposed(
+          enqueue, placement == null ? Placement.getDefaultInstance() : placement, rule);
+    }
     if (rule == null) {
       return placement;
     }
@@ -111,8 +126,11 @@ final class QueueRules {
   }
 
   private @Nullable Placement place(
-      Enqueue enqueue, @Nullable CatalogProof current, long bytes, boolean isKnown) {
-    QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
+      Enqueue enqueue,
+      @Nullable CatalogProof current,
+      QueueSettings settings,
+      long bytes,
+      boolean isKnown) {
     if (enqueue.getNeedsRoom() && !enqueue.hasForwarder() && length.wouldDrop(settings, bytes)) {
       return Placement.newBuilder().setRefused(true).build();
     }
@@ -169,6 +187,22 @@ final class QueueRules {
 
     expiry.onEnqueued(messages, position);
     lastValues.onEnqueued(messages, position);
+    updateTwins();
+  }
+
+  void onUnplaced(Message message, Placement placement) {
+    length.onApplied(MessageStore.payload(message), placement.getReadyAtMs() != 0);
+    if (twins != null) {
+      twins.onUnplaced(message);
+    }
+    updateTwins();
+  }
+
+  private void updateTwins() {
+    if (twins != null) {
+      twins.onChanged();
+      twins = twins.isIdle() ? null : twins;
+    }
   }
 
   /** Makes up to about so many messages ready whose delay has passed, and returns their number. */
@@ -185,6 +219,7 @@ final class QueueRules {
 
   void beforeDelivery(QueueMessages messages) {
     lastValues.markReplaced(messages);
+    updateTwins();
   }
 
   void onDelayPassed(QueueMessages messages, long position) {

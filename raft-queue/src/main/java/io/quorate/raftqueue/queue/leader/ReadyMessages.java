@@ -85,6 +85,11 @@ final class ReadyMessages {
     return first(messages, heldBack, levels.descendingMap());
   }
 
+  /** As {@link #first}, of the lowest priority above this one. */
+  long firstAbove(QueueMessages messages, LongPredicate heldBack, long priority) {
+    return first(messages, heldBack, levels.descendingMap().tailMap(priority, false));
+  }
+
   private long first(QueueMessages messages, LongPredicate heldBack, Map<Long, Level> ordered) {
     for (Map.Entry<Long, Level> level : ordered.entrySet()) {
       long position = first(messages, heldBack, level.getKey(), level.getValue());

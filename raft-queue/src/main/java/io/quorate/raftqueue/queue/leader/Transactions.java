@@ -152,10 +152,11 @@ final class Transactions {
 
   /** Operations that were decided do not take effect. */
   void undo(List<Operation> operations) {
+    for (int i = operations.size() - 1; i >= 0; i--) { // DoomedTwins takes back the latest first
+      undo(operations.get(i).getEnqueue());
+    }
     for (Operation operation : operations) {
-      if (operation.hasEnqueue()) {
-        undo(operation.getEnqueue());
-      } else if (isRelease(operation)) {
+      if (isRelease(operation)) {
         QueueLeader queue = queues.find(Holds.queueId(operation));
         if (queue != null) {
           queue.releases().end(Holds.positions(operation));
