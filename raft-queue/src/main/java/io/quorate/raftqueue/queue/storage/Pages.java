@@ -93,7 +93,7 @@ public interface Pages extends AutoCloseable {
      * Adds a file to a snapshot: forces it to disk and links it into a directory by its name.
      *
      * @param directory created if missing
-     * @throws NotForcedException if the file cannot be forced
+     * @throws NotForcedException if the file cannot be forced, or another program has deleted it
      */
     void attach(PageFile file, String directory) throws IOException;
 

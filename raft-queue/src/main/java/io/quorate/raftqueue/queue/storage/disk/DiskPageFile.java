@@ -248,6 +248,10 @@ final class DiskPageFile implements Pages.PageFile {
 
   // ---- any thread, while it is pinned
 
+  boolean isDeleted() {
+    return Files.notExists(path);
+  }
+
   /** Forces the file to disk and links it into a directory. */
   synchronized void attach(Path directory) throws IOException {
     if (missing) {

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.queue.storage.Pages.PageFile;
 import io.quorate.raftqueue.queue.storage.Pages.PageRead;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -68,7 +69,8 @@ public final class DiskPages implements Pages {
   /** Bytes of files that became unused between the last two pins. */
   private long unusedBeforeLastPin;
 
-  private boolean closed;
+  /** Also read by the thread that writes a snapshot. */
+  private volatile boolean closed;
 
   /**
    * @param directory created with the first file; {@link #close} leaves it empty
@@ -315,7 +317,16 @@ public final class DiskPages implements Pages {
     public void attach(PageFile file, String directory) throws IOException {
       Path target = Path.of(directory);
       Files.createDirectories(target);
-      ((DiskPageFile) file).attach(target);
+      DiskPageFile attached = (DiskPageFile) file;
+      try {
+        attached.attach(target);
+      } catch (NoSuchFileException e) {
+        // No later snapshot could succeed. The last one and the log still have the messages.
+        if (attached.isDeleted() && !closed) {
+          throw new NotForcedException("page file " + file + " was deleted while in use", e);
+        }
+        throw e;
+      }
     }
 
     @Override

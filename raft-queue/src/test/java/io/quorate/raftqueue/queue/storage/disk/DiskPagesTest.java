@@ -658,6 +658,20 @@ class DiskPagesTest {
   }
 
   @Test
+  void aDeletedPageFileEndsTheReplicaUnlessThatIsClosed() throws IOException {
+    pageIntoFiles(2);
+    Files.delete(pages.resolve("00000001.page"));
+    assertThatThrownBy(() -> snapshot(ShardSnapshot.capture(state, 1), folder.resolve("attached")))
+        .isInstanceOf(Pages.NotForcedException.class)
+        .hasMessageContaining("00000001.page was deleted");
+
+    ShardSnapshot late = ShardSnapshot.capture(state, 1);
+    state.store().pages().close();
+    assertThatThrownBy(() -> snapshot(late, folder.resolve("late")))
+        .isInstanceOf(NoSuchFileException.class);
+  }
+
+  @Test
   void writesMessagesToTheSnapshotIfPagingFails() throws IOException {
     Files.writeString(pages, "a file where the directory should be");
     for (int i = 1; i <= 1_000; i++) {
