@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -233,6 +234,16 @@ public final class ShardReplica implements ReplicatedState {
     if (stats.pagedMessages() > 0) {
       loop.execute(() -> scrubbedBytes.addAndGet(failed ? 0 : state.store().scrub(bytes)));
     }
+  }
+
+  /** Begins to replace the records at these offsets of a page file. */
+  public void onDamagedPages(String file, Set<Long> offsets) {
+    loop.execute(
+        () -> {
+          if (!failed) {
+            state.store().onDamagedPages(file, offsets);
+          }
+        });
   }
 
   // ---- queues that are set aside

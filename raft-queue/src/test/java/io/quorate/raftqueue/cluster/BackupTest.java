@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -442,6 +443,52 @@ class BackupTest {
       cluster.awaitReady();
       assertThat(cluster.broker(2).get(queue, true).get(20, TimeUnit.SECONDS).delivery())
           .isNotNull();
+    }
+  }
+
+  /** The messages are still in memory, so no other replica is needed. */
+  @Test
+  void aDamagedPageFileIsRepairedInsteadOfSaved() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1)) {
+      cluster.startAll();
+      Broker broker = cluster.broker(1);
+      QueueRef alone = ClusterMemberTest.declare(broker, "alone", 0);
+      QueueRef left = ClusterMemberTest.declare(broker, "left", 0);
+      QueueRef right = ClusterMemberTest.declare(broker, "right", 0);
+      for (int i = 0; i < MESSAGES; i++) {
+        publish(broker, PublishOptions.NONE, i + PADDING, alone);
+        publish(broker, PublishOptions.NONE, i + PADDING, left, right);
+      }
+      awaitConfirms();
+      write(cluster.member(1).status().backup(), directory.resolve("intact"));
+      try (Stream<Path> files = Files.walk(directory.resolve("node1/pages"))) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          Files.write(file, new byte[(int) Files.size(file)], StandardOpenOption.WRITE);
+        }
+      }
+
+      Path backup = backUpAfterRepair(cluster);
+      cluster.stop(1);
+      int restored = cluster.restore(backup);
+      cluster.awaitReady();
+      for (QueueRef queue : List.of(alone, left, right)) {
+        assertHasAll(cluster.broker(restored), queue, 0);
+      }
+    }
+  }
+
+  private Path backUpAfterRepair(TestCluster cluster) throws Exception {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    while (true) {
+      Path backup = Files.createTempDirectory(directory, "backup");
+      try {
+        write(cluster.member(1).status().backup(), backup);
+        return backup;
+      } catch (ExecutionException e) {
+        if (System.nanoTime() - end > 0) {
+          throw e;
+        }
+      }
     }
   }
 

@@ -45,7 +45,6 @@ public final class BackupSnapshots {
 
   private static final String DIRECTORY = "backup";
   private static final String STATE = "state";
-  private static final String PAGES = "pages";
 
   /** Small, so that other messages on the same link wait little. */
   private static final int CHUNK_BYTES = 512 << 10;
@@ -61,6 +60,7 @@ public final class BackupSnapshots {
       long id,
       Object reader,
       Path directory,
+      BackupPages pageFiles,
       BackupSegments segments,
       CompletableFuture<Long> written,
       CompletableFuture<SnapshotReply> described) {
@@ -69,7 +69,7 @@ public final class BackupSnapshots {
     }
 
     Path pages() {
-      return directory.resolve(PAGES);
+      return directory.resolve(BackupPages.DIRECTORY);
     }
   }
 
@@ -184,7 +184,8 @@ public final class BackupSnapshots {
             .orTimeout(NodeRpc.SNAPSHOT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
             .thenApplyAsync(index -> describe(find(id), replica.status().term(), index), io)
             .whenComplete((reply, failure) -> segments.release());
-    Snapshot snapshot = new Snapshot(id, reader, files, segments, written, described);
+    BackupPages pages = new BackupPages(shards.apply(replica.id()), files);
+    Snapshot snapshot = new Snapshot(id, reader, files, pages, segments, written, described);
     snapshots.put(id, snapshot);
     return snapshot;
   }
@@ -228,10 +229,11 @@ public final class BackupSnapshots {
     SnapshotReply.Builder reply =
         SnapshotReply.newBuilder().setSnapshot(snapshot.id()).setTerm(term).setIndex(index);
     reply.addFiles(file(snapshot.directory(), STATE));
+    snapshot.pageFiles().readList(snapshot.state());
     if (Files.isDirectory(snapshot.pages())) {
       try (Stream<Path> names = Files.list(snapshot.pages())) {
         names
-            .map(page -> PAGES + "/" + page.getFileName())
+            .map(page -> BackupPages.DIRECTORY + "/" + page.getFileName())
             .sorted()
             .forEach(name -> reply.addFiles(file(snapshot.directory(), name)));
       } catch (IOException e) {
@@ -289,6 +291,7 @@ public final class BackupSnapshots {
           SnapshotFile read =
               snapshot.described().getNow(SnapshotReply.getDefaultInstance()).getFiles(file);
           if (offset == 0) {
+            snapshot.pageFiles().check(read.getName());
             snapshot.segments().check(read.getName());
           }
           ByteBuffer bytes =

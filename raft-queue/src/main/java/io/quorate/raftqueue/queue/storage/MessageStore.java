@@ -4,6 +4,7 @@ import io.quorate.message.v1.Message;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -272,6 +273,16 @@ public final class MessageStore {
   public List<Long> repair(long queueId, long first, Map<Long, Message> messages) {
     QueueMessages queue = queues.get(queueId);
     return queue == null ? List.of() : reader.repair(queue, first, messages);
+  }
+
+  /**
+   * Begins to replace the records at these offsets of a page file. Messages that are in memory give
+   * up their record, and the others are reported to the {@link DamageListener}.
+   */
+  public void onDamagedPages(String file, Set<Long> offsets) {
+    reader.replace(
+        queues.values(),
+        page -> offsets.contains(page.offset()) && page.file().name().equals(file));
   }
 
   /** Reads the page of a damaged chunk again. */

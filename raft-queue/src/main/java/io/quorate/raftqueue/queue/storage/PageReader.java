@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * messages of another replica. For one thread.
  */
 final class PageReader {
+
+  /** Bounds the memory of repairs that begin together. The scrubber finds the other chunks. */
+  private static final long MAX_REPLACED_BYTES = 16 << 20;
 
   private final Pages pages;
   private final Totals totals;
@@ -268,6 +272,41 @@ final class PageReader {
           }
         });
     return extents.stream().mapToLong(Extent::length).sum();
+  }
+
+  /** As {@link MessageStore#onDamagedPages}. */
+  void replace(Iterable<QueueMessages> queues, Predicate<Extent> isDamaged) {
+    long left = MAX_REPLACED_BYTES;
+    for (QueueMessages queue : queues) {
+      for (Chunk chunk = queue.index().after(-1);
+          chunk != null;
+          chunk = queue.index().after(chunk.first)) {
+        if (!dropDamagedPages(queue, chunk, isDamaged) && left > 0) {
+          left -= chunk.bytes;
+          read(queue, chunk);
+        }
+      }
+    }
+  }
+
+  /** False if a damaged page remains whose messages are not in memory. */
+  private boolean dropDamagedPages(QueueMessages queue, Chunk chunk, Predicate<Extent> isDamaged) {
+    boolean remains = chunk.page != null && isDamaged.test(chunk.page);
+    // A write that has begun unloads the chunk, and relies on its page.
+    if (remains && chunk.resident && !chunk.writing) {
+      queue.releasePage(queue.index().writable(chunk));
+    }
+    for (SharedMessage shared : chunk.sharedMessages()) {
+      Extent page = shared.page();
+      if (page != null && isDamaged.test(page)) {
+        if (shared.message() == null) {
+          remains = true;
+        } else {
+          shared.dropPage(pages);
+        }
+      }
+    }
+    return chunk.resident || !remains;
   }
 
   /** As {@link MessageStore#retryDamaged}. */

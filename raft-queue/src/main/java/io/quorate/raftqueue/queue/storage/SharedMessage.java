@@ -112,8 +112,13 @@ final class SharedMessage {
     if (message != null) {
       return;
     }
-    Extent damaged = page;
     onRead(received, totals);
+    dropPage(pages);
+  }
+
+  /** Gives up its damaged page. The message must be in memory. */
+  void dropPage(Pages pages) {
+    Extent damaged = page;
     setPage(null);
     if (damaged != null) {
       damaged.owner = null;

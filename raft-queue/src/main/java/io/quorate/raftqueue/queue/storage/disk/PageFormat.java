@@ -7,6 +7,7 @@ import io.quorate.log.v1.PageRecord;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.ArraySharing;
 import io.quorate.raftqueue.queue.storage.Pages;
+import java.io.DataInput;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -66,6 +67,25 @@ final class PageFormat {
     }
     if (header.getInt() != crc(bytes, HEADER, length)) {
       throw new IOException("wrong checksum");
+    }
+  }
+
+  /** As {@link #check}, for the next {@code size} bytes, which need not fit into the buffer. */
+  static boolean isIntact(DataInput in, int size, byte[] buffer) {
+    try {
+      in.readFully(buffer, 0, HEADER);
+      ByteBuffer header = ByteBuffer.wrap(buffer);
+      int length = header.getInt();
+      int expected = header.getInt();
+      CRC32C crc = new CRC32C();
+      for (int left = size - HEADER; left > 0; left -= buffer.length) {
+        int part = Math.min(left, buffer.length);
+        in.readFully(buffer, 0, part);
+        crc.update(buffer, 0, part);
+      }
+      return length == size - HEADER && expected == (int) crc.getValue();
+    } catch (IOException e) {
+      return false;
     }
   }
 
