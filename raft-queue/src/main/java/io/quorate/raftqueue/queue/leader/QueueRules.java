@@ -259,7 +259,7 @@ final class QueueRules {
       return false;
     }
     int deliveryCount = messages.deliveryCount(position) + (isGivenBack ? 1 : 0);
-    return !isGivenBack && queue.mayBeUnacked(position) // nothing expires at its consumer
+    return (!isGivenBack && queue.mayBeUnacked(position)) // nothing expires at its consumer
         ? DeliveryLimit.isExceeded(deliveryCount, queue.settings())
         : removalOf(messages, position, deliveryCount, queue.settings()) != null;
   }
