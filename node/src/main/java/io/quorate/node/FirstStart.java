@@ -33,6 +33,9 @@ final class FirstStart {
   private static final int CONNECT_TIMEOUT_MS = 1_500;
   private static final int RETRY_MS = 500;
 
+  /** For a node that listens and does not answer: it may be busy, or hang for ever. */
+  private static final int MAX_QUESTIONS = 3;
+
   /**
    * @param members of the cluster that the node runs; null while it restores a backup
    */
@@ -99,16 +102,22 @@ final class FirstStart {
   }
 
   private void ask(NodeAddress node, CompletableFuture<Answer> first) {
-    try (Socket connection = new Socket()) {
-      connection.connect(new InetSocketAddress(node.host(), node.raftPort()), CONNECT_TIMEOUT_MS);
-      Membership members =
-          ClusterJoin.askMembers(
-              settings.get(NodeSettings.CLUSTER_NAME), address(node), settings.settings());
-      if (members == null ? RestoreSign.isAt(connection) : members.version() > 0) {
-        first.complete(new Answer(node, members));
+    for (int asked = 0; asked < MAX_QUESTIONS && !first.isDone(); asked++) {
+      try (Socket connection = new Socket()) {
+        connection.connect(new InetSocketAddress(node.host(), node.raftPort()), CONNECT_TIMEOUT_MS);
+        Membership members =
+            ClusterJoin.askMembers(
+                settings.get(NodeSettings.CLUSTER_NAME), address(node), settings.settings());
+        if (members != null && members.version() == 0) {
+          return;
+        }
+        if (members != null || RestoreSign.isAt(connection)) {
+          first.complete(new Answer(node, members));
+        }
+      } catch (IOException e) {
+        LOG.debug("node {} does not run: {}", node, e.toString());
+        return;
       }
-    } catch (IOException e) {
-      LOG.debug("node {} does not run: {}", node, e.toString());
     }
   }
 

@@ -19,7 +19,10 @@ import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.JoinClient;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -172,6 +175,27 @@ class SlipsTest {
     assertThat(publish(others.get(1))).isEqualTo(3L * QUEUES.size());
     others.get(0).close();
     assertThat(publish(start(2, "new2"))).isEqualTo(4L * QUEUES.size());
+  }
+
+  @Test
+  void aNewNodeRepeatsAQuestionThatGotNoAnswer() throws Exception {
+    try (ServerSocket busy = new ServerSocket(ports.get(0), 0, InetAddress.getLoopbackAddress())) {
+      busy.setSoTimeout(60_000);
+      start(2, "2");
+      busy.accept().close();
+      new Thread(() -> showRestore(busy)).start();
+      awaitLine("restores a backup");
+    }
+  }
+
+  private void showRestore(ServerSocket port) {
+    while (!port.isClosed()) {
+      try (Socket caller = port.accept()) {
+        caller.getOutputStream().write("quorate restores\n".getBytes(StandardCharsets.US_ASCII));
+      } catch (IOException e) {
+        root.debug("no answer sent", e);
+      }
+    }
   }
 
   @Test
