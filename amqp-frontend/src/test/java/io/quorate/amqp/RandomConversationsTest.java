@@ -49,7 +49,9 @@ import org.slf4j.LoggerFactory;
 @ExtendWith(SharedBroker.class)
 class RandomConversationsTest {
 
-  private static final int CONVERSATIONS = Integer.getInteger("quorate.conversations", 60);
+  /** So many that the required number of answers is six standard deviations below the mean. */
+  private static final int CONVERSATIONS = Integer.getInteger("quorate.conversations", 400);
+
   private static final int CLIENTS = Integer.getInteger("quorate.clients", 4);
   private static final int BURSTS = Integer.getInteger("quorate.bursts", 12);
   private static final int MANY = 100_000;
