@@ -125,6 +125,7 @@ final class Lane {
   private long portion = Long.MAX_VALUE;
 
   private boolean needsReserve;
+  private boolean hadConsumerThere;
 
   /** Whether the bindings of RabbitMQ's queue belong at its {@link Reserve}. */
   boolean needsReserve() {
@@ -300,6 +301,9 @@ final class Lane {
         traffic.isPolling = false;
       }
       next = choose(there, nowMs);
+      // The queue has ended with its last consumer, also if the mirror has declared it again since.
+      needsReserve &= !hadConsumerThere || counts.consumers() > 0;
+      hadConsumerThere = counts.consumers() > 0;
       needsReserve =
           next == Direction.PULL
               && isAloneThere(there, nowMs)

@@ -325,6 +325,17 @@ class LaneTest {
   }
 
   @Test
+  void aQueueThatIsDeclaredAgainBetweenTwoLooksGetsItsBindingsBack() {
+    kind = Kind.AUTO_DELETE;
+    here.consumers = 1;
+    run(1);
+    assertThat(lane.needsReserve()).isTrue();
+    lane.traffic.isPolling = true;
+    run(1);
+    assertThat(lane.needsReserve()).isFalse();
+  }
+
+  @Test
   void aBridgeThatFallsBehindStopsPollingOnlyIfTheQueueMayDrop() {
     pollAnAutoDeleteQueue();
     assertThat(lane.needsReserve()).isFalse();
