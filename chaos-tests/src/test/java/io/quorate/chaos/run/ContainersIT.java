@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One short run of {@code chaos-tests/run --provider containers}. */
-@Tag("deployment")
+@Tag("containers")
 class ContainersIT {
 
   /** The schedule of this seed has all three faults within its first seconds. */
