@@ -412,7 +412,8 @@ final class StoredHandshakes {
     releases.add(
         new Commit.Release(
             own.ref(), Objects.requireNonNull(handle).id(), replaced, Messages.Release.ACK));
-    return new Commit(messages, releases);
+    // Between an ack and a publish that are forwarded, a resumed session would find no ids.
+    return new Commit(messages, releases).withHome(own.ref());
   }
 
   /** A queue is full, or another connection has the session. */

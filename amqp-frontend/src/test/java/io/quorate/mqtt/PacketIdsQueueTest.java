@@ -2,14 +2,19 @@ package io.quorate.mqtt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
+import com.google.protobuf.ByteString;
 import io.quorate.frontend.server.TestBroker;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Commit;
+import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,34 +27,37 @@ class PacketIdsQueueTest {
 
   @Test
   void the_queue_is_never_empty_while_a_commit_replaces_its_message() throws Exception {
-    try (TestBroker broker = TestBroker.withShards(2);
-        Connection amqp = broker.connect()) {
-      declare(broker, "session", 0);
-      declare(broker, "large", 1);
+    try (TestBroker broker = TestBroker.withShards(2)) {
+      QueueRef session = declare(broker, "session", 0);
+      QueueRef large = declare(broker, "large", 1);
       QueueRef ids = declare(broker, IDS, 1);
-      Channel channel = amqp.createChannel();
-      channel.queueBind(IDS, "amq.direct", IDS);
-      channel.txSelect();
-      channel.basicPublish("amq.direct", IDS, null, new byte[2]);
-      channel.basicPublish("", "session", null, new byte[1]);
-      channel.basicPublish("", "session", null, new byte[1]);
-      channel.txCommit();
+      broker
+          .queues()
+          .commit(new Commit(List.of(to(ids, 2), to(session, 1), to(session, 1)), List.of()))
+          .get();
 
-      for (String queue : new String[] {IDS, "session", "session"}) {
-        channel.basicAck(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
+      List<Commit.Release> acks = new ArrayList<>();
+      for (QueueRef queue : List.of(ids, session, session)) {
+        var got = broker.queues().get(queue, false).get();
+        long position = Objects.requireNonNull(got.delivery()).getPosition();
+        acks.add(
+            new Commit.Release(queue, got.consumer(), List.of(position), Messages.Release.ACK));
       }
-      for (int i = 0; i < 4; i++) { // they would come between the ack and the next ids
-        channel.basicPublish("", "large", null, new byte[1 << 20]);
-      }
-      channel.basicPublish("amq.direct", IDS, null, new byte[2]);
-      FutureTask<?> commit = new FutureTask<>(channel::txCommit);
-      new Thread(commit).start();
+      Commit.Publish between = to(large, 1 << 20); // would come between the ack and the next ids
+      List<Commit.Publish> messages = List.of(between, between, between, between, to(ids, 2));
+      CompletableFuture<?> commit =
+          broker.queues().commit(new Commit(messages, acks).withHome(ids));
 
       while (!commit.isDone()) {
         assertThat(broker.queues().stats(ids).get().messages()).isPositive();
       }
       commit.get();
     }
+  }
+
+  private static Commit.Publish to(QueueRef queue, int bytes) {
+    Message message = Message.newBuilder().setBody(ByteString.copyFrom(new byte[bytes])).build();
+    return new Commit.Publish(message, PublishOptions.NONE, List.of(queue));
   }
 
   private static QueueRef declare(TestBroker broker, String name, int shard) throws Exception {

@@ -78,9 +78,8 @@ final class ChangeChecks {
   private long maxBytes(CatalogChange change) {
     boolean hasReserve =
         change instanceof CatalogChange.DeclareQueue c
-            && InternalQueues.isOfMqtt(c.name(), c.arguments())
-            && (c.name().startsWith(InternalQueues.MQTT_WILL)
-                || c.name().startsWith(InternalQueues.MQTT_PACKETS));
+            && (InternalQueues.hasWill(c.name(), c.arguments())
+                || InternalQueues.hasPacketIds(c.name(), c.arguments()));
     return hasReserve ? maxBytes + Math.min(maxBytes / 8, Long.MAX_VALUE - maxBytes) : maxBytes;
   }
 

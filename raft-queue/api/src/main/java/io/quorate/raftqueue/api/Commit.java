@@ -6,18 +6,37 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** What a client commits: all of it takes effect, or nothing. */
+/**
+ * What a client commits: all of it takes effect, or nothing.
+ *
+ * @param home a replicated queue whose shard decides, so that its acks and its messages take effect
+ *     at the same moment. It must be a queue that cannot move, and offsets take precedence. Null
+ *     leaves the choice to the broker
+ */
 public record Commit(
     List<Publish> messages,
     List<Release> releases,
     List<Offset> offsets,
-    List<Withdrawal> withdrawals) {
+    List<Withdrawal> withdrawals,
+    @Nullable QueueRef home) {
+  public Commit(
+      List<Publish> messages,
+      List<Release> releases,
+      List<Offset> offsets,
+      List<Withdrawal> withdrawals) {
+    this(messages, releases, offsets, withdrawals, null);
+  }
+
   public Commit(List<Publish> messages, List<Release> releases, List<Offset> offsets) {
     this(messages, releases, offsets, List.of());
   }
 
   public Commit(List<Publish> messages, List<Release> releases) {
     this(messages, releases, List.of());
+  }
+
+  public Commit withHome(QueueRef queue) {
+    return new Commit(messages, releases, offsets, withdrawals, queue);
   }
 
   /**

@@ -30,6 +30,12 @@ public final class InternalQueues {
   /** The prefix of the queue for the direct replies to a channel. */
   public static final String DIRECT_REPLIES = "amq.rabbitmq.reply-to.";
 
+  /**
+   * An argument that a restore gives to the queue of each MQTT session, whose packet ids it
+   * deletes.
+   */
+  public static final String MQTT_RESTORED = "x-mqtt-restored";
+
   private static final Set<String> WILL_ARGUMENTS =
       Set.of("x-message-ttl", "x-dead-letter-routing-key", "x-delayed-retry-type", "x-expires");
   private static final Set<String> PACKETS_ARGUMENTS = Set.of("x-queue-type", "x-expires");
@@ -43,17 +49,22 @@ public final class InternalQueues {
 
   /** Whether it is one of the internal queues of MQTT. */
   public static boolean isOfMqtt(String name, Map<String, ?> arguments) {
-    if (name.startsWith(MQTT_CLIENT)) {
-      return true; // no client can declare a name with "amq."
-    }
-    if (name.startsWith(MQTT_WILL)) {
-      return arguments.keySet().containsAll(WILL_ARGUMENTS);
-    }
-    if (name.startsWith(MQTT_PACKETS)) {
-      return arguments.containsKey("x-expires")
-          && PACKETS_ARGUMENTS.containsAll(arguments.keySet());
-    }
-    return name.equals(MQTT_RETAINED) && Boolean.TRUE.equals(arguments.get("x-last-value"));
+    return name.startsWith(MQTT_CLIENT) // no client can declare a name with "amq."
+        || hasWill(name, arguments)
+        || hasPacketIds(name, arguments)
+        || (name.equals(MQTT_RETAINED) && Boolean.TRUE.equals(arguments.get("x-last-value")));
+  }
+
+  /** Whether it is the queue for the will of an MQTT client. */
+  public static boolean hasWill(String name, Map<String, ?> arguments) {
+    return name.startsWith(MQTT_WILL) && arguments.keySet().containsAll(WILL_ARGUMENTS);
+  }
+
+  /** Whether it is the queue for the packet ids of an MQTT session. */
+  public static boolean hasPacketIds(String name, Map<String, ?> arguments) {
+    return name.startsWith(MQTT_PACKETS)
+        && arguments.containsKey("x-expires")
+        && PACKETS_ARGUMENTS.containsAll(arguments.keySet());
   }
 
   /** The bindings that lead a retained message to the subscribers and to its queue. */

@@ -11,7 +11,6 @@ import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -48,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Commits transactions. One shard decides each: its <em>home</em>, that of its offsets, else the
- * one with most of the acks. A single log entry there is the commit, and has what the other shards
- * have to do.
+ * one that the commit names, else the one with most of the acks. A single log entry there is the
+ * commit, and has what the other shards have to do.
  *
  * <pre>
  *   other shards hold acks, numbers --all held----> commit at home --> home forwards to other shards
@@ -168,9 +167,6 @@ final class Committer {
 
   private CompletableFuture<Void> plan(Commit commit, Held held) {
     boolean hasLevel3 = catalog.membership().level() >= Release.LEVEL_3;
-    if (hasLevel3 && needsQueueOfRemovedNode(commit)) {
-      return RefusedException.future(Reason.PRECONDITION_FAILED, REFUSED);
-    }
     TreeMap<Integer, Long> shards = weights(commit);
     if (shards.isEmpty()) {
       return CompletableFuture.completedFuture(null);
@@ -186,6 +182,8 @@ final class Committer {
       home = held.home;
     } else if (!commit.offsets().isEmpty()) {
       home = commit.offsets().get(0).stream().shard();
+    } else if (commit.home() != null) {
+      home = commit.home().shard();
     } else {
       home = limiting.isEmpty() ? home(shards) : limiting.get(0);
     }
@@ -290,13 +288,6 @@ final class Committer {
     }
   }
 
-  private boolean needsQueueOfRemovedNode(Commit commit) {
-    return commit.messages().stream()
-        .filter(Commit.Publish::needsQueues)
-        .flatMap(publish -> publish.queues().stream())
-        .anyMatch(queue -> !clients.containsKey(queue.shard()));
-  }
-
   /** Another shard cannot refuse what is committed, so it must fit whatever its leader adds. */
   private static long placedBytes(Enqueue enqueue) {
     long each = MessageSize.maxPlacement(enqueue.hasKeys());
@@ -321,20 +312,13 @@ final class Committer {
 
   /**
    * The shards of a transaction, each with what speaks for it as the home: the deliveries that it
-   * has to end, or without any, the bytes of its messages. The local shards of removed nodes are
-   * left out: their queues are gone.
+   * has to end, or without any, the bytes of its messages. Shards that this node does not know are
+   * left out.
    */
   private TreeMap<Integer, Long> weights(Commit commit) {
     TreeMap<Integer, Long> weights = new TreeMap<>();
     for (Commit.Release release : commit.releases()) {
-      // Only in the home does one entry replace a message. Between an ack and a publish that are
-      // forwarded, a resumed MQTT session would find no packet ids, and begin without any.
-      QueueDefinition queue = catalog.queue(release.queue().id());
-      boolean hasPacketIds =
-          queue != null
-              && queue.name().startsWith(InternalQueues.MQTT_PACKETS)
-              && queue.isInternal();
-      long deliveries = hasPacketIds ? 1 << 16 : release.positions().size(); // more than all ids
+      long deliveries = release.positions().size();
       weights.merge(release.queue().shard(), deliveries * MAX_BYTES, Long::sum);
     }
     for (Commit.Withdrawal one : commit.withdrawals()) {

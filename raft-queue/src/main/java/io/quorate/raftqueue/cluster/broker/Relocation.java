@@ -48,6 +48,6 @@ final class Relocation {
       }
       withdrawals.add(new Commit.Withdrawal(now, withdrawal.positions(), withdrawal.isMove()));
     }
-    return new Commit(messages, releases, commit.offsets(), withdrawals);
+    return new Commit(messages, releases, commit.offsets(), withdrawals, commit.home());
   }
 }

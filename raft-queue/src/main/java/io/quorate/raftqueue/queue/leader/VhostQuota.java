@@ -148,7 +148,7 @@ final class VhostQuota {
     return true;
   }
 
-  /** Retained messages leave half of the reserve to wills, without which no client gets in. */
+  /** Retained messages leave half of the reserve to wills. */
   private static long reserve(Message message, Share share) {
     return share.reserve == 0 && RetainedExchange.isCopyOrRemoval(message)
         ? RESERVE_BYTES / 2
@@ -283,15 +283,11 @@ final class VhostQuota {
     QueueDefinition queue = share == null ? context.definitions().find(queueId) : null;
     if (queue != null) {
       Account account = accounts.get(queue.vhost());
-      boolean isOfClient =
-          InternalQueues.isOfMqtt(queue.name(), queue.arguments())
-              && !queue.name().equals(InternalQueues.MQTT_RETAINED);
+      boolean hasWill = InternalQueues.hasWill(queue.name(), queue.arguments());
       share =
-          account == null
-              ? withoutQuota
-              : new Share(queueId, account, isOfClient ? RESERVE_BYTES : 0);
+          account == null ? withoutQuota : new Share(queueId, account, hasWill ? RESERVE_BYTES : 0);
       share.hasPacketIds =
-          share.reserve > 0 && queue.name().startsWith(InternalQueues.MQTT_PACKETS);
+          account != null && InternalQueues.hasPacketIds(queue.name(), queue.arguments());
       if (context.state().queue(queueId) != null) {
         shares.put(queueId, share);
         markChanged(share);
