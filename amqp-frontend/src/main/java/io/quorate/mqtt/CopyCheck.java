@@ -43,6 +43,11 @@ final class CopyCheck {
     return passed < leftUpTo;
   }
 
+  /** The position of the last of those messages; 0 if none is to come. */
+  long lastLeftover() {
+    return hasLeftovers() ? leftUpTo : 0;
+  }
+
   /** Asks as messages arrive, so that the questions about many copies are in flight together. */
   void onArrived(List<Delivery> deliveries) {
     for (Delivery delivery : deliveries) {

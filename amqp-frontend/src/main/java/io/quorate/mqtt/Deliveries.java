@@ -15,6 +15,7 @@ import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.ReasonCode;
+import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
@@ -59,6 +60,9 @@ final class Deliveries {
   private final RetainedOrder retainedOrder = new RetainedOrder();
   private final CopyCheck copyCheck;
   private boolean isHeld;
+  private boolean isAskingBackend;
+  private long qos2UpTo;
+  private @Nullable StaleIds staleIds;
   private int lastSharedId = MAX_IDS;
 
   /** By packet id. */
@@ -88,6 +92,38 @@ final class Deliveries {
   /** Goes on where the client's last connection has ended. */
   void resume() {
     handshakes.received().forEach(packetId -> writePubrel(packetId, ReasonCode.SUCCESS));
+    if (staleIds != null && subscriptions.filters().anyMatch(subscriptions::hasQos2)) {
+      staleIds.release(); // some clients pass a message on only when it is released
+    }
+  }
+
+  /** The session comes from a backup. */
+  void onRestored(StaleIds ids) {
+    staleIds = ids;
+  }
+
+  /** The last position that the client may have got with QoS 2 and not completed; else 0. */
+  long lastBegunWithQos2() {
+    return unacked.values().stream()
+        .filter(one -> one.qos() == 2)
+        .mapToLong(Unacked::position)
+        .reduce(copyCheck.lastLeftover(), Math::max);
+  }
+
+  /**
+   * Messages with QoS 2 up to a position are repeated with QoS 2, whatever the subscriptions are by
+   * then. With a lower QoS the client would get them twice, and never free their packet ids.
+   *
+   * @return false if that was so already
+   */
+  boolean keepQos2(long position) {
+    boolean isFurther = position > qos2UpTo;
+    qos2UpTo = Math.max(qos2UpTo, position);
+    return isFurther;
+  }
+
+  private boolean isBegunWithQos2(Publish message, Delivery delivery) {
+    return message.qos() == 2 && delivery.getRedelivered() && delivery.getPosition() <= qos2UpTo;
   }
 
   /** An earlier connection may have left copies of retained messages up to a position. */
@@ -118,6 +154,25 @@ final class Deliveries {
   }
 
   private void send() {
+    if (isAskingBackend) {
+      return;
+    }
+    try {
+      sendWaiting();
+    } catch (AnswerPendingException pending) {
+      isAskingBackend = true;
+      connection
+          .events()
+          .post(
+              pending.arrival(),
+              (arrived, error) -> {
+                isAskingBackend = false;
+                onRoom();
+              });
+    }
+  }
+
+  private void sendWaiting() {
     Waiting next;
     while (!isHeld && (next = waiting.peek()) != null && send(next.consumer(), next.delivery())) {
       waiting.remove();
@@ -146,7 +201,10 @@ final class Deliveries {
       consumer.drop(delivery, reason, acks);
       return true;
     }
-    int qos = Math.min(message.qos(), match.qos());
+    int qos =
+        consumer.shared() == null && isBegunWithQos2(message, delivery)
+            ? 2
+            : Math.min(message.qos(), match.qos());
     boolean isCopy = MqttFormat.isForNewSubscription(stored);
     boolean isExcess = qos == 0 && consumer.backlog().excess() > 0 && !isWritable();
     if (isExcess && isCopy) {
@@ -161,6 +219,12 @@ final class Deliveries {
     }
     if (qos > 0 && unacked.size() >= maxUnacked) {
       return false; // all ids may be in use
+    }
+    if (qos == 2 && staleIds != null && !staleIds.areGone()) {
+      if (unacked.isEmpty()) {
+        staleIds.release();
+      }
+      return false;
     }
     int packetId =
         qos == 0
@@ -229,6 +293,8 @@ final class Deliveries {
     Subscription shared = consumer.shared();
     if (shared != null) {
       return SharedSubscriptions.isSurplus(shared.filter(), topic)
+              && stored.getExchange().equals(Addresses.TOPIC_EXCHANGE)
+              && !consumer.isBoundByOperator(topic)
           ? null
           : new Match(
               Math.min(SharedSubscriptions.MAX_QOS, shared.qos()),
@@ -245,13 +311,26 @@ final class Deliveries {
       return WITHOUT_FILTER;
     }
     String key = MqttFormat.routingKey(stored);
-    if (subscriptions.isBoundTo(topic) || !mayRead(key)) {
+    if (isOwn && subscriptions.match(topic, false) != null) {
+      return null;
+    }
+    match =
+        isBegunWithQos2(message, delivery)
+            ? WITHOUT_FILTER
+            : withoutFilter(consumer, message, delivery, key);
+    return match != null && mayRead(key) ? match : null;
+  }
+
+  private @Nullable Match withoutFilter(
+      SessionConsumer consumer, Publish message, Delivery delivery, String key) {
+    String topic = message.topic();
+    if (subscriptions.isBoundTo(topic) && !consumer.isBoundByOperator(topic)) {
       return null;
     }
     if (message.qos() > 0 && delivery.getRedelivered() && !isRouted(consumer.queue(), key)) {
       return new Match(message.qos(), false, List.of()); // it has begun (specification 3.10.4)
     }
-    return MqttFormat.isForNewSubscription(stored)
+    return MqttFormat.isForNewSubscription(delivery.getMessage())
             || subscriptions.isUnsubscribed(topic, delivery.getPosition())
         ? null
         : WITHOUT_FILTER;
@@ -259,9 +338,12 @@ final class Deliveries {
 
   private boolean mayRead(String key) {
     try {
-      connection.owner().access().ongoing().subscribe(Addresses.TOPIC_EXCHANGE, key);
+      connection.owner().access().subscribe(Addresses.TOPIC_EXCHANGE, key);
       return true;
     } catch (RefusedException e) {
+      if (e.reason() != RefusedException.Reason.ACCESS_REFUSED) {
+        throw e; // a backend is down: the message stays for the next connection
+      }
       return false;
     }
   }
@@ -345,6 +427,9 @@ final class Deliveries {
 
   void onPubcomp(Acknowledgement ack) {
     int packetId = ack.packetId();
+    if (staleIds != null) {
+      staleIds.onPubcomp(packetId);
+    }
     handshakes.complete(
         packetId,
         () -> {

@@ -6,7 +6,9 @@ import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
+import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.Publish;
+import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
@@ -100,7 +102,10 @@ final class RetainedFeed {
     }
   }
 
-  /** Completes when the queue of the session has the first batch, which is mostly the only one. */
+  /**
+   * Completes with whether the queue of the session has the first batch, which is mostly the only
+   * one.
+   */
   CompletableFuture<Boolean> firstBatch() {
     return firstBatch;
   }
@@ -190,9 +195,26 @@ final class RetainedFeed {
     then(
         all(stored),
         queued -> {
-          firstBatch.complete(true);
-          copyBatch();
+          if (stored.stream().allMatch(CompletableFuture::join)
+              || broker.catalog().queue(target.ref().id()) == null) {
+            firstBatch.complete(true);
+            copyBatch();
+          } else {
+            onRefused();
+          }
         });
+  }
+
+  /** SUBACK says so if it still can, since the client must stay to drain its queue. */
+  private void onRefused() {
+    String text =
+        "the retained messages of a subscription were refused: see the quota of the vhost";
+    boolean isInTime = firstBatch.complete(false);
+    finish();
+    if (!isInTime) {
+      throw new MqttException(ReasonCode.QUOTA_EXCEEDED, "%s", text);
+    }
+    connection.log(text);
   }
 
   private void copy(Message retained, List<CompletableFuture<Boolean>> stored) {
@@ -212,6 +234,7 @@ final class RetainedFeed {
         });
   }
 
+  /** False if the copy is missing, unless a length limit asks for that. */
   private CompletableFuture<Boolean> store(Message copy) {
     hasCopied = true;
     CompletableFuture<Outcome> stored = new CompletableFuture<>();
@@ -219,7 +242,9 @@ final class RetainedFeed {
     return stored.thenApply(
         outcome -> {
           metrics.publishedUnconfirmed(outcome);
-          return true;
+          return outcome == Outcome.REJECTED
+              ? broker.catalog().settings(target).refusesWhenFull()
+              : outcome != Outcome.UNKNOWN;
         });
   }
 }

@@ -7,6 +7,7 @@ import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
@@ -45,6 +46,9 @@ final class Session {
   /** An argument of the queue: the shared subscriptions of the session. */
   private static final String SHARED = "x-mqtt-shared";
 
+  /** An argument of the queue: see {@link Deliveries#keepQos2}. */
+  private static final String QOS_2_UP_TO = "x-mqtt-qos2-up-to";
+
   private static final String EXPIRES = "x-expires";
 
   /** Well below the shortest expiry interval, which is a second. */
@@ -64,6 +68,7 @@ final class Session {
   private @Nullable StoredHandshakes stored;
   private @Nullable QueueDefinition queue;
   private @Nullable SessionConsumer consumer;
+  private CompletableFuture<Boolean> qos2Kept = CompletableFuture.completedFuture(true);
   private boolean isStarted;
   private boolean isLost;
 
@@ -306,6 +311,13 @@ final class Session {
 
   private void resume(QueueDefinition earlier, Consumer<Boolean> then) {
     claim.require();
+    if (earlier.arguments().get(QOS_2_UP_TO) instanceof Number position) {
+      deliveries.keepQos2(position.longValue());
+    }
+    if (earlier.arguments().containsKey(InternalQueues.MQTT_RESTORED)) {
+      deliveries.onRestored(
+          new StaleIds(connection, () -> setArgument(InternalQueues.MQTT_RESTORED, null)));
+    }
     consume(earlier);
     subscriber.resume(
         earlier,
@@ -339,6 +351,31 @@ final class Session {
     if (isSame(EXPIRES, arguments, current) && isSame(SHARED, arguments, current)) {
       return CompletableFuture.completedFuture(true);
     }
+    queue = current.withArguments(arguments);
+    return queues.setArguments(current, arguments);
+  }
+
+  /**
+   * A subscription with QoS 2 is about to end or to get a lower QoS. Completes when the client's
+   * next connection would still repeat its begun messages with QoS 2.
+   */
+  CompletableFuture<Boolean> keepQos2() {
+    long last = deliveries.lastBegunWithQos2();
+    if (deliveries.keepQos2(last)) {
+      qos2Kept = setArgument(QOS_2_UP_TO, last);
+    }
+    return qos2Kept;
+  }
+
+  /** Null removes the argument. */
+  private CompletableFuture<Boolean> setArgument(String name, @Nullable Object value) {
+    QueueDefinition current = queue;
+    if (current == null || !current.durable()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    claim.require();
+    Map<String, Object> arguments = new HashMap<>(current.arguments());
+    arguments.compute(name, (key, before) -> value);
     queue = current.withArguments(arguments);
     return queues.setArguments(current, arguments);
   }

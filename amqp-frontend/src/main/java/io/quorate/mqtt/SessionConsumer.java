@@ -1,10 +1,13 @@
 package io.quorate.mqtt;
 
+import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
+import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +24,9 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
   private final Backlog backlog;
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private boolean isClosed;
+
+  /** Null until they are needed for the messages that have arrived last. */
+  private @Nullable List<String> operatorFilters;
 
   /**
    * @param shared null for the queue of the session
@@ -74,7 +80,10 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
         .post(
             start(
                 options,
-                received -> deliveries.add(this, received),
+                received -> {
+                  operatorFilters = null;
+                  deliveries.add(this, received);
+                },
                 () -> connection.endpoint().inTurn(this::onQueueDeleted)),
             (accepted, error) -> {
               if (accepted == null && isOwn) {
@@ -95,6 +104,23 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
               started.complete(true);
             });
     return started;
+  }
+
+  /** Whether a binding that no subscription has made asks for a topic. */
+  boolean isBoundByOperator(String topic) {
+    if (operatorFilters == null) {
+      String ofGroup = shared == null ? null : SharedSubscriptions.topics(shared.filter());
+      String ownKey = ofGroup == null ? null : Topics.bindingKey(ofGroup);
+      operatorFilters =
+          connection.context().broker().catalog().bindings(queue()).stream()
+              .filter(binding -> binding.source().equals(Addresses.TOPIC_EXCHANGE))
+              .filter(
+                  binding ->
+                      !Subscription.hasOptions(binding) && !binding.routingKey().equals(ownKey))
+              .map(binding -> Subscription.of(binding).filter())
+              .toList();
+    }
+    return operatorFilters.stream().anyMatch(filter -> Topics.matches(filter, topic));
   }
 
   /** Asks for what the client has room for, and for the excess of a slow client. */

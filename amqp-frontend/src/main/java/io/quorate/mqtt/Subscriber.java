@@ -19,6 +19,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Changes the subscriptions of a session as its client wants. */
 final class Subscriber {
@@ -103,6 +105,7 @@ final class Subscriber {
     Map<String, Subscription> own = new LinkedHashMap<>();
     List<Subscription> ofGroups = new ArrayList<>();
     List<String> forRetained = new ArrayList<>();
+    List<Integer> resultsForRetained = new ArrayList<>();
     Set<String> added = new HashSet<>();
     for (Subscribe packet : packets) {
       for (Subscribe.Request request : packet.requests()) {
@@ -133,24 +136,45 @@ final class Subscriber {
           results.add(subscription.qos());
           if (subscription.wantsRetained(isNew)) {
             forRetained.add(filter);
+            resultsForRetained.add(results.size() - 1);
           }
         }
       }
     }
     Runnable answer = () -> then.accept(results);
+    Function<QueueDefinition, CompletableFuture<?>> refuse =
+        queue -> {
+          resultsForRetained.forEach(i -> results.set(i, ReasonCode.QUOTA_EXCEEDED.code()));
+          added.retainAll(forRetained);
+          added.forEach(subscriptions::remove);
+          return all(
+              added.stream()
+                  .map(own::get)
+                  .<CompletableFuture<?>>map(one -> queues.unbind(binding(queue, one)))
+                  .toList());
+        };
     subscribeToGroups(
         ofGroups,
         own.isEmpty()
             ? answer
-            : () -> session.awaitQueue(queue -> bindAndFeed(queue, own, forRetained, answer)));
+            : () ->
+                session.awaitQueue(
+                    queue ->
+                        bindAndFeed(queue, own, forRetained, () -> refuse.apply(queue), answer)));
   }
 
   /**
    * The answer waits for the first retained messages, so that they are ahead of all that is
    * published after it.
+   *
+   * @param refuse runs before the answer if they were not stored
    */
   private void bindAndFeed(
-      QueueDefinition queue, Map<String, Subscription> own, List<String> filters, Runnable answer) {
+      QueueDefinition queue,
+      Map<String, Subscription> own,
+      List<String> filters,
+      Supplier<CompletableFuture<?>> refuse,
+      Runnable answer) {
     if (filters.isEmpty()) {
       connection.await(bindAll(queue, own.values()), bound -> answer.run());
       return;
@@ -165,13 +189,17 @@ final class Subscriber {
                 window.beginAfter(before);
                 CompletableFuture<Boolean> binding = bindAll(queue, own.values());
                 subscriptions.onRead(filters, Long.MAX_VALUE); // the read is still to come
-                connection.await(binding, bound -> feed(queue, filters, window, answer));
+                connection.await(binding, bound -> feed(queue, filters, window, refuse, answer));
               });
         });
   }
 
   private void feed(
-      QueueDefinition queue, List<String> filters, RetainedOrder.Window window, Runnable answer) {
+      QueueDefinition queue,
+      List<String> filters,
+      RetainedOrder.Window window,
+      Supplier<CompletableFuture<?>> refuse,
+      Runnable answer) {
     Deliveries deliveries = session.deliveries();
     RetainedIndex index = connection.node().retained().index(queue.vhost());
     if (index == null) {
@@ -182,11 +210,20 @@ final class Subscriber {
     }
     deliveries.hold(true);
     RetainedFeed feed = new RetainedFeed(connection, index, queue, filters);
-    connection.await(
-        feed.firstBatch(),
-        queued -> {
+    Runnable goOn =
+        () -> {
           answer.run();
           deliveries.hold(false);
+        };
+    connection.await(
+        feed.firstBatch(),
+        isStored -> {
+          if (isStored) {
+            goOn.run();
+          } else {
+            connection.requireClaim();
+            connection.await(refuse.get(), refused -> goOn.run());
+          }
         });
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
     fed = closed;
@@ -263,13 +300,17 @@ final class Subscriber {
     if (isSame && connection.context().broker().catalog().isBound(binding(queue, subscription))) {
       return CompletableFuture.completedFuture(true);
     }
-    return queues
-        .bind(binding(queue, subscription))
+    return keepQos2If(replaced != null && replaced.qos() == 2 && subscription.qos() < 2)
+        .thenCompose(kept -> queues.bind(binding(queue, subscription)))
         .thenCompose(
             done ->
                 replaced == null || isSame
                     ? CompletableFuture.completedFuture(done)
                     : queues.unbind(binding(queue, replaced)));
+  }
+
+  private CompletableFuture<Boolean> keepQos2If(boolean isEnding) {
+    return isEnding ? session.keepQos2() : CompletableFuture.completedFuture(true);
   }
 
   private static BindingDefinition binding(QueueDefinition queue, Subscription subscription) {
@@ -325,7 +366,9 @@ final class Subscriber {
       String filter = Subscription.of(binding).filter();
       if (filters.contains(filter)) {
         ended.add(filter);
-        changes.add(queues.unbind(binding));
+        changes.add(
+            keepQos2If(Subscription.of(binding).qos() == 2)
+                .thenCompose(kept -> queues.unbind(binding)));
       }
     }
     if (ended.isEmpty()) {

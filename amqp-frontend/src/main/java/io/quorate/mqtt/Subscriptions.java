@@ -117,6 +117,11 @@ final class Subscriptions {
     return all.get(filter) != null;
   }
 
+  boolean hasQos2(String filter) {
+    Subscription found = all.get(filter);
+    return found != null && found.qos() == 2;
+  }
+
   int count() {
     return all.size();
   }

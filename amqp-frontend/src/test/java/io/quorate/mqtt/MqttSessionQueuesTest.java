@@ -2,26 +2,32 @@ package io.quorate.mqtt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
+import io.quorate.raftqueue.api.Authority;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
+import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -317,19 +323,7 @@ class MqttSessionQueuesTest {
       publisher.connect("publisher", true, 0);
       publisher.publish(QOS_2, id, 1, "one");
       int packetId = packetId(client.next());
-      Channel channel = other.createChannel();
-      channel.confirmSelect();
-      channel.queueDeclare(id, true, false, false, null);
-      for (int i = 0; i < 17; i++) {
-        channel.basicPublish("", id, null, new byte[1 << 20]);
-      }
-      channel.waitForConfirmsOrDie();
-      VhostDefinition vhost = Objects.requireNonNull(own.queues().catalog().vhost("/"));
-      own.changeCatalog(
-          new CatalogChange.PutVhost(vhost.withLimits(Map.of(VhostDefinition.MAX_BYTES, 1L))));
-      do {
-        channel.basicPublish("", id, null, new byte[1]);
-      } while (channel.waitForConfirms());
+      exceedQuotaByFar(own, other.createChannel());
 
       client.send("5002 %04x".formatted(packetId));
 
@@ -398,6 +392,151 @@ class MqttSessionQueuesTest {
         client.send("7002 %04x".formatted(packetId));
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_wildcard_hides_no_binding_of_an_operator(boolean isShared) throws Exception {
+    try (Connection other = broker.connect();
+        RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.connect(id, false, 0);
+      subscribe(client, (isShared ? "$share/a/+/" : "+/") + id, 0);
+      publish(QOS_1, "$bound/" + id, "first/" + id);
+      assertThat(client.next()).contains("first/");
+      String queue = isShared ? "mqtt-share-a/+/" + id : session().name();
+      other.createChannel().queueBind(queue, "amq.topic", "$bound.#");
+
+      publish(QOS_1, "$other/" + id, "$bound/" + id, "last/" + id);
+
+      assertThat(client.next()).contains("$bound/");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void a_begun_message_keeps_qos_2_when_its_subscription_is_lowered(int qos) throws Exception {
+    try (RawMqttClient first = new RawMqttClient(broker.port(), true)) {
+      first.connect(id, false, 0);
+      subscribe(first, id, 2);
+      publish(QOS_2, id);
+      int packetId = packetId(first.next());
+      subscribe(first, id, qos);
+
+      try (RawMqttClient next = new RawMqttClient(broker.port(), true)) {
+        assertThat(next.connect(id, false, 0)).startsWith(RESUMED);
+
+        assertThat(next.next()).isEqualTo("PUBLISH 12 %s %d one", id, packetId);
+        publish(QOS_2, id);
+        assertThat(next.next()).startsWith("PUBLISH " + 2 * qos);
+      }
+    }
+  }
+
+  @Test
+  void a_backend_decides_about_topics_that_come_by_cc() throws Exception {
+    Authority backend =
+        new Authority() {
+          @Override
+          public CompletableFuture<Boolean> mayEnter(String vhost) {
+            return CompletableFuture.completedFuture(true);
+          }
+
+          @Override
+          public CompletableFuture<Boolean> permits(Question question) {
+            return "unanswered".equals(question.routingKey())
+                ? RefusedException.future(RefusedException.Reason.UNAVAILABLE, "down")
+                : new CompletableFuture<Boolean>()
+                    .completeOnTimeout(
+                        !"secret".equals(question.routingKey()), 20, TimeUnit.MILLISECONDS);
+          }
+        };
+    InvocationHandler login =
+        (proxy, method, arguments) ->
+            CompletableFuture.completedFuture(Login.of(id, Set.of(), backend));
+    try (FrontendServer server = serverWith("authenticate", login);
+        Connection other = broker.connect();
+        RawMqttClient client = new RawMqttClient(server.port(), true)) {
+      client.connect(id, false, 0, id);
+      subscribe(client, id, 1);
+      Channel channel = other.createChannel();
+      BasicProperties cc =
+          new BasicProperties.Builder().deliveryMode(2).headers(Map.of("CC", List.of(id))).build();
+
+      for (String topic : List.of("secret", "open", "unanswered")) {
+        channel.basicPublish("amq.topic", topic, cc, new byte[1]);
+      }
+
+      assertThat(client.next()).contains(" open ");
+      assertThat(client.next()).startsWith("DISCONNECT 89");
+      try (RawMqttClient next = new RawMqttClient(broker.port(), true)) {
+        next.connect(id, false, 0);
+        while (!Objects.requireNonNull(next.next()).contains(" unanswered ")) {
+          // repeated messages come first
+        }
+      }
+    }
+  }
+
+  @Test
+  void the_queue_of_packet_ids_is_the_home_of_its_commits() throws Exception {
+    leaveSession(id);
+    CompletableFuture<Commit> seen = new CompletableFuture<>();
+    InvocationHandler looking =
+        (proxy, method, arguments) -> {
+          seen.complete((Commit) arguments[0]);
+          return method.invoke(broker.queues(), arguments);
+        };
+    try (FrontendServer server = serverWith("commit", looking);
+        RawMqttClient client = new RawMqttClient(server.port(), true)) {
+      client.connect(id, false, 0);
+      client.publish(QOS_2, id, 1, "one");
+
+      QueueRef home = seen.get(30, TimeUnit.SECONDS).home();
+
+      QueueDefinition ids = broker.queues().catalog().queue("/", "mqtt-packets-" + id);
+      assertThat(home).isEqualTo(Objects.requireNonNull(ids).ref());
+    }
+  }
+
+  @Test
+  void a_subscription_is_refused_if_the_quota_refuses_its_retained_messages() throws Exception {
+    try (TestBroker own = TestBroker.withShards(1);
+        Connection other = own.connect();
+        RawMqttClient client = new RawMqttClient(own.port(), true)) {
+      client.connect(id, false, 0);
+      client.publish(QOS_1 | 1, "state", 1, "on");
+      assertThat(client.next()).isEqualTo("PUBACK 0001");
+      subscribe(client, "+", 0);
+      assertThat(client.next()).endsWith(" on");
+      exceedQuotaByFar(own, other.createChannel());
+
+      for (String filter : List.of("+", "state")) {
+        client.subscribe(filter, 0);
+        assertThat(client.next()).isEqualTo("SUBACK 00010097");
+      }
+
+      assertThat(own.queues().catalog().bindingsFrom("/", "amq.topic"))
+          .map(binding -> binding.routingKey())
+          .containsExactly("*");
+      other.createChannel().queuePurge(id);
+      subscribe(client, "state", 0);
+      assertThat(client.next()).endsWith(" on");
+    }
+  }
+
+  private void exceedQuotaByFar(TestBroker own, Channel channel) throws Exception {
+    channel.confirmSelect();
+    channel.queueDeclare(id, true, false, false, null);
+    for (int i = 0; i < 17; i++) {
+      channel.basicPublish("", id, null, new byte[1 << 20]);
+    }
+    channel.waitForConfirmsOrDie();
+    VhostDefinition vhost = Objects.requireNonNull(own.queues().catalog().vhost("/"));
+    own.changeCatalog(
+        new CatalogChange.PutVhost(vhost.withLimits(Map.of(VhostDefinition.MAX_BYTES, 1L))));
+    do {
+      channel.basicPublish("", id, null, new byte[1]);
+    } while (channel.waitForConfirms());
   }
 
   private static void subscribe(RawMqttClient client, String filter, int qos) throws Exception {

@@ -32,6 +32,7 @@ final class MqttSessionWalk {
     UNBIND_AND_SUBSCRIBE_AGAIN,
     BIND_THROUGH_EXCHANGE,
     RECONNECT,
+    GIVE_UP_QOS_2_IN_FLIGHT,
     RETAIN_WITH_MIXED_QOS
   }
 
@@ -67,11 +68,7 @@ final class MqttSessionWalk {
     steps.add(step + " " + topic);
     switch (step) {
       case SUBSCRIBE -> subscribe(topic, 1 + random.nextInt(2));
-      case UNSUBSCRIBE -> {
-        device.unsubscribe(topic);
-        subscribed.remove(topic);
-        bound.remove(topic);
-      }
+      case UNSUBSCRIBE -> unsubscribe(topic);
       case BIND -> {
         operator.queueBind(queue, "amq.topic", topic);
         bound.add(topic);
@@ -91,6 +88,7 @@ final class MqttSessionWalk {
         operator.exchangeBind(s.id, "amq.topic", topic);
         forwarded.add(topic);
       }
+      case GIVE_UP_QOS_2_IN_FLIGHT -> giveUpQos2InFlight(topic);
       case RECONNECT -> reconnect();
       case RETAIN_WITH_MIXED_QOS -> retainWithMixedQos();
     }
@@ -105,6 +103,39 @@ final class MqttSessionWalk {
   private void reconnect() throws Exception {
     device = s.connect(1 + random.nextInt(3), s.hello().kept()).completing();
     assertThat(device.isResumed).isTrue();
+  }
+
+  /** A message that has begun with QoS 2 is repeated with QoS 2 and the same id. */
+  private void giveUpQos2InFlight(String topic) throws Exception {
+    String payload = steps.size() + " begun";
+    subscribe(topic, 2);
+    publisher.publish(QOS_2, topic, payload);
+    int id = skipTo(payload).packetId();
+    if (random.nextBoolean()) {
+      subscribe(topic, 1);
+    } else {
+      unsubscribe(topic);
+    }
+    reconnect();
+    Publish repeated = skipTo(payload);
+    assertThat(List.of(repeated.qos(), repeated.packetId()))
+        .as("after %s", steps)
+        .containsExactly(2, id);
+    device.answer(PacketType.PUBREC, id);
+  }
+
+  private Publish skipTo(String payload) throws Exception {
+    Publish message = device.message();
+    while (!message.payload().toStringUtf8().equals(payload)) {
+      message = device.message();
+    }
+    return message;
+  }
+
+  private void unsubscribe(String topic) throws Exception {
+    device.unsubscribe(topic);
+    subscribed.remove(topic);
+    bound.remove(topic);
   }
 
   private void retainWithMixedQos() throws Exception {

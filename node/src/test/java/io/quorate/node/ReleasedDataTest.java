@@ -13,6 +13,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.mqtt.protocol.PacketType;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -132,6 +133,11 @@ class ReleasedDataTest {
     JsonObject then = JsonParser.parseString(content).getAsJsonObject();
     if (part.equals("backup")) {
       markRedelivered(then);
+      // A restore deletes the packet ids of MQTT.
+      then.getAsJsonArray("messages")
+          .asList()
+          .removeIf(
+              one -> one.getAsJsonObject().get("queue").getAsString().startsWith("mqtt-packets-"));
     }
     Map<String, String> settings = Map.of(setting, directory.resolve(part).toString());
     try (TestNodes node = TestNodes.start(directory, 1, settings)) {
@@ -147,6 +153,25 @@ class ReleasedDataTest {
                       .anyMatch(candidate -> includes(candidate, one));
                 }
               });
+      if (part.equals("backup")) {
+        checkPacketIdsAreReleasedOnce(node);
+      }
+    }
+  }
+
+  /** The device can have any packet id from the time after the backup. */
+  private static void checkPacketIdsAreReleasedOnce(TestNodes node) throws Exception {
+    for (int released : new int[] {0x7fff, 0}) {
+      try (MqttDevice device = new MqttDevice(node.node(1).amqpPort(), true)) {
+        device.hello(new MqttDevice.Hello("log.device").kept()).connack();
+        assertThat(device.isResumed).isTrue();
+        for (int id = 1; id <= released; id++) {
+          assertThat((int) device.require(PacketType.PUBREL).getShort()).isEqualTo(id);
+          device.send(0x70, id >> 8, id);
+        }
+        device.publish(MqttDevice.QOS_2, "log/state", "after " + released);
+        device.until("after " + released);
+      }
     }
   }
 

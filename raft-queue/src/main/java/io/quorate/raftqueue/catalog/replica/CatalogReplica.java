@@ -5,6 +5,7 @@ import io.quorate.link.v1.CatalogRequest;
 import io.quorate.log.v1.AppliedRequests;
 import io.quorate.log.v1.CatalogProposal;
 import io.quorate.raftqueue.api.BrokerObserver;
+import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.Membership;
@@ -420,17 +421,18 @@ public final class CatalogReplica implements ReplicatedState {
    * Changes a snapshot as if one more entry had been applied.
    *
    * @param file replaced
-   * @param change made from the membership in the snapshot
+   * @param changes made from the catalog in the snapshot
    * @return index of the additional entry
    */
-  public static long amendSnapshot(Path file, Function<Membership, CatalogChange> change)
+  public static long amendSnapshot(Path file, Function<Catalog, List<CatalogChange>> changes)
       throws IOException {
     LocalCatalog amended = new LocalCatalog(queue -> {});
     AppliedRequests requests = read(file, amended);
     long index = amended.appliedIndex() + 1;
-    CatalogChange entry = change.apply(amended.membership());
-    if (amended.apply(index, List.of(entry)).get(0) instanceof CommandResult.Refused refused) {
-      throw new IOException("cannot change a catalog snapshot: " + refused.text());
+    for (CommandResult result : amended.apply(index, changes.apply(amended))) {
+      if (result instanceof CommandResult.Refused refused) {
+        throw new IOException("cannot change a catalog snapshot: " + refused.text());
+      }
     }
     write(requests, amended.capture(), file);
     return index;

@@ -4,10 +4,15 @@ import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.log.v1.QueueRecord;
+import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogChange.PutMembership;
 import io.quorate.raftqueue.api.ClusterId;
+import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
@@ -26,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -33,6 +39,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -184,18 +191,45 @@ public final class BackupRestore {
           CatalogReplica.amendSnapshot(
               state,
               saved -> {
-                saved.present().forEach(node -> expected.add(node.id()));
-                return takeOver(saved, groups);
+                saved.membership().present().forEach(node -> expected.add(node.id()));
+                List<CatalogChange> changes = new ArrayList<>(forgetPacketIds(saved));
+                changes.add(takeOver(saved.membership(), groups));
+                return changes;
               });
       expected.retainAll(config.founders().nodes().keySet());
       expected.remove(config.nodeId());
       if (!expected.isEmpty()) {
-        index = CatalogReplica.amendSnapshot(state, taken -> freeNumbers(taken, expected));
+        index =
+            CatalogReplica.amendSnapshot(
+                state, taken -> List.of(freeNumbers(taken.membership(), expected)));
       }
     } else {
       amendQueues(state);
     }
     founder.found(group.getGroup(), state, pages, group.getTerm(), index);
+  }
+
+  /**
+   * MQTT clients have gone on since the backup, so with its packet ids a new message could be taken
+   * for a repeated one.
+   */
+  private static List<CatalogChange> forgetPacketIds(Catalog saved) {
+    List<CatalogChange> changes = new ArrayList<>();
+    for (QueueDefinition queue : saved.queues()) {
+      if (InternalQueues.hasPacketIds(queue.name(), queue.arguments())) {
+        changes.add(new CatalogChange.DeleteQueue(queue.ref().id()));
+      } else if (RetainedExchange.isSession(queue) && queue.durable() && !queue.isRemnant()) {
+        Map<String, Object> arguments = new HashMap<>(queue.arguments());
+        arguments.put(InternalQueues.MQTT_RESTORED, true);
+        changes.add(new CatalogChange.PutQueueArguments(queue.ref().id(), arguments));
+      }
+    }
+    // A queue whose arguments only an earlier release accepts must not fail the restore.
+    List<Catalog.Effect> effects = saved.check(changes);
+    return IntStream.range(0, changes.size())
+        .filter(i -> effects.get(i).refusal() == null)
+        .mapToObj(changes::get)
+        .toList();
   }
 
   private Path segments() {
