@@ -41,6 +41,14 @@ public interface Hooks {
   }
 
   /**
+   * Whether a remote source of AMQP 0-9-1 polls an auto-delete queue that has no consumer. The end
+   * of a first consumer would delete that queue.
+   */
+  default boolean sparesAutoDelete() {
+    return false;
+  }
+
+  /**
    * Called once for each delivery, to change its message. An exception makes it invalid.
    *
    * @return false to ack it without forwarding it

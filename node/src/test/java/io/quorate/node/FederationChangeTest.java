@@ -11,10 +11,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +53,43 @@ class FederationChangeTest {
         "PUT",
         "parameters/federation-upstream/%2F/" + name,
         "{'value':{'exchange':'%s-up',%s}}".formatted(name, keys.replace("ADDRESS", address)));
+  }
+
+  @Test
+  void anAutoDeleteUpstreamQueueOutlastsThePausesOfItsLinkAndEndsWithIt() throws Exception {
+    String name = "f" + ++count;
+    String far = name + "-far";
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      channel.confirmSelect();
+      channel.queueDeclare(name, true, false, true, null);
+      putUpstream(name, "'uri':'amqp://ADDRESS','prefetch-count':2,'queue':'%s'".formatted(far));
+      api.succeed(
+          "PUT",
+          "policies/%2F/" + name,
+          "{'pattern':'^%s$','definition':{'federation-upstream':'%s'}}".formatted(name, name));
+      Polling.await(() -> api.succeed("GET", "queues?columns=name", "").contains(far));
+      for (int i = 0; i < MESSAGES; i++) {
+        channel.basicPublish("", far, null, new byte[0]);
+      }
+      channel.waitForConfirmsOrDie(60_000);
+      BlockingQueue<Long> tags = new LinkedBlockingQueue<>();
+      channel.basicQos(1);
+      String consumer =
+          channel.basicConsume(
+              name, (tag, one) -> tags.add(one.getEnvelope().getDeliveryTag()), tag -> {});
+
+      Polling.await(() -> !tags.isEmpty() && channel.consumerCount(far) == 0);
+      for (int i = 0; i < MESSAGES; i++) {
+        Polling.await(() -> !tags.isEmpty());
+        channel.basicAck(tags.remove(), false);
+      }
+
+      channel.basicCancel(consumer);
+      Polling.await(() -> !api.succeed("GET", "queues?columns=name", "").contains(far));
+    } finally {
+      api.succeed("DELETE", "parameters/federation-upstream/%2F/" + name, "");
+    }
   }
 
   @ParameterizedTest

@@ -40,6 +40,24 @@ class ShovelSourceTest extends ShovelFixture {
     assertThat(receive(source, from, 20)).containsExactlyInAnyOrderElementsOf(numbers(20));
   }
 
+  @Test
+  void aShovelConsumesARemoteAutoDeleteQueueOnlyAfterAClientDoes() throws Exception {
+    declare(Route.PULL, null, null);
+    source.queueDelete(from);
+    source.queueDeclare(from, true, false, true, null);
+    put(Route.PULL, queues() + ",'src-predeclared':true");
+    publish(0, 5);
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+    assertThat(source.consumerCount(from)).isZero();
+
+    String client = source.basicConsume(from, (tag, one) -> {}, tag -> {});
+    await("its consumer", () -> source.consumerCount(from) == 2);
+    source.basicCancel(client);
+
+    publish(0, 5);
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+  }
+
   /** Clusters with one name share a transit queue, and each marks its end for its own shovel. */
   @ParameterizedTest
   @EnumSource(names = {"PUSH", "PULL"})

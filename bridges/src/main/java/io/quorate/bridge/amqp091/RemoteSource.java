@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Command;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
-import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
@@ -36,7 +36,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +53,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private static final long MAX_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Checks take at most this part of the time of a connection's thread, which bridges share. */
   private static final int CHECK_SHARE = 10;
@@ -74,8 +75,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   /**
    * @param prefetch the highest one that suits the limit of the bridge and the size of its messages
+   * @param isSpared see {@link Hooks#sparesAutoDelete}
    */
-  private record Opened(Socket socket, String queue, long ready, int prefetch, boolean isStream) {}
+  private record Opened(
+      Socket socket, String queue, long ready, int prefetch, boolean isStream, boolean isSpared) {}
 
   private final BridgeSpec spec;
   private final From from;
@@ -96,6 +99,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private boolean isPollPaused;
   private long pollPauseMs;
   private long checkAtNanos = System.nanoTime() + CHECK_NANOS;
+  private long countAtNanos = System.nanoTime();
   private int wantedPrefetch;
   private int consumerPrefetch;
   private int kept;
@@ -152,17 +156,19 @@ public final class RemoteSource extends RemoteEnd implements Source {
     boolean isNumbered = spec.options().isNumbered() && protection != Protection.NONE;
     if (knowsTransit(connection)) {
       if (isNumbered && beginTransit(connection, transit)) {
-        return new Opened(shared().socket(), transit, ready, highest, false);
+        return new Opened(shared().socket(), transit, ready, highest, false, false);
       } else if (spec.key().kind().equals(Bridges.SHOVEL) || hooks.followsCatalog()) {
         endTransit(connection, transit); // of an earlier definition of a shovel or an exchange link
       }
     }
-    return new Opened(
-        shared().socket(),
-        from.queue(),
-        ready,
-        highest,
-        place.mayBeStream() && isStream(connection, from));
+    boolean isStream = place.mayBeStream() && isStream(connection, from);
+    boolean isSpared =
+        hooks.sparesAutoDelete()
+            && !isStream
+            && from.binding() == null
+            && isRabbitMq(connection, "\\d+")
+            && difference(connection, from.queue()).equals("auto_delete");
+    return new Opened(shared().socket(), from.queue(), ready, highest, isStream, isSpared);
   }
 
   /** Declares and binds the queue, so that it collects messages. Completes on the loop. */
@@ -212,12 +218,6 @@ public final class RemoteSource extends RemoteEnd implements Source {
         || (refusal.endsWith("...") && difference(connection, queue).startsWith("x-"));
   }
 
-  /** Whether it is an auto-delete queue of a broker that also speaks AMQP 1.0. Blocks. */
-  public static boolean needsAnchor(Connection connection, String queue) throws IOException {
-    return isRabbitMq(connection, FROM_VERSION_4)
-        && difference(connection, queue).equals("auto_delete");
-  }
-
   /**
    * Only the refusal of a declaration tells that a queue is auto-delete. Returns the property that
    * it names, which for any other queue is an argument; empty if the user may not declare.
@@ -230,21 +230,18 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private static String difference(Connection connection, String queue, boolean isDurable)
       throws IOException {
     try {
+      // Brokers compare first and validate afterwards, so the invalid time creates no queue.
       attempt(
           connection,
-          own -> {
-            own.queueDeclarePassive(queue);
-            // If the queue has just been deleted, this one must not stay in its place.
-            return own.queueDeclare(queue, isDurable, false, false, Map.of("x-expires", 1));
-          },
+          own -> own.queueDeclare(queue, isDurable, false, false, Map.of("x-expires", 0)),
           AMQP.ACCESS_REFUSED);
       return "";
     } catch (IOException e) {
-      Matcher refusal = INEQUIVALENT.matcher(Connections.reason(e));
-      if (refusal.find()) {
-        return refusal.group(1);
+      if (Connections.replyCode(e) != AMQP.PRECONDITION_FAILED) {
+        throw e;
       }
-      throw e;
+      Matcher refusal = INEQUIVALENT.matcher(Connections.reason(e));
+      return refusal.find() ? refusal.group(1) : "";
     }
   }
 
@@ -375,6 +372,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
     } else if (tag == null && isWanted && room > 0) {
       if (hooks.polls()) {
         poll();
+      } else if (opened().isSpared) {
+        pollOrJoin();
       } else {
         startConsumer(null);
       }
@@ -389,23 +388,62 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
   }
 
-  /** Fetches one message. Its delivery causes the next step, and so the next poll. */
-  private void poll() {
-    if (isPollPaused || isFull) {
+  /** Beside another consumer the bridge consumes too, so that the queue outlasts that one. */
+  private void pollOrJoin() {
+    long begunNanos = System.nanoTime();
+    if (isFull || begunNanos - countAtNanos < 0) {
+      poll();
       return;
     }
     isChanging = true;
     request(
-        channel -> Optional.ofNullable(channel.basicGet(opened().queue, false)),
-        reply -> {
-          isChanging = false;
-          reply.ifPresentOrElse(this::onPolled, this::pausePolls);
+        channel -> channel.consumerCount(from.queue()),
+        consumers -> {
+          if (consumers > 0) {
+            startConsumer(null);
+          } else {
+            isChanging = false;
+            countAtNanos =
+                begunNanos + Math.max(COUNT_NANOS, CHECK_SHARE * (System.nanoTime() - begunNanos));
+            listener().onConsumerChanged();
+          }
         });
   }
 
-  private void onPolled(GetResponse reply) {
-    pollPauseMs = 0;
-    receive(reply.getEnvelope(), reply.getBody());
+  /**
+   * Fetches one message. Its delivery causes the next step, and so the next poll. It does not use
+   * the connection's thread, where the round trips of all bridges would add up.
+   */
+  private void poll() {
+    if (isPollPaused || isSaturated()) {
+      return;
+    }
+    isChanging = true;
+    try {
+      context.then(
+          channel().asyncCompletableRpc(new AMQP.Basic.Get.Builder().queue(opened().queue).build()),
+          this::onPolled,
+          closed -> {}); // the channel's listener has the broker's reason
+    } catch (IOException | ShutdownSignalException e) {
+      context.post(() -> onLost(Connections.reason(e)));
+    }
+  }
+
+  private boolean isSaturated() {
+    return isFull || unacked.size() - Math.min(MAX_KEPT, kept) >= wantedPrefetch;
+  }
+
+  private void onPolled(Command reply) {
+    isChanging = false;
+    if (reply.getMethod() instanceof AMQP.Basic.GetOk ok) {
+      pollPauseMs = 0;
+      receive(
+          new Envelope(
+              ok.getDeliveryTag(), ok.getRedelivered(), ok.getExchange(), ok.getRoutingKey()),
+          reply.getContentBody());
+    } else {
+      pausePolls();
+    }
   }
 
   private void pausePolls() {

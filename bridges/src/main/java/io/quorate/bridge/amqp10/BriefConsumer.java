@@ -4,6 +4,7 @@ import io.quorate.bridge.Context;
 import io.quorate.frontend.message.Addresses;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -15,8 +16,8 @@ import org.apache.qpid.protonj2.types.messaging.Target;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uses a queue of another broker without taking a delivery: only AMQP 1.0 has consumers without
- * credit. Each link leaves soon, or it could stay the single active consumer. For the loop.
+ * Uses a quorum queue of RabbitMQ without taking a delivery: only AMQP 1.0 has consumers without
+ * credit. It leaves at once, or it could stay the single active consumer. For the loop.
  */
 public final class BriefConsumer {
   private static final int ANSWER_SECONDS = 30;
@@ -41,22 +42,12 @@ public final class BriefConsumer {
 
   /** One call at a time. After a failure, all further calls fail too. */
   public CompletableFuture<?> attachAndDetach() {
-    return attach(() -> detach(link));
-  }
-
-  /** In place of {@link #attachAndDetach}: the link stays until the next one is attached. */
-  public CompletableFuture<?> replace() {
-    Receiver earlier = link;
-    return attach(() -> detach(earlier));
-  }
-
-  private CompletableFuture<?> attach(Runnable onAttached) {
     CompletableFuture<Boolean> result = detached;
     Receiver earlier = link;
     if (earlier == null) {
-      peer.open(this::newLink, onAttached);
+      peer.open(this::newLink, this::detach);
     } else {
-      peer.attempt(() -> peer.attach(newLink(earlier.getSession()), onAttached));
+      peer.attempt(() -> peer.attach(newLink(earlier.getSession()), this::detach));
     }
     return result.orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS);
   }
@@ -71,12 +62,8 @@ public final class BriefConsumer {
     return link;
   }
 
-  private void detach(@Nullable Receiver leaving) {
-    if (leaving == null) {
-      onDetached();
-    } else {
-      leaving.closeHandler(closed -> onDetached()).close();
-    }
+  private void detach() {
+    Objects.requireNonNull(link).closeHandler(closed -> onDetached()).close();
   }
 
   private void onDetached() {

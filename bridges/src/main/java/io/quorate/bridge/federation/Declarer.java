@@ -93,6 +93,17 @@ final class Declarer implements AutoCloseable {
     channel().queueDelete(name);
   }
 
+  /** Leaves a queue that has a consumer or a message. */
+  void deleteQueueIfIdle(String name) throws IOException {
+    try {
+      channel().queueDelete(name, true, true);
+    } catch (IOException e) {
+      if (Connections.replyCode(e) != AMQP.PRECONDITION_FAILED) {
+        throw e;
+      }
+    }
+  }
+
   /** One round trip for all: the reply to the last one confirms those before it. */
   void bind(Collection<BindingDefinition> bindings) throws IOException {
     Channel one = channel();

@@ -58,6 +58,7 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
     private final Demand.Watch demand = federation.demand.watch(queue.ref());
     private String uri = upstream.givenUris().get(0).toString();
     private long taken;
+    private volatile boolean hasDeclared;
 
     Running(Context context) {
       this.context = context;
@@ -70,7 +71,26 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
           declarer.declare(
               new NewQueue(
                   upstreamName(), queue.durable(), false, queue.autoDelete(), queue.arguments()));
+          hasDeclared = true;
         }
+      }
+    }
+
+    @Override
+    public boolean sparesAutoDelete() {
+      return true;
+    }
+
+    /** An auto-delete queue that has only been polled does not end by itself. */
+    @Override
+    public boolean cleansUp() {
+      return hasDeclared && queue.autoDelete();
+    }
+
+    @Override
+    public void onRemoved(Connection connection) throws IOException {
+      try (Declarer declarer = new Declarer(connection)) {
+        declarer.deleteQueueIfIdle(upstreamName());
       }
     }
 

@@ -49,13 +49,9 @@ public final class Connections implements AutoCloseable {
 
   /** Runs a task on the thread of a shared connection. A failure has a text for users. */
   public <T> CompletableFuture<T> call(BridgeUri uri, Task<T> task) {
-    return call(uri, false, task);
-  }
-
-  public <T> CompletableFuture<T> call(BridgeUri uri, boolean isPublishing, Task<T> task) {
     SharedConnection shared;
     try {
-      shared = acquire(uri, isPublishing);
+      shared = acquire(uri, false);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -16,7 +16,6 @@ import io.quorate.bridge.amqp10.Amqp10Target;
 import io.quorate.bridge.local.LocalDestination;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.local.Mover;
-import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
 import io.quorate.raftqueue.api.system.PlainText;
@@ -246,17 +245,6 @@ final class Run {
 
   private boolean hasJustForwarded() {
     return work != null && work.forwarded() > 0 && work.idleMs() < 1_000;
-  }
-
-  /** Whether the end of its consumer may delete a user's queue in another broker. */
-  boolean risksSource() {
-    return spec.key().kind().equals(Bridges.SHOVEL)
-        && !spec.source().isLocal()
-        && spec.source().binding() == null
-        && !isStopping
-        && work != null
-        && work.isConsuming()
-        && !work.isExactlyOnce();
   }
 
   boolean isStopping() {

@@ -75,7 +75,6 @@ final class Runner implements AutoCloseable {
   private final LoopProgress progress;
   private final AtomicBoolean isStale = new AtomicBoolean(true);
   private final Map<Key, Run> runs = new HashMap<>();
-  private final Map<Key, SourceAnchor> anchors = new HashMap<>();
 
   /** The deleted shovels whose notes this node is working off. */
   private final Set<Key> sweeping = new HashSet<>();
@@ -155,7 +154,6 @@ final class Runner implements AutoCloseable {
       plan.planners.forEach(planner -> guard(() -> planner.tick(context)));
     }
     List.copyOf(runs.values()).forEach(run -> guard(run::step));
-    guard(this::stepAnchors);
     problems =
         runs.values().stream()
             .filter(run -> run.outage.hasFailed())
@@ -165,27 +163,6 @@ final class Runner implements AutoCloseable {
             .map(this::failure)
             .toList();
     progress.step();
-  }
-
-  private void stepAnchors() {
-    for (Run run : runs.values()) {
-      if (run.risksSource()) {
-        anchors.computeIfAbsent(
-            run.spec.key(), key -> new SourceAnchor(context, run.spec.source()));
-      }
-    }
-    Map.copyOf(anchors).forEach(this::stepAnchor);
-  }
-
-  private void stepAnchor(Key key, SourceAnchor anchor) {
-    BridgeSpec spec = specs.get(key);
-    Run run = runs.get(key);
-    if (spec == null || !anchor.isAt(spec.source())) {
-      anchor.close();
-      anchors.remove(key);
-    } else {
-      anchor.step(run != null && run.risksSource() ? spec.source() : null);
-    }
   }
 
   /** Without the reason, which can name hosts and messages: problems are shown without a login. */

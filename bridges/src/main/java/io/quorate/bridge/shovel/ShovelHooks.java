@@ -69,6 +69,11 @@ final class ShovelHooks implements Hooks {
   }
 
   @Override
+  public boolean sparesAutoDelete() {
+    return true;
+  }
+
+  @Override
   public Map<String, String> details() {
     return details;
   }

@@ -14,7 +14,6 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension;
 import io.quorate.chaos.cluster.ClusterOptions;
 import io.quorate.chaos.cluster.Requirements;
-import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -193,41 +192,27 @@ class ShovelIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"amqp091", "amqp10"})
-  void anAutoDeleteSourceOutlastsAPauseAndEndsWithItsShovel(String protocol) throws Exception {
+  @ValueSource(booleans = {true, false})
+  void anAutoDeleteSourceHasNoConsumerAndOutlastsAPause(boolean isDurable) throws Exception {
     String name = "auto" + ++count;
-    Duration limit = Duration.ofSeconds(60);
     try (Channel from = theirs.connection.createChannel();
         Channel to = ours.connection.createChannel()) {
-      from.queueDeclare(
-          name, protocol.equals("amqp10"), false, true, Map.of("x-single-active-consumer", true));
+      from.queueDeclare(name, isDurable, false, true, Map.of("x-single-active-consumer", true));
       to.queueDeclare(name, true, false, false, null);
       ours.api.put(
           name,
-          sourceInRabbitMq(protocol, name)
-              + "'dest-uri':'amqp://','dest-queue':'%s'".formatted(name));
-      Await.until("a second consumer", limit, () -> from.consumerCount(name) > 1);
+          sourceInRabbitMq("amqp091", name)
+              + "'src-predeclared':true,'dest-uri':'amqp://','dest-queue':'%s'".formatted(name));
+      from.basicPublish("", name, null, new byte[] {1});
+      assertNext(to, name, 1);
+      assertThat(from.consumerCount(name)).isZero();
 
       ours.api.pause(name);
-      Await.until("the shovel has left", limit, () -> from.consumerCount(name) == 1);
-      from.basicPublish("", name, null, new byte[] {1});
+      from.basicPublish("", name, null, new byte[] {2});
       ours.api.resume(name);
-      assertNext(to, name, 1);
 
+      assertNext(to, name, 2);
       ours.api.delete(name);
-      Await.until("the source has ended", limit, () -> !isInRabbitMq(name));
-    }
-  }
-
-  private static boolean isInRabbitMq(String queue) throws IOException {
-    Channel channel = theirs.connection.createChannel();
-    try {
-      channel.queueDeclarePassive(queue);
-      return true;
-    } catch (IOException notFound) {
-      return false;
-    } finally {
-      channel.abort();
     }
   }
 
