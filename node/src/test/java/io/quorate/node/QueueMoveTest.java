@@ -9,6 +9,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.testing.Polling;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -127,6 +128,34 @@ class QueueMoveTest {
       assertThat(channel.basicGet("kept", true).getBody()).isEqualTo(large);
       channel.close();
       assertThat(connection.createChannel().basicGet("kept", true)).isNull();
+    }
+  }
+
+  @Test
+  void aBlockedShovelKeepsItsOrderWhileItsSourceMoves() throws Exception {
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("heap", true, false, false, null);
+      channel.queueDeclare(
+          "narrow", true, false, false, Map.of("x-max-length", 5, "x-overflow", "reject-publish"));
+      channel.confirmSelect();
+      for (int i = 0; i < 60; i++) {
+        channel.basicPublish("", "heap", null, bytes(i));
+      }
+      channel.waitForConfirmsOrDie(60_000);
+      quorate(
+          "bridge set heap src-uri=amqp:// src-queue=heap src-prefetch-count=10"
+              + " dest-uri=amqp:// dest-queue=narrow",
+          0);
+
+      for (int i = 0; i < 40; i++) {
+        Polling.await(() -> channel.messageCount("narrow") > 0);
+        if (i % 10 == 0) {
+          moveOn("heap");
+        }
+        assertThat(channel.basicGet("narrow", true).getBody()).isEqualTo(bytes(i));
+      }
+      quorate("bridge delete heap", 0);
     }
   }
 

@@ -51,6 +51,9 @@ public final class BridgeService implements Bridges, AutoCloseable {
   /** From level 3 on: begins the request to wait for the start of a shovel. */
   private static final ByteString START_PREFIX = ByteString.copyFromUtf8("bridge-start:");
 
+  /** From level 3 on: begins the request to wait until bridges have left a node. */
+  private static final ByteString STOP_PREFIX = ByteString.copyFromUtf8("bridge-stop:");
+
   private static final Comparator<Status> ORDER =
       Comparator.comparing(Status::kind).thenComparing(Status::vhost).thenComparing(Status::name);
 
@@ -78,6 +81,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
     cluster.onAsked(
         START_PREFIX,
         request -> awaitStartHere(Reports.decodeKey(request)).thenApply(done -> ByteString.EMPTY));
+    cluster.onAsked(STOP_PREFIX, this::awaitStopHere);
     catalog.onChanged(this::onCatalogChanged);
     onCatalogChanged();
   }
@@ -291,6 +295,23 @@ public final class BridgeService implements Bridges, AutoCloseable {
             })
         .orTimeout(Run.START_MS, TimeUnit.MILLISECONDS)
         .exceptionally(late -> null);
+  }
+
+  /** Completes when no other node runs these bridges, or when it has had the time to stop them. */
+  CompletableFuture<?> awaitStopElsewhere(List<Key> keys) {
+    return catalog.membership().level() < Release.LEVEL_3
+        ? completedFuture(null)
+        : askOthers(STOP_PREFIX, Run.STOP_MS + ASK_MS, () -> Reports.encode(keys));
+  }
+
+  private CompletableFuture<ByteString> awaitStopHere(ByteString request) {
+    Runner started = runner;
+    return started == null
+        ? completedFuture(ByteString.EMPTY)
+        : completedFuture(request)
+            .thenApplyAsync(Reports::decodeKeys)
+            .thenCompose(started::awaitStop)
+            .thenApply(done -> ByteString.EMPTY);
   }
 
   private CompletableFuture<Boolean> restartHere(Key key) {

@@ -39,6 +39,10 @@ final class Reports {
     return decode(bytes, BridgeSpec.Key.class);
   }
 
+  static List<BridgeSpec.Key> decodeKeys(ByteString bytes) {
+    return List.of(decode(bytes, BridgeSpec.Key[].class));
+  }
+
   private static <T> T decode(ByteString bytes, Class<T> type) {
     try (InputStream in = new GZIPInputStream(bytes.newInput())) {
       return JSON.readValue(in, type);

@@ -37,6 +37,9 @@ final class Run {
   /** How long the request that sets a shovel waits for {@link #started}. */
   static final long START_MS = 5_000;
 
+  /** The longest time that {@link #stop} takes. */
+  static final long STOP_MS = Transfer.STOP_MS + 2_000;
+
   /** A start that takes longer may have outlasted that request, which began earlier. */
   private static final long LATE_MS = 2_000;
 
@@ -51,13 +54,14 @@ final class Run {
   /** Completes when its source collects messages, or cannot do so. */
   final CompletableFuture<Void> started = new CompletableFuture<>();
 
+  final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final Collector collector;
   private final SourceLease lease;
-  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
   /** Null while the bridge is paused. */
   private final @Nullable Work work;
 
+  private boolean hasTurn;
   private boolean isStopping;
   private boolean hasTimer;
   private boolean wasOpen;
@@ -122,7 +126,9 @@ final class Run {
     return ((Destination.Spec) spec.destination()).create(context, spec, hooks);
   }
 
+  /** Until then it only renews its source. */
   void start() {
+    hasTurn = true;
     if (work != null) {
       work.ended().thenAccept(end -> context.post(() -> onEnded(end)));
       wake();
@@ -171,7 +177,7 @@ final class Run {
 
   void step() {
     lease.step(!isStopping && hooks.keepsSource() && (work == null || !work.isConsuming()));
-    if (work == null) {
+    if (work == null || !(hasTurn || isStopping)) {
       return;
     }
     if (!isStopping && !work.ended().isDone()) {
@@ -266,7 +272,7 @@ final class Run {
                 .thenApply(saved -> true);
       }
       context.then(
-          ended.completeOnTimeout(false, Transfer.STOP_MS + 2_000, TimeUnit.MILLISECONDS),
+          ended.completeOnTimeout(false, STOP_MS, TimeUnit.MILLISECONDS),
           hasEnded -> onStopped(),
           failure -> onStopped());
     }

@@ -20,9 +20,9 @@ import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.system.PlainText;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -34,6 +34,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +65,7 @@ final class Runner implements AutoCloseable {
   private static final long MIN_WINDOW_BYTES = 16 << 10;
 
   private final Plan plan;
+  private final BridgeService bridges;
   private final ClusterStatus cluster;
   private final EventLoopGroup thread =
       new MultiThreadIoEventLoopGroup(
@@ -75,6 +77,9 @@ final class Runner implements AutoCloseable {
   private final LoopProgress progress;
   private final AtomicBoolean isStale = new AtomicBoolean(true);
   private final Map<Key, Run> runs = new HashMap<>();
+
+  /** The runs that may have a predecessor on another node. */
+  private final List<Run> arriving = new ArrayList<>();
 
   /** The deleted shovels whose notes this node is working off. */
   private final Set<Key> sweeping = new HashSet<>();
@@ -89,9 +94,10 @@ final class Runner implements AutoCloseable {
       Plan plan,
       FrontendContext frontend,
       ClusterStatus cluster,
-      Bridges bridges,
+      BridgeService bridges,
       MeterRegistry registry) {
     this.plan = plan;
+    this.bridges = bridges;
     this.cluster = cluster;
     this.memory =
         Math.min(
@@ -207,6 +213,7 @@ final class Runner implements AutoCloseable {
       }
     }
     specs.keySet().forEach(key -> guard(() -> startIfOwn(key, null)));
+    startArriving();
     if (led.contains(CATALOG)) {
       findNotesOfDeleted();
     }
@@ -269,13 +276,29 @@ final class Runner implements AutoCloseable {
       Run run = new Run(context, spec, carryover, () -> restartHere(key));
       runs.put(key, run);
       running = runs.size();
-      run.start();
+      // A migration keeps auto-delete queues alive by consuming them, and so must not wait.
+      if (before == null && !key.kind().equals(Migrations.COMPONENT)) {
+        arriving.add(run);
+      } else {
+        run.start();
+      }
       if (hasSameEnds) {
         return;
       }
     }
     if (before != null) {
       before.carryover.memory().close();
+    }
+  }
+
+  /** A predecessor first forwards or gives back its messages, so that they stay in order. */
+  private void startArriving() {
+    List<Run> all = List.copyOf(arriving);
+    arriving.clear();
+    if (!all.isEmpty()) {
+      bridges
+          .awaitStopElsewhere(all.stream().map(run -> run.spec.key()).toList())
+          .whenCompleteAsync((done, failure) -> all.forEach(Run::start), context::post);
     }
   }
 
@@ -349,6 +372,17 @@ final class Runner implements AutoCloseable {
     return run.isStopping()
         ? run.stop().thenCompose(stopped -> awaitStart(run.spec.key()))
         : run.started;
+  }
+
+  /** Completes when the present runs of these bridges have stopped. */
+  CompletableFuture<Void> awaitStop(List<Key> keys) {
+    return ask(() ->
+            keys.stream()
+                .map(runs::get)
+                .filter(Objects::nonNull)
+                .map(run -> run.stopped)
+                .toArray(CompletableFuture<?>[]::new))
+        .thenCompose(CompletableFuture::allOf);
   }
 
   /** Completes with whether the plan has the bridge. */
