@@ -88,6 +88,11 @@ public interface Source {
   /** Precedes {@link #demand}, for a source that cannot follow the room. It never falls. */
   default void setPrefetch(int messages) {}
 
+  /** Whether its deliveries fill its window, so that the next comes only when one has ended. */
+  default boolean isSaturated() {
+    return false;
+  }
+
   /** Whether a delivery can come. */
   boolean isConsuming();
 

@@ -497,13 +497,23 @@ public final class Transfer implements Work {
   private String blockedReason() {
     String reason = refusalReason();
     if (!reason.isEmpty()) {
-      return reason;
+      return isFullOfRefused()
+          ? reason
+              + ". All other messages wait too: the refused ones fill the prefetch count or the"
+              + " bridge's share of bridge.memory"
+          : reason;
     } else if (awaitsRoom()) {
       return "the destination is full";
     } else if (memory.isWaiting()) {
       return "a large message waits until other bridges free a part of bridge.memory";
     }
     return notice.isEmpty() ? hooks.problem() : notice;
+  }
+
+  private boolean isFullOfRefused() {
+    return refused.size() > 0
+        && input != null
+        && (held() >= prefetch() || input.source.isSaturated());
   }
 
   private String refusalReason() {

@@ -58,6 +58,18 @@ class ShovelSourceTest extends ShovelFixture {
     assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
   }
 
+  @Test
+  void aShovelSaysThatRefusedMessagesFillItsMemory() throws Exception {
+    declare(Route.LOCAL, null, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+    for (int i = 0; i < 10; i++) {
+      source.basicPublish("", from, null, new byte[1 << 20]);
+    }
+
+    put(Route.LOCAL, queues());
+
+    awaitState("blocked", "All other messages wait too");
+  }
+
   /** Clusters with one name share a transit queue, and each marks its end for its own shovel. */
   @ParameterizedTest
   @EnumSource(names = {"PUSH", "PULL"})

@@ -429,7 +429,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
   }
 
-  private boolean isSaturated() {
+  @Override
+  public boolean isSaturated() {
     return isFull || unacked.size() - Math.min(MAX_KEPT, kept) >= wantedPrefetch;
   }
 

@@ -283,6 +283,11 @@ public final class Amqp10Source implements Source {
     peer.attempt(this::read);
   }
 
+  @Override
+  public boolean isSaturated() {
+    return bytes >= context.windowBytes().getAsLong();
+  }
+
   /** What is left of its credit can bring deliveries, which {@link #close} gives back. */
   @Override
   public boolean isConsuming() {

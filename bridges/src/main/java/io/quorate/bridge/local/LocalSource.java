@@ -304,6 +304,11 @@ public final class LocalSource implements Source {
   }
 
   @Override
+  public boolean isSaturated() {
+    return heldBytes >= context.windowBytes().getAsLong();
+  }
+
+  @Override
   public boolean isConsuming() {
     return reader != null;
   }
