@@ -119,18 +119,9 @@ final class Authorization implements ServerInterceptor {
           || !(name.startsWith("Get") || name.startsWith("List") || name.startsWith("Peek"));
     }
 
-    /**
-     * Whether the user's rights must be current. The calls that repair a cluster need no majority.
-     */
+    /** See {@link AdminLogin#authorize}. */
     boolean isStrict() {
-      if (method.startsWith("MessageService/") || method.equals("ClusterService/Backup")) {
-        return true;
-      }
-      return isChange()
-          && !method.startsWith("ClusterService/")
-          && !method.startsWith("ShardService/")
-          && !method.startsWith("ClientService/")
-          && !method.equals("QueueService/QuarantineQueue");
+      return isChange() || method.startsWith("MessageService/");
     }
   }
 

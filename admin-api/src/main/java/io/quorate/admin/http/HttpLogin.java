@@ -82,15 +82,14 @@ final class HttpLogin {
     }
   }
 
-  /** Connections have to be closed without a leader of the catalog, too. */
+  /** See {@link AdminLogin#authorize}. A session only keeps credentials, and gives no right. */
   private static boolean isStrict(Endpoint endpoint) {
     boolean showsContent =
         endpoint.isFile()
+            || endpoint.path().startsWith("/global-parameters")
             || endpoint.path().endsWith("/messages")
             || endpoint.path().endsWith("/transform");
-    return (endpoint.isChange() || showsContent)
-        && !endpoint.path().startsWith("/connections")
-        && !endpoint.path().endsWith("/session");
+    return (endpoint.isChange() || showsContent) && !endpoint.path().endsWith("/session");
   }
 
   private AdminLogin.Client client(HttpServerRequest request) {

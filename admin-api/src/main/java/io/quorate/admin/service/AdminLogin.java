@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -111,12 +112,13 @@ public final class AdminLogin {
    * without valid credentials, and with ACCESS_REFUSED without a tag for the right.
    *
    * @param call for the audit log
-   * @param isStrict whether a user that was just deleted must be refused, which needs a leader of
-   *     the catalog
+   * @param isStrict whether the call changes something or shows messages or secrets. It then waits
+   *     for a leader of the catalog, so that a user that was just deleted is refused. So do all
+   *     calls for administrators. The other calls, and the operator, must work without a majority
    */
   public CompletableFuture<UserDefinition> authorize(
       Client client, String call, Right right, boolean isStrict) {
-    return authenticate(client, call, isStrict)
+    return authenticate(client, call, isStrict || right == Right.ADMINISTRATOR)
         .thenApply(
             user -> {
               if (right.isOf(user)) {
@@ -143,17 +145,15 @@ public final class AdminLogin {
               client, call, "invalid operator key: expected the key of this node, on its machine");
     }
     String[] login = login(header);
-    if (!client.isNamed() && CALLS_BEFORE_LOGINS.contains(call)) {
-      return findAnonymous(client, call);
-    }
-    if (login == null && client.certified() == null) {
+    boolean isAnonymous = !client.isNamed() && CALLS_BEFORE_LOGINS.contains(call);
+    if (!isAnonymous && login == null && client.certified() == null) {
       return refuse(client, call, NO_CREDENTIALS);
     }
-    CompletableFuture<UserDefinition> known = find(client, call, login);
+    Supplier<CompletableFuture<UserDefinition>> lookUp =
+        () -> isAnonymous ? findAnonymous(client, call) : find(client, call, login);
+    CompletableFuture<UserDefinition> known = lookUp.get();
     return isStrict
-        ? known
-            .thenCompose(user -> broker.refreshCatalog())
-            .thenCompose(refreshed -> find(client, call, login))
+        ? known.thenCompose(user -> broker.refreshCatalog()).thenCompose(refreshed -> lookUp.get())
         : known;
   }
 

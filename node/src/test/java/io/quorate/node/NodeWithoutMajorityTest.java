@@ -1,0 +1,44 @@
+package io.quorate.node;
+
+import static io.quorate.testing.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Such a node cannot know whether the other nodes have deleted a user. */
+@Tag("nodes")
+class NodeWithoutMajorityTest {
+
+  @Test
+  void usersCanDiagnoseItAndOnlyTheOperatorCanChangeIt(@TempDir Path directory) throws Exception {
+    // Each refusal takes this time.
+    try (TestNodes nodes = TestNodes.start(directory, 2, Map.of("request.timeout", "500ms"))) {
+      ApiCalls api = new ApiCalls(nodes.api(1), "guest:guest");
+      CommandCalls quorate = new CommandCalls(nodes.node(1));
+      nodes.node(2).close();
+      await(
+          () ->
+              api.get("quorate/v1/cluster").getAsJsonArray("groups").asList().stream()
+                  .map(group -> group.getAsJsonObject().get("leader"))
+                  .allMatch(leader -> leader == null || leader.isJsonNull()));
+
+      for (String path : List.of("users", "global-parameters")) {
+        assertThat(api.status("GET", path)).as(path).isEqualTo(503);
+      }
+      assertThat(api.status("DELETE", "connections/username/guest")).isEqualTo(503);
+      String quarantine = "queue quarantine 7 --shard 99";
+      assertThat(quorate.fail(quarantine)).contains("catalog");
+
+      for (String path : List.of("whoami", "nodes", "connections", "queues")) {
+        assertThat(api.status("GET", path)).as(path).isEqualTo(200);
+      }
+      assertThat(quorate.fail(quarantine + " --key " + directory.resolve("node-1/operator.key")))
+          .contains("shard 99 does not exist");
+    }
+  }
+}
