@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -102,6 +103,27 @@ class QueueFeaturesTest {
     channel.basicPublish("", "source", null, new byte[16 << 20]);
 
     await(() -> channel.messageCount("q0") == 1);
+  }
+
+  @Test
+  void aDeadLetterWaitsThatHasOutgrownAnOperation() throws Exception {
+    for (int i = 0; i <= 8; i++) {
+      Map<String, Object> expiring =
+          Map.of("x-message-ttl", 0, "x-dead-letter-exchange", "x" + (i + 1));
+      channel.exchangeDeclare("x" + i, "fanout");
+      channel.queueDeclare("q" + i, false, true, false, i == 8 ? null : expiring);
+      channel.queueBind("q" + i, "x" + i, "");
+    }
+    // Each death repeats these 122 kB, and the eighth one exceeds a MiB.
+    List<String> keys = IntStream.range(0, 500).mapToObj("%240d"::formatted).toList();
+    BasicProperties copied = new BasicProperties.Builder().headers(Map.of("CC", keys)).build();
+
+    channel.basicPublish("x0", "", copied, new byte[16 << 20]);
+    channel.basicPublish("x0", "", null, new byte[1]);
+
+    await(() -> channel.messageCount("q8") == 1);
+    ApiCalls api = new ApiCalls(nodes.api(1), "guest:guest");
+    await(() -> api.get("queues/" + vhost + "/q7").get("message_bytes").getAsLong() > 16 << 20);
   }
 
   // ---- rate

@@ -175,6 +175,12 @@ public final class DeadLetterForwarder {
     MessageKeys keys =
         KeyHeaders.read(
             catalog, source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
+    long room = roomForTargets(formatted.message(), keys);
+    if (targets.stream().anyMatch(target -> targetBytes(target, keys) > room)) {
+      logStay(source, exchange, "with its headers, it is too large for a queue");
+      done.accept(Fate.UNWANTED);
+      return;
+    }
     boolean isKept = route.getIsAtLeastOnce() && hasLevel3();
     PublishOptions options =
         new PublishOptions(
@@ -210,15 +216,11 @@ public final class DeadLetterForwarder {
   private void publishInParts(
       Message letter, PublishOptions options, List<QueueRef> targets, Completion done) {
     MessageKeys keys = options.keys();
-    long room =
-        MessageSize.MAX_OPERATION_BYTES
-            - OPTIONS_BYTES
-            - letter.getSerializedSize()
-            - (keys == null ? 0 : keys.getSerializedSize());
+    long room = roomForTargets(letter, keys);
     List<List<QueueRef>> parts = new ArrayList<>();
     long left = 0;
     for (QueueRef target : targets) {
-      long bytes = Long.BYTES + MessageSize.maxPlacement(keys != null) + refusalBytes(target);
+      long bytes = targetBytes(target, keys);
       if (bytes > left) {
         parts.add(new ArrayList<>());
         left = room;
@@ -228,6 +230,17 @@ public final class DeadLetterForwarder {
     }
     Completion joined = new JoinedCompletion(done, parts.size());
     parts.forEach(part -> broker.get().publish(letter, options, part, joined));
+  }
+
+  private static long roomForTargets(Message letter, @Nullable MessageKeys keys) {
+    return MessageSize.MAX_OPERATION_BYTES
+        - OPTIONS_BYTES
+        - letter.getSerializedSize()
+        - (keys == null ? 0 : keys.getSerializedSize());
+  }
+
+  private long targetBytes(QueueRef target, @Nullable MessageKeys keys) {
+    return Long.BYTES + MessageSize.maxPlacement(keys != null) + refusalBytes(target);
   }
 
   /** A queue that dead-letters what it refuses adds its own route to the operation. */
@@ -259,14 +272,18 @@ public final class DeadLetterForwarder {
         return null;
       }
       costly.onTooCostly(source.ref().id(), number, clock.millis());
-      if (isTimeToLog()) {
-        LOG.warn(
-            "queue '{}': a dead letter for exchange '{}' stays in its queue: {}",
-            source.declaredName(),
-            exchange,
-            e.getMessage());
-      }
+      logStay(source, exchange, e.getMessage());
       return null;
+    }
+  }
+
+  private void logStay(QueueDefinition source, String exchange, @Nullable String reason) {
+    if (isTimeToLog()) {
+      LOG.warn(
+          "queue '{}': a dead letter for exchange '{}' stays in its queue: {}",
+          source.declaredName(),
+          exchange,
+          reason);
     }
   }
 
