@@ -6,12 +6,14 @@ import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.Pages;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +83,15 @@ public interface ReplicaServices {
    * @param owner runs the callbacks of the pages
    */
   Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner);
+
+  /**
+   * Reads all records that a snapshot needs. Blocks.
+   *
+   * @param onDamage receives the name of a page file and the offsets of its damaged records
+   */
+  default void findDamagedPages(
+      Path snapshot, Path snapshotFiles, BiConsumer<String, Set<Long>> onDamage)
+      throws IOException {}
 
   /**
    * Opens the streams of a new replica.

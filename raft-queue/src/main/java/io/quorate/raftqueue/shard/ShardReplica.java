@@ -673,6 +673,12 @@ public final class ShardReplica implements ReplicatedState {
     done.join();
   }
 
+  /** A transfer copies the sender's damage, and the last intact replica may be the next to go. */
+  @Override
+  public void verifyReceived(Path file, Path attachments) throws IOException {
+    services.findDamagedPages(file, attachments, this::onDamagedPages);
+  }
+
   @Override
   public @Nullable SnapshotPrelude beginPrelude(int follower) {
     return streams.beginPrelude(follower);

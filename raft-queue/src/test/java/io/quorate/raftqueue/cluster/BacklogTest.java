@@ -206,6 +206,32 @@ class BacklogTest {
     }
   }
 
+  /** No node scrubs, and nobody consumes. */
+  @Test
+  void aReplicaFindsTheDamageInASnapshotThatItReceives() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 1).encrypted().pageOutBytes(BUDGET).snapshotBytes(500_000)) {
+      cluster.startAll();
+      fill(cluster, ClusterMemberTest.declare(cluster.broker(1), "q", 0));
+      TestCluster.await(this::hasSnapshotWithPages);
+      damagePagesOf(1);
+
+      int joined = cluster.join();
+
+      TestCluster.await(() -> cluster.counter(joined, "quorate.paging.damages") > 0);
+    }
+  }
+
+  private boolean hasSnapshotWithPages() {
+    try (Stream<Path> all = Files.walk(directory)) {
+      return all.map(file -> file.getParent().toString())
+          .filter(parent -> parent.contains("/sm/files."))
+          .anyMatch(files -> Files.exists(Path.of(files.replace("/sm/files.", "/sm/snapshot."))));
+    } catch (IOException | UncheckedIOException e) {
+      return false; // one was deleted while they were listed
+    }
+  }
+
   /** A consumer at another node receives all messages in order. */
   private static void assertDrained(TestCluster cluster, QueueRef queue, List<String> sent)
       throws Exception {

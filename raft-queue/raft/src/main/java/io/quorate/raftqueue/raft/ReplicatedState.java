@@ -67,6 +67,9 @@ public interface ReplicatedState {
   void restore(@Nullable Path file, @Nullable Path attachments, long term, long index)
       throws IOException;
 
+  /** Follows {@link #restore} if the snapshot has come from another replica. May block. */
+  default void verifyReceived(Path file, Path attachments) throws IOException {}
+
   /**
    * Begins what a follower needs before any snapshot that exists now. Any thread.
    *

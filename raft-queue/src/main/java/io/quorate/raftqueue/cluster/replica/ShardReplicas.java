@@ -21,6 +21,7 @@ import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.queue.storage.disk.DiskPages;
+import io.quorate.raftqueue.queue.storage.disk.SnapshotPages;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.EventLoopThread;
@@ -46,6 +47,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -305,6 +307,18 @@ public final class ShardReplicas implements ReplicaServices {
             .resolve(Integer.toString(shard))
             .resolve(Integer.toString(pageDirectories.incrementAndGet()));
     return new DiskPages(directory, snapshotFiles, pageIo, owner);
+  }
+
+  @Override
+  public void findDamagedPages(
+      Path snapshot, Path snapshotFiles, BiConsumer<String, Set<Long>> onDamage)
+      throws IOException {
+    for (Map.Entry<String, SnapshotPages> file : SnapshotPages.of(snapshot).entrySet()) {
+      Set<Long> damaged = file.getValue().findDamaged(snapshotFiles.resolve(file.getKey()));
+      if (!damaged.isEmpty()) {
+        onDamage.accept(file.getKey(), damaged);
+      }
+    }
   }
 
   @Override

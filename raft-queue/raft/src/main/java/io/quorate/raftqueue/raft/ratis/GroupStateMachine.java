@@ -125,7 +125,12 @@ final class GroupStateMachine extends BaseStateMachine {
 
   @Override
   public void reinitialize() throws IOException {
-    group.installer().restore(this::restore, this::resume);
+    group.installer().restore(this::restoreReceived, this::resume);
+  }
+
+  private void restoreReceived(GroupSnapshot received) throws IOException {
+    restore(received);
+    group.state().verifyReceived(received.file(), received.attachments());
   }
 
   private void resume() {

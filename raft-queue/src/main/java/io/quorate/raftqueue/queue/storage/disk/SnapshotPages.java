@@ -35,7 +35,7 @@ public final class SnapshotPages {
     List<SnapshotPages> byNumber = new ArrayList<>();
     try (InputStream in = new BufferedInputStream(Files.newInputStream(snapshot))) {
       SnapshotRecord record;
-      while ((record = SnapshotRecord.parseDelimitedFrom(in)) != null) {
+      while ((record = SnapshotRecord.parseDelimitedFrom(in)) != null && !record.hasEnd()) {
         if (record.hasPageFile()) {
           byNumber.add(
               byName.computeIfAbsent(record.getPageFile().getName(), name -> new SnapshotPages()));
