@@ -521,6 +521,15 @@ public final class LocalCatalog implements Catalog {
     return inVhost(vhost, host -> host.bindingDefinitionsFrom(exchange));
   }
 
+  /** The size of {@link #bindingsFrom}, without a copy of the bindings. */
+  public int countBindingsFrom(String vhost, String exchange) {
+    return read(
+        s -> {
+          Vhost host = s.vhosts().get(vhost);
+          return host == null ? 0 : host.countBindingsFrom(exchange);
+        });
+  }
+
   @Override
   public List<BindingDefinition> bindingsTo(String vhost, String exchange) {
     return inVhost(

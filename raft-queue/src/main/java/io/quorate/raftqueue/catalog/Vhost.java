@@ -138,6 +138,11 @@ final class Vhost {
     return source != null && bindings.hasSource(source);
   }
 
+  int countBindingsFrom(String exchange) {
+    ExchangeNode source = routes.exchange(exchange);
+    return source == null ? 0 : bindings.from(source).size();
+  }
+
   List<BindingDefinition> bindingDefinitionsFrom(String exchange) {
     ExchangeNode source = routes.exchange(exchange);
     return source == null

@@ -3,7 +3,6 @@ package io.quorate.raftqueue.cluster.replica;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.BoundedRouting;
-import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.ExchangeDefinition;
@@ -11,6 +10,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,14 +29,14 @@ final class LetterRing {
   private static final int MAX_BINDINGS = 1_000;
   private static final long MAX_STEPS_OF_ROUTE = 10_000;
 
-  private final Catalog catalog;
+  private final LocalCatalog catalog;
   private final CurrentCatalog current;
   private final DeadLetterFormat format;
   private final Set<Long> visited = new HashSet<>();
   private final Set<String> visitedExchanges = new HashSet<>();
   private int visitedBindings;
 
-  LetterRing(Catalog catalog, CurrentCatalog current, DeadLetterFormat format) {
+  LetterRing(LocalCatalog catalog, CurrentCatalog current, DeadLetterFormat format) {
     this.catalog = catalog;
     this.current = current;
     this.format = format;
@@ -96,12 +96,11 @@ final class LetterRing {
     if (!visitedExchanges.add(exchange)) {
       return false;
     }
-    List<BindingDefinition> bindings = catalog.bindingsFrom(vhost, exchange);
-    visitedBindings += bindings.size();
+    visitedBindings += catalog.countBindingsFrom(vhost, exchange);
     if (visitedBindings > MAX_BINDINGS || visitedExchanges.size() > MAX_QUEUES) {
       return true;
     }
-    for (BindingDefinition binding : bindings) {
+    for (BindingDefinition binding : catalog.bindingsFrom(vhost, exchange)) {
       QueueDefinition next = catalog.queue(vhost, binding.destination());
       if (binding.toQueue()
           ? next != null && has(message, sourceId, next.ref().id())

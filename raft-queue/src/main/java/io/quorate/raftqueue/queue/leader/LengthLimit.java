@@ -110,7 +110,7 @@ final class LengthLimit {
     shrinkSpared(queue.settings());
     spared += messages;
     sparedBytes += bytes;
-    if (!awaitsLimit) {
+    if (!awaitsLimit) { // also without a limit: this node may have missed its policy
       awaitsLimit = true;
       queue.withCurrentCatalog(this::learnLimit);
     }
