@@ -6,6 +6,7 @@ import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.queue.Cancellations;
@@ -124,13 +125,20 @@ final class FeatureChecker {
       return true;
     }
     if (rules.cacheSize() == 0 && rules.cacheTtl() == 0) {
-      long latestMs = sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS;
-      return twin.removed || (twin.expiresAtMs != 0 && latestMs >= twin.expiresAtMs);
+      return twin.removed || mayBeDoomed(twin);
     }
     List<TrackedMessage> all = stored.getOrDefault(twin.queue, List.of());
     long ageMs = sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS - published.get(twin.payload).atMs();
     return (rules.cacheTtl() != 0 && ageMs >= rules.cacheTtl())
         || (rules.cacheSize() != 0 && all.size() - all.indexOf(twin) > rules.cacheSize());
+  }
+
+  /** From level 3 on, a key ends before the drop of its expired message is in the log. */
+  private boolean mayBeDoomed(TrackedMessage twin) {
+    return sim.features().level() >= Release.LEVEL_3
+        && twin.expiresAtMs != 0
+        && sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS >= twin.expiresAtMs
+        && twin.unacked.stream().noneMatch(delivery -> sim.oracle().isHeld(twin, delivery));
   }
 
   void onDuplicate(long queue, String payload) {

@@ -247,16 +247,20 @@ final class Oracle implements ApplyListener, QueueListener {
     sim.check(sim.features().level() >= Release.LEVEL_2, "", "an operation of a higher level");
   }
 
-  /** The message is not with a client of the current leadership that did not request an ack. */
+  /** Whether it is with a client of the current leadership that did not request an ack. */
+  boolean isHeld(TrackedMessage message, UnackedDelivery delivery) {
+    return delivery.epoch.equals(leaders.epoch())
+        && !presence.mayHaveLost(delivery)
+        && !message.ackRequestedBy.contains(delivery.key());
+  }
+
   private void checkNotUnacked(TrackedMessage message, String event) {
     if (sim.isDeleted(message.queue)) {
       return;
     }
     for (UnackedDelivery delivery : message.unacked) {
       sim.check(
-          !delivery.epoch.equals(leaders.epoch())
-              || presence.mayHaveLost(delivery)
-              || message.ackRequestedBy.contains(delivery.key()),
+          !isHeld(message, delivery),
           message.tag(),
           "%s while %s has it unacknowledged",
           event,
