@@ -48,6 +48,7 @@ final class MoveSimulation {
   private static final int NODES = 3;
   private static final int SHARDS = 3;
   private static final int WORK_US = 3_000_000;
+  private static final int BYPASS_US = 2_000_000;
 
   final SimTime time;
   final MoveMutation mutation;
@@ -88,6 +89,12 @@ final class MoveSimulation {
   /** The queue that moves back and forth most of the time. */
   private final long restless;
 
+  /**
+   * Other faults mostly spoil {@link #bypassNode}, so some seeds begin with it alone. They need the
+   * short handover timeout, since a queue does not return while it awaits consumers.
+   */
+  private boolean isOnlyBypassing;
+
   private long catalogDownUs;
   private int files;
 
@@ -96,6 +103,7 @@ final class MoveSimulation {
     this.mutation = mutation;
     this.directory = directory;
     this.hasFaults = seed % 3 != 0;
+    this.isOnlyBypassing = seed % 15 == 7;
     long faulty = seed - seed / 3;
     this.step = Step.values()[(int) (faulty % Step.values().length)];
     this.party = Party.values()[(int) (faulty / Step.values().length % Party.values().length)];
@@ -110,7 +118,7 @@ final class MoveSimulation {
             .with(ShardSettings.WATERMARK_MIN_STEP, time.oneIn(2) ? 4 : 1_024)
             .with(
                 ShardSettings.HANDOVER_TIMEOUT,
-                Duration.ofMillis(hasFaults && time.oneIn(2) ? 10 : 500))
+                Duration.ofMillis(isOnlyBypassing || (hasFaults && time.oneIn(2)) ? 10 : 500))
             .with(ShardSettings.HOLD_TIMEOUT, Duration.ofSeconds(1));
     this.clients = new MoveClients(this);
   }
@@ -120,7 +128,11 @@ final class MoveSimulation {
     time.pass(1_500_000);
     processes.values().forEach(clients::start);
     time.pass(300_000);
-    if (hasFaults && time.oneIn(3)) {
+    if (isOnlyBypassing) {
+      bypassNode();
+      time.pass(BYPASS_US);
+      isOnlyBypassing = false;
+    } else if (hasFaults && time.oneIn(3)) {
       bypassNode();
     }
     operate();
@@ -290,7 +302,11 @@ final class MoveSimulation {
 
   void onStep(Step done, long queueId) {
     QueueMove move = lastMoves.get(queueId);
-    if (hasFaults && done == step && !isDraining && (faultsAtStep == 0 || time.oneIn(5))) {
+    if (hasFaults
+        && done == step
+        && !isDraining
+        && !isOnlyBypassing
+        && (faultsAtStep == 0 || time.oneIn(5))) {
       faultsAtStep++;
       time.after(time.oneIn(2) ? 0 : time.between(0, 5_000), () -> fail(move));
     }
@@ -345,7 +361,7 @@ final class MoveSimulation {
     for (MoveProcess process : processes.values()) {
       if (process != groups.get(home).leader()
           && process != groups.get((home + 1) % SHARDS).leader()) {
-        process.deafUs = time.now() + 2_000_000;
+        process.deafUs = time.now() + BYPASS_US;
         process.catalogStalledUs = process.deafUs;
         leaveAndReturn(home, process.deafUs);
         return;

@@ -95,11 +95,11 @@ class MoveSimulationTest {
     assertThat(restarts).isGreaterThan(SEEDS / 3);
   }
 
-  /** Few seeds have this, so the search begins at one that had it. */
+  /** These seeds aim at it, and a slow link spoils only some of them. */
   @Tag("replication")
   @Test
   void anOperationIsTurnedAwayAfterItsQueueHasReturned() throws IOException {
-    for (long seed = 20; seed <= 120; seed++) {
+    for (long seed = 7; seed <= 120; seed += 15) {
       MoveSimulation simulation = simulation(seed, MoveMutation.NONE);
       simulation.run();
       if (simulation.model.turnedAwayAfterReturn > 0) {
