@@ -13,7 +13,7 @@ enum Mutation {
   /** One ack in twenty removes nothing. */
   ACK_LOST("ack is confirmed, but it is still in the queue"),
   /** An ack removes messages that are with another consumer by now. */
-  ACK_UNCHECKED("acked while", 117),
+  ACK_UNCHECKED("acked while", 153),
   /** One requeue in five removes its messages. */
   REQUEUE_LOST("acked without a request"),
   /** A purge leaves the last three messages that it has to remove. */
@@ -25,7 +25,7 @@ enum Mutation {
   /** A purge removes unacknowledged messages. */
   PURGE_TAKES_UNACKED("purged while"),
   /** An operation that is sent again is applied again. */
-  DEDUP_OFF("is queued twice", 81),
+  DEDUP_OFF("is queued twice", 99),
 
   /** Queues take a numbered message each time that it is published. */
   NUMBERS_IGNORED("is queued twice"),
@@ -48,7 +48,7 @@ enum Mutation {
   /** Snapshots lack the delivery watermarks. */
   SNAPSHOT_INCOMPLETE("differs from the log"),
   /** Leaders use their own clocks, and that of node 2 is an hour ahead. */
-  OWN_CLOCK("before its delay", 53),
+  OWN_CLOCK("before its delay", 61),
   /** Leaders deliver the messages of a group to any consumer. */
   GROUPS_IGNORED("has messages of its group"),
   /** Leaders deliver as fast as they can. */
@@ -60,7 +60,7 @@ enum Mutation {
   /** A cancellation also removes messages that were due. */
   CANCELS_DUE_MESSAGES("cancelled and delivered"),
   /** A leader delivers although it may have been deposed. */
-  LEASE_IGNORED("delivered by", 387),
+  LEASE_IGNORED("delivered by", 428),
 
   // ---- between frontends and leaders: LinkMutator
 
@@ -73,9 +73,9 @@ enum Mutation {
   /** A transaction acks its messages without forwarding the results. */
   TRANSACTION_TORN("and its result is missing", 488),
   /** Other shards do not learn that a transaction has committed: its acks have no effect. */
-  COMMIT_NOT_FORWARDED("although it was not acked", 501),
+  COMMIT_NOT_FORWARDED("although it was not acked", 630),
   /** A transaction commits after its acks were requeued. */
-  CANCEL_FORGOTTEN("although it was not acked", 1099),
+  CANCEL_FORGOTTEN("although it was not acked", 1339),
   /** Other shards do not check the epochs of numbered messages in a transaction. */
   EPOCH_UNCHECKED("had ended"),
   /** No delivery is flagged redelivered. */
