@@ -5,18 +5,22 @@ import io.quorate.chaos.cluster.AdminApi.AdminException;
 import io.quorate.chaos.cluster.AdminApi.QueueStatus;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.Daemons;
 import io.quorate.chaos.cluster.NodeMetrics.Replica;
 import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.EventType;
 import io.quorate.chaos.history.HistoryWriter;
 import io.quorate.chaos.history.Kind;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +73,7 @@ public final class DrainProof {
       last.forEach(
           (name, queue) ->
               shards.computeIfAbsent(queue.shard(), shard -> new TreeSet<>()).add(name));
-      shards.forEach(this::askReplicas);
+      askReplicas(shards);
     } else {
       queues.forEach(queue -> recordLeft(queue, last.get(queue)));
     }
@@ -136,6 +140,16 @@ public final class DrainProof {
     } else {
       recordDoubt(queue, cluster.nodes().get(0), "not shown: other queues are not empty");
     }
+  }
+
+  /** The shards side by side, because a transfer mostly waits. */
+  private void askReplicas(Map<Integer, Set<String>> shards) {
+    Executor threads = task -> Daemons.thread(task, NAME).start();
+    List<CompletableFuture<Void>> asked = new ArrayList<>();
+    shards.forEach(
+        (shard, names) ->
+            asked.add(CompletableFuture.runAsync(() -> askReplicas(shard, names), threads)));
+    asked.forEach(CompletableFuture::join);
   }
 
   private void askReplicas(int shard, Set<String> names) {
