@@ -13,6 +13,12 @@ import java.util.function.LongConsumer;
  */
 final class DelayedMessages {
 
+  /** The clocks of the nodes differ a little, so a smaller step back is usual. */
+  private static final long MIN_SETBACK_MS = 1_000;
+
+  /** Bounds {@link #delivered}. */
+  private static final int MAX_RELEASED_AT_SETBACK = 10_000;
+
   private final DueMessages delayed = new DueMessages(Column.READY_AT);
 
   /** Messages whose delay has not passed, and their bytes. */
@@ -20,7 +26,10 @@ final class DelayedMessages {
 
   private long delayedBytes;
 
-  /** Messages that are not delayed, although their time has not come: a consumer has had them. */
+  /**
+   * Messages that are not delayed, although their time has not come: a consumer has had them, or
+   * they were released before the clock was set back.
+   */
   private final Set<Long> delivered = new HashSet<>();
 
   /** The delays up to this time have passed, in milliseconds since 1970. */
@@ -61,6 +70,30 @@ final class DelayedMessages {
     delayedBytes += messages.payload(position);
     delayed.add(messages, messages.chunkOf(position), readyAtMs);
     return true;
+  }
+
+  /**
+   * Without this, no new delay would count after the clock was set back, until the clock has caught
+   * up. Released messages stay released.
+   */
+  void followClock(QueueMessages messages, long nowMs) {
+    if (releasedUpToMs - nowMs < MIN_SETBACK_MS
+        || isReleasing()
+        || messages.count() - delayedCount > MAX_RELEASED_AT_SETBACK) {
+      return;
+    }
+    for (long chunk : messages.chunksWith(Column.READY_AT)) {
+      messages.forEachValue(
+          chunk,
+          Column.READY_AT,
+          (position, readyAt) -> {
+            if (readyAt > nowMs && readyAt <= releasedUpToMs) {
+              delivered.add(position);
+            }
+          });
+    }
+    releasedUpToMs = nowMs;
+    allReleasedUpToMs = nowMs;
   }
 
   /** Counts the delayed messages again; at the beginning and after a purge. */

@@ -199,6 +199,11 @@ final class MessageStates implements MessageView {
         });
   }
 
+  /** As {@link DelayedMessages#followClock}. */
+  void followClock(QueueMessages messages, long nowMs) {
+    delayed.followClock(messages, nowMs);
+  }
+
   // ---- react
 
   void onEnqueued(QueueMessages messages, long position) {

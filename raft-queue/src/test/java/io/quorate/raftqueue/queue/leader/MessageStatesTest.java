@@ -11,6 +11,9 @@ import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
@@ -91,6 +94,27 @@ class MessageStatesTest implements MessageStates.Source {
     states.onReturned(messages, position, 2 * NOW_MS);
 
     assertThat(states.firstReady(messages)).isNegative();
+  }
+
+  @Test
+  void releasesEachMessageOnceAtItsTimeWhileTheClockJumps() {
+    Random random = new Random(1);
+    Map<Long, Long> waiting = new HashMap<>();
+    for (int step = 0; step < 1_000; step++) {
+      long nowMs = 1_000L * (1 + step + random.nextInt(50));
+      long readyAtMs = nowMs + 1 + random.nextInt(20_000);
+      long position = messages.append(MessageStore.content(Message.getDefaultInstance(), 1));
+      messages.setValue(Column.READY_AT, position, readyAtMs);
+      waiting.put(position, readyAtMs);
+
+      states.followClock(messages, nowMs);
+      states.onEnqueued(messages, position);
+      states.release(
+          messages, nowMs, 10_000, at -> assertThat(waiting.remove(at)).isLessThanOrEqualTo(nowMs));
+
+      assertThat(waiting.values()).allMatch(atMs -> atMs > nowMs);
+      assertThat(states.delayedCount()).isEqualTo(count(State.DELAYED)).isEqualTo(waiting.size());
+    }
   }
 
   private void check(LongConsumer transition, State result, Set<State> legal) {
