@@ -392,8 +392,9 @@ final class FifoLeader extends ScheduledQueue
   public void onEnqueued(QueueState state, long position) {
     statistics.onPublished();
     charge(CostMeter.MESSAGE + state.messages().payload(position), context.state().sendingNode());
-    beforeDelay(state.messages(), state.messages().value(Column.READY_AT, position));
-    states.onEnqueued(state.messages(), position);
+    long readyAtMs = state.messages().value(Column.READY_AT, position);
+    beforeDelay(state.messages(), readyAtMs);
+    states.onEnqueued(state.messages(), position, readyAtMs);
     promised.onEnqueued(state.messages(), position);
     rules.onEnqueued(state.messages(), position);
     touch();

@@ -206,8 +206,8 @@ final class MessageStates implements MessageView {
 
   // ---- react
 
-  void onEnqueued(QueueMessages messages, long position) {
-    delayed.delay(messages, position, messages.value(Column.READY_AT, position));
+  void onEnqueued(QueueMessages messages, long position, long readyAtMs) {
+    delayed.delay(messages, position, readyAtMs);
     ready.addPriority(messages.value(Column.PRIORITY, position), position);
   }
 
