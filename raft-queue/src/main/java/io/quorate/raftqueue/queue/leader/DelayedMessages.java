@@ -16,9 +16,6 @@ final class DelayedMessages {
   /** The clocks of the nodes differ a little, so a smaller step back is usual. */
   private static final long MIN_SETBACK_MS = 1_000;
 
-  /** Bounds {@link #delivered}. */
-  private static final int MAX_RELEASED_AT_SETBACK = 10_000;
-
   private final DueMessages delayed = new DueMessages(Column.READY_AT);
 
   /** Messages whose delay has not passed, and their bytes. */
@@ -73,13 +70,15 @@ final class DelayedMessages {
   }
 
   /**
-   * Without this, no new delay would count after the clock was set back, until the clock has caught
-   * up. Released messages stay released.
+   * Without this, a new delay would begin only when a clock that was set back has caught up.
+   * Released messages stay released.
+   *
+   * @param max it does nothing while more messages are not delayed, which bounds {@link #delivered}
    */
-  void followClock(QueueMessages messages, long nowMs) {
+  void followClock(QueueMessages messages, long nowMs, int max) {
     if (releasedUpToMs - nowMs < MIN_SETBACK_MS
         || isReleasing()
-        || messages.count() - delayedCount > MAX_RELEASED_AT_SETBACK) {
+        || messages.count() - delayedCount > max) {
       return;
     }
     for (long chunk : messages.chunksWith(Column.READY_AT)) {
@@ -128,6 +127,10 @@ final class DelayedMessages {
     delayedCount--;
     delayedBytes -= messages.payload(position);
     return true;
+  }
+
+  long releasedUpToMs() {
+    return releasedUpToMs;
   }
 
   private long releasedUpToMs(QueueMessages messages, long position) {

@@ -23,6 +23,7 @@ final class Delays {
 
   private final QueueContext queue;
   private final IntSupplier maxCancelled;
+  private final Runnable followClock;
 
   /** The cancellations that are in the log and not applied, the earliest first. */
   private final ArrayDeque<Cancellation> cancellations = new ArrayDeque<>(0);
@@ -33,13 +34,15 @@ final class Delays {
   /** The {@link Cancellations#rounds} for which the next one is in the log. */
   private long continuedAfter = -1;
 
-  /** The highest result of {@link #passedUpToMs}, since the clock can go back. */
+  /** The latest time of a release or a cancellation, since the clock can go back. */
   private long latestPassedMs;
 
   /**
    * @param maxCancelled how many messages one log entry cancels
+   * @param followClock calls {@link DelayedMessages#followClock}
    */
-  Delays(QueueContext queue, IntSupplier maxCancelled) {
+  Delays(QueueContext queue, IntSupplier maxCancelled, Runnable followClock) {
+    this.followClock = followClock;
     this.queue = queue;
     this.maxCancelled = maxCancelled;
     QueueState state = queue.state();
@@ -57,6 +60,16 @@ final class Delays {
   }
 
   /**
+   * By how much a delay that begins now has to be longer, because the clock was set back. A shorter
+   * one would count as passed, or no cancellation would reach its message.
+   */
+  long setbackMs(boolean isCancellable) {
+    followClock.run();
+    long passedMs = isCancellable ? latestPassedMs : queue.messages().releasedUpToMs();
+    return Math.max(0, passedMs - queue.clusterTimeMs());
+  }
+
+  /**
    * When messages that are about to be requeued are ready again, in milliseconds since 1970; empty
    * if they need not wait. One that was requeued too often is dropped at once.
    *
@@ -68,14 +81,16 @@ final class Delays {
     if ((rules.retryDelay() == 0 && askedMs == 0) || state == null) {
       return List.of();
     }
+    long fromMs = queue.clusterTimeMs() + setbackMs(false);
+    QueueMessages messages = state.messages();
     return positions.stream()
-        .map(position -> retryTime(rules, state.messages().deliveryCount(position) + 1, askedMs))
+        .map(position -> retryTime(rules, messages.deliveryCount(position) + 1, askedMs, fromMs))
         .toList();
   }
 
-  private long retryTime(QueueSettings rules, int requeues, long askedMs) {
+  private static long retryTime(QueueSettings rules, int requeues, long askedMs, long fromMs) {
     long ownMs = RetryDelays.delayMs(rules, requeues);
-    return requeues > rules.deliveryLimit() ? 0 : queue.clusterTimeMs() + Math.max(ownMs, askedMs);
+    return requeues > rules.deliveryLimit() ? 0 : fromMs + Math.max(ownMs, askedMs);
   }
 
   /**
@@ -83,8 +98,8 @@ final class Delays {
    * none is delivered and cancelled.
    */
   Cancellation beginCancellation(long key) {
-    cancellableAfterMs =
-        Math.max(cancellableAfterMs, Math.max(latestPassedMs, queue.clusterTimeMs()));
+    latestPassedMs = Math.max(latestPassedMs, queue.clusterTimeMs());
+    cancellableAfterMs = Math.max(cancellableAfterMs, latestPassedMs);
     cancellations.add(
         Cancellation.newBuilder()
             .setKey(key)

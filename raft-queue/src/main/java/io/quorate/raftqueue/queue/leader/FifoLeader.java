@@ -392,9 +392,7 @@ final class FifoLeader extends ScheduledQueue
   public void onEnqueued(QueueState state, long position) {
     statistics.onPublished();
     charge(CostMeter.MESSAGE + state.messages().payload(position), context.state().sendingNode());
-    long readyAtMs = state.messages().value(Column.READY_AT, position);
-    beforeDelay(state.messages(), readyAtMs);
-    states.onEnqueued(state.messages(), position, readyAtMs);
+    states.onEnqueued(state.messages(), position);
     promised.onEnqueued(state.messages(), position);
     rules.onEnqueued(state.messages(), position);
     touch();
@@ -487,15 +485,8 @@ final class FifoLeader extends ScheduledQueue
     onReturned(state.messages(), position, state.messages().value(Column.READY_AT, position));
   }
 
-  private void beforeDelay(QueueMessages messages, long readyAtMs) {
-    if (readyAtMs != 0) {
-      states.followClock(messages, context.clusterTimeMs());
-    }
-  }
-
   private void onReturned(QueueMessages messages, long position, long readyAtMs) {
     boolean isByClient = states.unacked().isGivenBack(position);
-    beforeDelay(messages, readyAtMs);
     if (states.onReturned(messages, position, readyAtMs)) {
       rules.onReady(messages, position, isByClient);
     }

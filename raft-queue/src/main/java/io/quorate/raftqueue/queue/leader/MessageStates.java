@@ -200,14 +200,14 @@ final class MessageStates implements MessageView {
   }
 
   /** As {@link DelayedMessages#followClock}. */
-  void followClock(QueueMessages messages, long nowMs) {
-    delayed.followClock(messages, nowMs);
+  void followClock(QueueMessages messages, long nowMs, int max) {
+    delayed.followClock(messages, nowMs, max);
   }
 
   // ---- react
 
-  void onEnqueued(QueueMessages messages, long position, long readyAtMs) {
-    delayed.delay(messages, position, readyAtMs);
+  void onEnqueued(QueueMessages messages, long position) {
+    delayed.delay(messages, position, messages.value(Column.READY_AT, position));
     ready.addPriority(messages.value(Column.PRIORITY, position), position);
   }
 
@@ -377,6 +377,11 @@ final class MessageStates implements MessageView {
   /** Whether {@link #release} has stopped at its limit. */
   boolean isReleasing() {
     return delayed.isReleasing();
+  }
+
+  @Override
+  public long releasedUpToMs() {
+    return delayed.releasedUpToMs();
   }
 
   @Override

@@ -25,6 +25,9 @@ interface MessageView {
 
   long delayedBytes();
 
+  /** A delay that ends by this time counts as passed. It can be after a clock that was set back. */
+  long releasedUpToMs();
+
   long letterCount();
 
   long letterBytes();

@@ -56,7 +56,7 @@ final class QueueRules {
   QueueRules(FifoLeader queue) {
     this.queue = queue;
     this.length = new LengthLimit(queue, () -> queue.dispatch().credit(queue));
-    this.delays = new Delays(queue, () -> queue.context.bounds().burstSteps());
+    this.delays = new Delays(queue, () -> queue.context.bounds().burstSteps(), this::followClock);
     this.lease =
         new QueueLease(
             queue,
@@ -68,6 +68,14 @@ final class QueueRules {
     this.deliveryLimit = new DeliveryLimit(queue);
     this.lastValues = new LastValues(queue);
     this.consumerTimeout = new ConsumerTimeout(queue, queue.subscriptions()::endOverdue);
+  }
+
+  private void followClock() {
+    QueueState state = queue.state();
+    if (state != null) {
+      queue.states.followClock(
+          state.messages(), queue.clusterTimeMs(), queue.context.bounds().burstSteps());
+    }
   }
 
   long nextExpiryMs() {
@@ -162,6 +170,7 @@ final class QueueRules {
     }
     if (enqueue.getDelayMs() > 0) {
       readyAt += enqueue.getDelayMs() + 1; // a part of the current millisecond has passed
+      readyAt += delays.setbackMs(enqueue.getKeys().getDelayKey() != 0);
       placement.setReadyAtMs(readyAt);
     }
     expiry.place(placement, readyAt, ownTtl, present.messageTtl());

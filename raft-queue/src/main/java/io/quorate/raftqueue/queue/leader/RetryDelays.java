@@ -93,6 +93,12 @@ final class RetryDelays {
     long readyAtMs = messages.value(Column.READY_AT, position);
     // A bridge's requeue is not counted.
     long delayMs = delayMs(settings, Math.max(1, messages.deliveryCount(position)));
-    return delayMs < readyAtMs - fromMs && readyAtMs > queue.clusterTimeMs() ? fromMs + delayMs : 0;
+    long nowMs = queue.clusterTimeMs();
+    long shorterMs = fromMs + delayMs;
+    if (shorterMs > nowMs) {
+      // After the clock was set back, a time in the future can count as passed.
+      shorterMs = Math.max(shorterMs, queue.messages().releasedUpToMs() + 1);
+    }
+    return shorterMs < readyAtMs && readyAtMs > nowMs ? shorterMs : 0;
   }
 }

@@ -107,8 +107,8 @@ class MessageStatesTest implements MessageStates.Source {
       messages.setValue(Column.READY_AT, position, readyAtMs);
       waiting.put(position, readyAtMs);
 
-      states.followClock(messages, nowMs);
-      states.onEnqueued(messages, position, readyAtMs);
+      states.followClock(messages, nowMs, 10_000);
+      states.onEnqueued(messages, position);
       states.release(
           messages, nowMs, 10_000, at -> assertThat(waiting.remove(at)).isLessThanOrEqualTo(nowMs));
 
@@ -146,7 +146,7 @@ class MessageStatesTest implements MessageStates.Source {
     if (state == State.DELAYED) {
       messages.setValue(Column.READY_AT, position, 2 * NOW_MS);
     }
-    states.onEnqueued(messages, position, messages.value(Column.READY_AT, position));
+    states.onEnqueued(messages, position);
     switch (state) {
       case READY, DELAYED -> {}
       case UNACKED -> states.deliver(messages, position, delivery, false);
