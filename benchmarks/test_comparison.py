@@ -182,6 +182,16 @@ class Paired(unittest.TestCase):
         self.assertRegex(ratios.render(results), "goal 6 MISSED .* UNEVEN")
         self.assertIn("in 18 of the 19 rows", ratios.all_figures("9.9", results))
 
+    def test_the_headlines_have_no_figure_with_an_uneven_control(self):
+        results = self.results()
+        self.assertIn("| 200 unconfirmed messages |", ratios.headlines("9.9", results))
+        self.assertNotIn("left out", ratios.headlines("9.9", results))
+        for each in results["runs"][1]["rounds"]:
+            each["control"]["rate"] *= 1.05
+        text = ratios.headlines("9.9", results)
+        self.assertNotIn("| 200 unconfirmed messages |", text)
+        self.assertIn("did not hold: *200 unconfirmed messages* (messages per second).", text)
+
     def test_only_a_whole_run_with_defaults_is_released(self):
         failed = self.results()
         failed["runs"][-1] = {"workload": "after-load", "error": "no luck"}

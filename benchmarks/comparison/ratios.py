@@ -98,11 +98,16 @@ def all_figures(release: str, results: Results) -> str:
 
 
 def headlines(release: str, results: Results) -> str:
+    """A figure whose control did not hold is only named."""
+    rounds = _released_rounds(results)
+    even = [(name, key) for name, key in HEADLINES if _is_even(ratio(rounds[name], key, CONTROL))]
+    uneven = [f"*{_work(name).title.format_map(results['options'])}* ({FIGURES[key]})" for name, key in HEADLINES if (name, key) not in even]
     return (
         f"Three nodes and the client share {results['machine']['cores']} cores. Messages have 1 KiB, and RabbitMQ uses quorum queues. "
         "A ratio above 1 means that Quorate is better. It is the median of alternating rounds, with its quartiles in brackets. "
-        f"{_disturbance(_released_rounds(results))}\n\n"
-        + _table(release, results, HEADLINES, {"Ratio": BASELINE})
+        f"{_disturbance(rounds)}\n\n{_table(release, results, even, {'Ratio': BASELINE})}\n"
+        "In each of these rows, a second cluster of the same build came within 5 % of the first."
+        + (f" These rows are left out, because that control did not hold: {'; '.join(uneven)}.\n" if uneven else "\n")
     )
 
 
