@@ -2,6 +2,7 @@ package io.quorate.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code quorate user} and {@code quorate vhost}, and who may call what. */
 @Tag("nodes")
@@ -197,6 +200,16 @@ class AccessCommandsTest {
     assertThat(cluster.quorate("--key", missing, "cluster", "status").err())
         .contains("cannot read the operator key " + missing, "does not exist", "is ready")
         .doesNotContain("Exception");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cluster status", "shard list", "queue list", "connection list"})
+  void aNodeThatHasMissedTheDeletionOfAUserShowsItNothing(String command) {
+    done("user", "add", "alice", "--tag", "monitoring");
+    cluster.state.missedChange.set(
+        () -> cluster.state.store(1).changeCatalog(new CatalogChange.DeleteUser("alice")));
+
+    assertThat(as("alice", command.split(" ")).err()).contains("invalid user or password");
   }
 
   @Test

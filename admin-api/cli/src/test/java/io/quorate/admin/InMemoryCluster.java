@@ -57,6 +57,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -388,6 +389,9 @@ public final class InMemoryCluster {
                   Map.of(),
                   1)));
 
+  /** What the nodes learn only when they wait for the catalog, as after a freeze. */
+  final AtomicReference<@Nullable Runnable> missedChange = new AtomicReference<>();
+
   private final class Store implements Broker {
     private final int self;
 
@@ -406,7 +410,16 @@ public final class InMemoryCluster {
     }
 
     @Override
+    public boolean isCatalogCurrent() {
+      return missedChange.get() == null;
+    }
+
+    @Override
     public CompletableFuture<Void> refreshCatalog() {
+      Runnable missed = missedChange.getAndSet(null);
+      if (missed != null) {
+        missed.run();
+      }
       synchronized (InMemoryCluster.this) {
         return groups.get(-1).leader == null
             ? CompletableFuture.failedFuture(
@@ -668,7 +681,7 @@ public final class InMemoryCluster {
 
     @Override
     public long accessVersion() {
-      return 0;
+      return users.hashCode();
     }
 
     @Override

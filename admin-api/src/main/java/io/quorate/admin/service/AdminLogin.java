@@ -3,6 +3,7 @@ package io.quorate.admin.service;
 import io.quorate.admin.Credentials;
 import io.quorate.admin.OperatorKey;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.LoginRequest;
 import io.quorate.raftqueue.api.RefusedException;
@@ -18,6 +19,7 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
@@ -77,6 +79,9 @@ public final class AdminLogin {
           "ShardService/ListShards",
           "ShardService/TransferLeader");
 
+  /** A call can wait twice for this time, because {@link Admission} repeats its login. */
+  private static final long CATCH_UP_MS = 1_000;
+
   private static final UserDefinition OPERATOR_USER =
       new UserDefinition(
           "", null, Set.of(UserDefinition.ADMINISTRATOR), Map.of(), Map.of(), UserDefinition.NEW);
@@ -114,7 +119,8 @@ public final class AdminLogin {
    * @param call for the audit log
    * @param isStrict whether the call changes something or shows messages or secrets. It then waits
    *     for a leader of the catalog, so that a user that was just deleted is refused. So do all
-   *     calls for administrators. The other calls, and the operator, must work without a majority
+   *     calls for administrators. The other calls must work without a majority, so they wait only
+   *     briefly. The operator never waits
    */
   public CompletableFuture<UserDefinition> authorize(
       Client client, String call, Right right, boolean isStrict) {
@@ -151,10 +157,24 @@ public final class AdminLogin {
     }
     Supplier<CompletableFuture<UserDefinition>> lookUp =
         () -> isAnonymous ? findAnonymous(client, call) : find(client, call, login);
+    long version = broker.catalog().accessVersion(); // first: the user is as new, or newer
     CompletableFuture<UserDefinition> known = lookUp.get();
-    return isStrict
-        ? known.thenCompose(user -> broker.refreshCatalog()).thenCompose(refreshed -> lookUp.get())
-        : known;
+    return known
+        .thenCompose(user -> isStrict ? broker.refreshCatalog() : tryToCatchUp(call))
+        .thenCompose(latest -> broker.catalog().accessVersion() == version ? known : lookUp.get());
+  }
+
+  /**
+   * A node that was frozen may have missed the deletion of a user. A probe does not wait, because
+   * its timeout would have the last running node restarted.
+   */
+  private CompletableFuture<Void> tryToCatchUp(String call) {
+    if (call.startsWith("GET /health/checks/")) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return CurrentCatalog.await(broker)
+        .orTimeout(CATCH_UP_MS, TimeUnit.MILLISECONDS)
+        .handle((current, error) -> null);
   }
 
   private CompletableFuture<UserDefinition> findAnonymous(Client client, String call) {
