@@ -19,8 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** Changes the subscriptions of a session as its client wants. */
 final class Subscriber {
@@ -83,6 +81,30 @@ final class Subscriber {
   // ---- subscribe
 
   /**
+   * What SUBSCRIBE packets ask of the session's own queue.
+   *
+   * @param own by their filters
+   * @param added the filters that are new
+   * @param forRetained the filters that want retained messages, by their places in the results
+   * @param results the granted QoS or the reason of a refusal, for each request
+   */
+  private record Change(
+      Map<String, Subscription> own,
+      Set<String> added,
+      Map<Integer, String> forRetained,
+      List<Integer> results,
+      Consumer<List<Integer>> then) {
+
+    List<String> retainedFilters() {
+      return List.copyOf(forRetained.values());
+    }
+
+    void answer() {
+      then.accept(results);
+    }
+  }
+
+  /**
    * Subscribes.
    *
    * @param then receives the granted QoS or the reason of a refusal, for each request
@@ -104,8 +126,7 @@ final class Subscriber {
     List<Integer> results = new ArrayList<>();
     Map<String, Subscription> own = new LinkedHashMap<>();
     List<Subscription> ofGroups = new ArrayList<>();
-    List<String> forRetained = new ArrayList<>();
-    List<Integer> resultsForRetained = new ArrayList<>();
+    Map<Integer, String> forRetained = new LinkedHashMap<>();
     Set<String> added = new HashSet<>();
     for (Subscribe packet : packets) {
       for (Subscribe.Request request : packet.requests()) {
@@ -135,48 +156,27 @@ final class Subscriber {
           own.put(filter, subscription);
           results.add(subscription.qos());
           if (subscription.wantsRetained(isNew)) {
-            forRetained.add(filter);
-            resultsForRetained.add(results.size() - 1);
+            forRetained.put(results.size() - 1, filter);
           }
         }
       }
     }
-    Runnable answer = () -> then.accept(results);
-    Function<QueueDefinition, CompletableFuture<?>> refuse =
-        queue -> {
-          resultsForRetained.forEach(i -> results.set(i, ReasonCode.QUOTA_EXCEEDED.code()));
-          added.retainAll(forRetained);
-          added.forEach(subscriptions::remove);
-          return all(
-              added.stream()
-                  .map(own::get)
-                  .<CompletableFuture<?>>map(one -> queues.unbind(binding(queue, one)))
-                  .toList());
-        };
+    Change change = new Change(own, added, forRetained, results, then);
     subscribeToGroups(
         ofGroups,
         own.isEmpty()
-            ? answer
-            : () ->
-                session.awaitQueue(
-                    queue ->
-                        bindAndFeed(queue, own, forRetained, () -> refuse.apply(queue), answer)));
+            ? change::answer
+            : () -> session.awaitQueue(queue -> bindAndFeed(queue, change)));
   }
 
   /**
    * The answer waits for the first retained messages, so that they are ahead of all that is
    * published after it.
-   *
-   * @param refuse runs before the answer if they were not stored
    */
-  private void bindAndFeed(
-      QueueDefinition queue,
-      Map<String, Subscription> own,
-      List<String> filters,
-      Supplier<CompletableFuture<?>> refuse,
-      Runnable answer) {
+  private void bindAndFeed(QueueDefinition queue, Change change) {
+    List<String> filters = change.retainedFilters();
     if (filters.isEmpty()) {
-      connection.await(bindAll(queue, own.values()), bound -> answer.run());
+      connection.await(bindAll(queue, change.own().values()), bound -> change.answer());
       return;
     }
     connection.await(
@@ -187,32 +187,28 @@ final class Subscriber {
               session.lastPosition(queue),
               before -> {
                 window.beginAfter(before);
-                CompletableFuture<Boolean> binding = bindAll(queue, own.values());
+                CompletableFuture<Boolean> binding = bindAll(queue, change.own().values());
                 subscriptions.onRead(filters, Long.MAX_VALUE); // the read is still to come
-                connection.await(binding, bound -> feed(queue, filters, window, refuse, answer));
+                connection.await(binding, bound -> feed(queue, change, window));
               });
         });
   }
 
-  private void feed(
-      QueueDefinition queue,
-      List<String> filters,
-      RetainedOrder.Window window,
-      Supplier<CompletableFuture<?>> refuse,
-      Runnable answer) {
+  private void feed(QueueDefinition queue, Change change, RetainedOrder.Window window) {
+    List<String> filters = change.retainedFilters();
     Deliveries deliveries = session.deliveries();
     RetainedIndex index = connection.node().retained().index(queue.vhost());
     if (index == null) {
       subscriptions.onRead(filters, 0);
       deliveries.retainedOrder().close(window, 0);
-      answer.run();
+      change.answer();
       return;
     }
     deliveries.hold(true);
     RetainedFeed feed = new RetainedFeed(connection, index, queue, filters);
     Runnable goOn =
         () -> {
-          answer.run();
+          change.answer();
           deliveries.hold(false);
         };
     connection.await(
@@ -222,7 +218,7 @@ final class Subscriber {
             goOn.run();
           } else {
             connection.requireClaim();
-            connection.await(refuse.get(), refused -> goOn.run());
+            connection.await(refuseRetained(queue, change), refused -> goOn.run());
           }
         });
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
@@ -238,6 +234,23 @@ final class Subscriber {
               deliveries.retainedOrder().close(window, end == null ? 0 : end);
               closed.complete(true);
             });
+  }
+
+  /** Refuses the filters that want retained messages. Those that the session had before stay. */
+  private CompletableFuture<?> refuseRetained(QueueDefinition queue, Change change) {
+    change
+        .forRetained()
+        .keySet()
+        .forEach(i -> change.results().set(i, ReasonCode.QUOTA_EXCEEDED.code()));
+    List<CompletableFuture<?>> unbound = new ArrayList<>();
+    for (Subscription one : change.own().values()) {
+      if (change.added().contains(one.filter())
+          && change.forRetained().containsValue(one.filter())) {
+        subscriptions.remove(one.filter());
+        unbound.add(queues.unbind(binding(queue, one)));
+      }
+    }
+    return all(unbound);
   }
 
   /** SUCCESS if the client may subscribe. */
