@@ -67,7 +67,7 @@ final class LateCopies {
       sessions.store(
           MqttFormat.lateCopy(message),
           missed,
-          late -> then.done(late == Outcome.UNKNOWN ? late : outcome));
+          late -> then.done(late == Outcome.UNKNOWN || late == Outcome.REJECTED ? late : outcome));
     }
   }
 }

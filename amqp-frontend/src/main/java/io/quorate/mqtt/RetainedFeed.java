@@ -207,8 +207,7 @@ final class RetainedFeed {
 
   /** SUBACK says so if it still can, since the client must stay to drain its queue. */
   private void onRefused() {
-    String text =
-        "the retained messages of a subscription were refused: see the quota of the vhost";
+    String text = "a subscription cannot get its retained messages: " + Outcome.WHY_REJECTED;
     boolean isInTime = firstBatch.complete(false);
     finish();
     if (!isInTime) {
@@ -234,7 +233,7 @@ final class RetainedFeed {
         });
   }
 
-  /** False if the copy is missing, unless a length limit asks for that. */
+  /** False if the copy is missing. */
   private CompletableFuture<Boolean> store(Message copy) {
     hasCopied = true;
     CompletableFuture<Outcome> stored = new CompletableFuture<>();
@@ -242,9 +241,7 @@ final class RetainedFeed {
     return stored.thenApply(
         outcome -> {
           metrics.publishedUnconfirmed(outcome);
-          return outcome == Outcome.REJECTED
-              ? broker.catalog().settings(target).refusesWhenFull()
-              : outcome != Outcome.UNKNOWN;
+          return outcome != Outcome.REJECTED && outcome != Outcome.UNKNOWN;
         });
   }
 }

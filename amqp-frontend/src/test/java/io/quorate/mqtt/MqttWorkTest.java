@@ -10,10 +10,12 @@ import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
@@ -23,6 +25,7 @@ import java.lang.reflect.Proxy;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -216,6 +219,37 @@ class MqttWorkTest {
 
       assertThat(client.next()).isEqualTo("PUBLISH %d %s 0 %s".formatted(flags, topic, payload));
       assertThat(client.next()).isEqualTo("PUBLISH 0 " + topic + " 0 last");
+    }
+  }
+
+  @Test
+  void the_publisher_learns_that_a_new_subscriber_had_no_room_for_its_retained_message()
+      throws Exception {
+    Map<String, Object> refusing = Map.of("max-length-bytes", 1L, "overflow", "reject-publish");
+    broker.changeCatalog(
+        new CatalogChange.PutPolicy(
+            new PolicyDefinition("/", "full", false, "to-full", "queues", 0, refusing)));
+    CountDownLatch held = new CountDownLatch(1);
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    try (FrontendServer server = server(holding(false, held, released));
+        RawMqttClient publisher = new RawMqttClient(server.port(), true);
+        RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      publisher.connect("from-full", true, 0);
+      client.connect("to-full", false, 0);
+      publisher.publish(3, "full", 1, "state");
+      held.await();
+      client.subscribe("full", 0);
+      assertThat(client.next()).startsWith("SUBACK");
+      client.send("e000"); // a waiting consumer would raise the limit
+      QueueRef session =
+          broker.queues().catalog().queue("/", "mqtt-subscription-to-fullqos1").ref();
+      while (broker.queues().stats(session).get().consumers() > 0) {
+        Thread.sleep(10);
+      }
+
+      released.complete(null);
+
+      assertThat(publisher.next()).startsWith("PUBACK 000197");
     }
   }
 
