@@ -13,7 +13,9 @@ import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.FieldReader;
 import io.quorate.streams.protocol.FrameException;
 import io.quorate.streams.protocol.FrameWriter;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** The offsets that consumers store, and those that a stream has. */
 final class Offsets {
@@ -62,20 +64,30 @@ final class Offsets {
   void store(String name, String streamName, long offset) {
     try {
       StreamConnection.requireName(name);
-      CompletableFuture<QueueDefinition> found = connection.readableStream(streamName);
-      if (found.isDone() && !found.isCompletedExceptionally()) {
-        connection.traffic().storeOffset(found.join(), name, offset);
+      CompletableFuture<Optional<QueueDefinition>> target =
+          connection
+              .readableStream(streamName)
+              .thenCompose(
+                  stream ->
+                      connection
+                          .rewinds()
+                          .allowsStoring(stream.ref(), name, offset)
+                          .thenApply(isAllowed -> Optional.of(stream).filter(any -> isAllowed)));
+      Consumer<QueueDefinition> store =
+          stream -> connection.traffic().storeOffset(stream, name, offset);
+      if (target.isDone() && !target.isCompletedExceptionally()) {
+        target.join().ifPresent(store);
         return;
       }
       connection
           .endpoint()
           .awaitOutcome(
-              found,
+              target,
               (stream, error) -> {
                 if (stream == null) {
-                  logRefusal("stream '" + streamName + "' was not found");
+                  logRefusal("stream '" + streamName + "' was not found, or did not answer");
                 } else {
-                  connection.traffic().storeOffset(stream, name, offset);
+                  stream.ifPresent(store);
                 }
               });
     } catch (RefusedException e) {
@@ -99,10 +111,13 @@ final class Offsets {
         connection
             .readableStream(streamName)
             .thenCompose(stream -> streams.storedOffset(stream.ref(), name)),
-        stored ->
-            stored.ifPresentOrElse(
-                offset -> request.accept().int64(offset).end(),
-                () -> request.answer(Code.NO_OFFSET)));
+        stored -> {
+          if (stored.isEmpty() || connection.rewinds().isHidden(stored)) {
+            request.answer(Code.NO_OFFSET);
+          } else {
+            request.accept().int64(stored.getAsLong()).end();
+          }
+        });
   }
 
   void stats(Request request, String streamName) {

@@ -52,6 +52,7 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
   private final Publishers publishers = new Publishers(this);
   private final Subscriptions subscriptions = new Subscriptions(this);
   private final Offsets offsets = new Offsets(this);
+  private final Rewinds rewinds = new Rewinds(this);
 
   /** Null until the connection is open. */
   private @Nullable StreamTraffic traffic;
@@ -94,6 +95,10 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
   /** What client and node have agreed on. */
   Handshake terms() {
     return handshake;
+  }
+
+  Rewinds rewinds() {
+    return rewinds;
   }
 
   PublishAnswers answers() {

@@ -112,7 +112,10 @@ final class Subscriber {
                     .registerReader(stream, () -> later(() -> connection.drop(stream))));
     leave = () -> handle.thenCompose(ConsumerHandle::cancel);
     return handle.thenCombine(
-        Offsets.findStart(connection.streams(), stream.ref(), start),
+        connection
+            .rewinds()
+            .findStart(stream.ref(), properties.getOrDefault("name", ""), start)
+            .thenCompose(found -> Offsets.findStart(connection.streams(), stream.ref(), found)),
         (accepted, cursor) ->
             () -> {
               isActive = true;
@@ -163,10 +166,10 @@ final class Subscriber {
 
   private final class Turns implements GroupMember.Listener {
 
-    /** The client keeps the choice: it may have its offsets elsewhere. */
+    /** Except after a rewind, the client keeps the choice: it may have its offsets elsewhere. */
     @Override
     public void onActivated(OptionalLong storedOffset) {
-      later(Subscriber.this::beginTurn);
+      later(() -> beginTurn(storedOffset));
     }
 
     @Override
@@ -190,7 +193,7 @@ final class Subscriber {
     }
   }
 
-  private void beginTurn() {
+  private void beginTurn(OptionalLong stored) {
     int thisTurn = ++turn;
     isActive = true;
     sender.setPaused(false);
@@ -199,7 +202,7 @@ final class Subscriber {
         true,
         wanted -> {
           if (turn == thisTurn) {
-            sender.start(wanted == null ? start : wanted);
+            sender.start(connection.rewinds().start(stored, wanted == null ? start : wanted));
           }
         });
   }

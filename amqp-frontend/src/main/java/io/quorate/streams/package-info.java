@@ -9,6 +9,7 @@
  *   <li>{@code Subscriptions}, {@code Subscriber}: consumers, and their turns in a group
  *   <li>{@code ChunkSender}, {@code BlockChunks}: from the blocks of a stream to Deliver frames
  *   <li>{@code Offsets}: stored offsets, and other questions about a stream
+ *   <li>{@code Rewinds}: the offset -1 for the Java client
  * </ul>
  *
  * <p>The life of a connection, logins, rights and flow control are in {@code

@@ -1,7 +1,9 @@
 package io.quorate.streams;
 
+import static io.quorate.testing.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -11,19 +13,24 @@ import com.rabbitmq.stream.Consumer;
 import com.rabbitmq.stream.ConsumerBuilder;
 import com.rabbitmq.stream.Environment;
 import com.rabbitmq.stream.Message;
+import com.rabbitmq.stream.NoOffsetException;
 import com.rabbitmq.stream.OffsetSpecification;
 import com.rabbitmq.stream.Producer;
 import com.rabbitmq.stream.compression.Compression;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueRef;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -34,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** RabbitMQ's Java client for streams, unmodified. */
 @Tag("nodes")
@@ -139,6 +147,47 @@ class RabbitMqStreamClientTest {
     publish(again, numbers(10, 12));
     reader(OffsetSpecification.first()).name("reader").build();
     assertThat(bodies(5)).isEqualTo(numbers(7, 12));
+  }
+
+  /** As {@code quorate stream set-offset STREAM reader first}. */
+  private QueueRef rewind() {
+    QueueRef ref = Objects.requireNonNull(broker.queues().catalog().queue("/", stream)).ref();
+    CompletableFuture<Outcome> stored = new CompletableFuture<>();
+    broker.queues().streams().storeOffset(ref, "reader", -1, true, stored::complete);
+    assertThat(stored.join()).isEqualTo(Outcome.ACCEPTED);
+    return ref;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_rewound_consumer_reads_all_and_tracks_its_offset(boolean isInGroup) throws Exception {
+    publish(client.producerBuilder().stream(stream).build(), numbers(0, 10));
+    QueueRef ref = rewind();
+    ConsumerBuilder builder = reader(OffsetSpecification.next()).name("reader");
+
+    Consumer consumer = (isInGroup ? builder.singleActiveConsumer() : builder).build();
+    assertThat(bodies(10)).isEqualTo(numbers(0, 10));
+    consumer.close();
+
+    // The client may close before it has noted the last message.
+    await(() -> broker.queues().streams().storedOffset(ref, "reader").get().orElseThrow() >= 8);
+  }
+
+  @Test
+  void manual_tracking_does_not_end_a_rewind_before_it_has_an_offset() throws Exception {
+    publish(client.producerBuilder().stream(stream).build(), numbers(0, 3));
+    rewind();
+    ConsumerBuilder builder =
+        reader(OffsetSpecification.next()).name("reader").manualTrackingStrategy().builder();
+    try (Consumer consumer = builder.build()) {
+      assertThat(bodies(3)).isEqualTo(numbers(0, 3));
+
+      consumer.store(0); // as the client does by itself after its check interval
+
+      assertThatThrownBy(consumer::storedOffset).isInstanceOf(NoOffsetException.class);
+    }
+    builder.build();
+    assertThat(bodies(3)).isEqualTo(numbers(0, 3));
   }
 
   @Test
