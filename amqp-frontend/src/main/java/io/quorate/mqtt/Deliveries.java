@@ -294,7 +294,7 @@ final class Deliveries {
     if (shared != null) {
       return SharedSubscriptions.isSurplus(shared.filter(), topic)
               && stored.getExchange().equals(Addresses.TOPIC_EXCHANGE)
-              && !consumer.isBoundByOperator(topic)
+              && !consumer.hasOtherRoute(stored, message.isRetained())
           ? null
           : new Match(
               Math.min(SharedSubscriptions.MAX_QOS, shared.qos()),
@@ -324,14 +324,16 @@ final class Deliveries {
   private @Nullable Match withoutFilter(
       SessionConsumer consumer, Publish message, Delivery delivery, String key) {
     String topic = message.topic();
-    if (subscriptions.isBoundTo(topic) && !consumer.isBoundByOperator(topic)) {
+    Message stored = delivery.getMessage();
+    if (subscriptions.isBoundTo(topic) && !consumer.hasOtherRoute(stored, message.isRetained())) {
       return null;
     }
     if (message.qos() > 0 && delivery.getRedelivered() && !isRouted(consumer.queue(), key)) {
       return new Match(message.qos(), false, List.of()); // it has begun (specification 3.10.4)
     }
-    return MqttFormat.isForNewSubscription(delivery.getMessage())
-            || subscriptions.isUnsubscribed(topic, delivery.getPosition())
+    return MqttFormat.isForNewSubscription(stored)
+            || (subscriptions.isUnsubscribed(topic, delivery.getPosition())
+                && !consumer.hasOtherRoute(stored, message.isRetained()))
         ? null
         : WITHOUT_FILTER;
   }

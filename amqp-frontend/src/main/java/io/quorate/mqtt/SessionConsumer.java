@@ -1,13 +1,13 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.message.Addresses;
+import io.quorate.frontend.message.MqttFormat;
+import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
   private boolean isClosed;
 
   /** Null until they are needed for the messages that have arrived last. */
-  private @Nullable List<String> operatorFilters;
+  private @Nullable OtherRoutes otherRoutes;
 
   /**
    * @param shared null for the queue of the session
@@ -81,7 +81,7 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
             start(
                 options,
                 received -> {
-                  operatorFilters = null;
+                  otherRoutes = null;
                   deliveries.add(this, received);
                 },
                 () -> connection.endpoint().inTurn(this::onQueueDeleted)),
@@ -106,21 +106,20 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
     return started;
   }
 
-  /** Whether a binding that no subscription has made asks for a topic. */
-  boolean isBoundByOperator(String topic) {
-    if (operatorFilters == null) {
-      String ofGroup = shared == null ? null : SharedSubscriptions.topics(shared.filter());
-      String ownKey = ofGroup == null ? null : Topics.bindingKey(ofGroup);
-      operatorFilters =
-          connection.context().broker().catalog().bindings(queue()).stream()
-              .filter(binding -> binding.source().equals(Addresses.TOPIC_EXCHANGE))
-              .filter(
-                  binding ->
-                      !Subscription.hasOptions(binding) && !binding.routingKey().equals(ownKey))
-              .map(binding -> Subscription.of(binding).filter())
-              .toList();
+  /** See {@link OtherRoutes}. */
+  boolean hasOtherRoute(Message stored, boolean isRetained) {
+    String ofGroup = shared == null ? null : SharedSubscriptions.topics(shared.filter());
+    if (otherRoutes == null) {
+      String groupKey = ofGroup == null ? null : Topics.bindingKey(ofGroup);
+      otherRoutes = new OtherRoutes(connection.context().broker().catalog(), queue(), groupKey);
     }
-    return operatorFilters.stream().anyMatch(filter -> Topics.matches(filter, topic));
+    return otherRoutes.canBring(
+        MqttFormat.routing(stored),
+        isRetained,
+        topic ->
+            ofGroup == null
+                ? connection.subscriptions().match(topic, false) != null
+                : Topics.matches(ofGroup, topic));
   }
 
   /** Asks for what the client has room for, and for the excess of a slow client. */

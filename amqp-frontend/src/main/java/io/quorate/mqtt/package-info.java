@@ -8,7 +8,7 @@
  *   <li>{@code ClientClaim}: ends an earlier connection with the same client id
  *   <li>{@code RetainedFeed}, {@code RetainedOrder}: retained messages for new subscriptions
  *   <li>{@code Publisher}: messages of the client
- *   <li>{@code SessionConsumer}, {@code Deliveries}: messages for the client
+ *   <li>{@code SessionConsumer}, {@code Deliveries}, {@code OtherRoutes}: messages for the client
  *   <li>{@code Handshakes}, {@code StoredHandshakes}: the packet ids of QoS 2
  *   <li>{@code Will}, {@code EarlierWills}: what is published when the connection is lost
  * </ul>

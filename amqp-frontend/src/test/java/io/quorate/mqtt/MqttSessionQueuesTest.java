@@ -17,6 +17,7 @@ import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Login;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueStats;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The queues of a session when its CONNECT is slow or fails, and when others have touched them. */
@@ -239,10 +241,8 @@ class MqttSessionQueuesTest {
   @Test
   void unsubscribing_discards_the_waiting_messages_of_the_filter() throws Exception {
     leaveSession(id);
-    String receivingOne =
-        "10 %02x 0004 4d515454 05 00 0000 03210001 %s".formatted(16 + id.length(), idInHex());
     try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
-      client.send(receivingOne);
+      client.send(receivingOne());
       assertThat(client.next()).startsWith(RESUMED);
       subscribe(client, id, 1);
       subscribe(client, id + "/other", 1);
@@ -412,6 +412,79 @@ class MqttSessionQueuesTest {
     }
   }
 
+  /**
+   * Each way takes the message to {@code $taken} into the queue, and not that to {@code $other}.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "false,CC",
+    "true,CC",
+    "false,BCC",
+    "false,fanout",
+    "true,fanout",
+    "false,headers",
+    "false,binding"
+  })
+  void a_wildcard_hides_no_other_way_into_the_queue(boolean isShared, String way) throws Exception {
+    try (Connection other = broker.connect();
+        RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.connect(id, false, 0);
+      subscribe(client, (isShared ? "$share/a/+/" : "+/") + id + "/#", 0);
+      String queue = isShared ? "mqtt-share-a/+/" + id + "/#" : session().name();
+      Channel channel = other.createChannel();
+      channel.queueBind(queue, "amq.direct", "$other." + id);
+      Map<String, Object> headers = Map.of("way", way);
+      switch (way) {
+        case "CC", "BCC" -> headers = Map.of(way, List.of("copy." + id));
+        case "binding" -> channel.queueBind(queue, "amq.topic", "*." + id + ".taken");
+        default -> {
+          channel.exchangeDeclare(id, way);
+          channel.exchangeBind(id, "amq.topic", "$taken." + id + ".#");
+          channel.exchangeDeclare(id + "last", "fanout");
+          channel.exchangeBind(id + "last", id, "", headers);
+          channel.queueBind(queue, id + "last", "");
+        }
+      }
+      BasicProperties elsewhere =
+          new BasicProperties.Builder().headers(Map.of("CC", List.of("x", "$y." + id))).build();
+      BasicProperties taken = new BasicProperties.Builder().headers(headers).build();
+
+      channel.basicPublish("amq.topic", "$other." + id, elsewhere, new byte[1]);
+      channel.basicPublish("amq.topic", "$taken." + id + ".taken", taken, new byte[1]);
+      channel.basicPublish("amq.topic", "last." + id, null, new byte[1]);
+
+      assertThat(client.next()).contains("$taken/");
+      assertThat(client.next()).contains("last/");
+    }
+  }
+
+  @Test
+  void unsubscribing_keeps_a_message_that_came_by_cc_for_another_filter() throws Exception {
+    leaveSession(id);
+    try (Connection other = broker.connect();
+        RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.send(receivingOne());
+      assertThat(client.next()).startsWith(RESUMED);
+      subscribe(client, id, 1);
+      subscribe(client, id + "/other", 1);
+      publish(QOS_1, id);
+      Channel channel = other.createChannel();
+      channel.confirmSelect();
+      BasicProperties cc =
+          new BasicProperties.Builder().headers(Map.of("CC", List.of(id + ".other"))).build();
+      channel.basicPublish("amq.topic", id, cc, RawMqttClient.octets("copied"));
+      channel.waitForConfirmsOrDie();
+      publish(QOS_1, id + "/other");
+      int first = packetId(client.next());
+
+      client.send("a2 %02x 0002 00 %s".formatted(5 + id.length(), idInHex()));
+      assertThat(client.next()).startsWith("UNSUBACK");
+      client.send("4002 %04x".formatted(first));
+
+      assertThat(client.next()).contains("copied");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void a_begun_message_keeps_qos_2_when_its_subscription_is_lowered(int qos) throws Exception {
@@ -524,6 +597,30 @@ class MqttSessionQueuesTest {
     }
   }
 
+  @Test
+  void a_subscription_is_refused_if_a_length_limit_refuses_its_retained_messages()
+      throws Exception {
+    leaveSession(id);
+    Map<String, Object> refusing = Map.of("max-length", 1L, "overflow", "reject-publish");
+    broker.changeCatalog(
+        new CatalogChange.PutPolicy(
+            new PolicyDefinition("/", id, false, session().name(), "queues", 0, refusing)));
+    for (int i = 0; i < 5; i++) {
+      publish(QOS_1 | 1, id + "/state/" + i);
+    }
+    try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.send(receivingOne());
+      assertThat(client.next()).startsWith(RESUMED);
+
+      client.subscribe(id + "/state/+", 1);
+
+      assertThat(client.next()).isEqualTo("SUBACK 00010097");
+      assertThat(broker.queues().catalog().bindings(session()))
+          .map(binding -> binding.routingKey())
+          .containsExactly(id);
+    }
+  }
+
   private void exceedQuotaByFar(TestBroker own, Channel channel) throws Exception {
     channel.confirmSelect();
     channel.queueDeclare(id, true, false, false, null);
@@ -559,6 +656,11 @@ class MqttSessionQueuesTest {
 
   private static int packetId(@Nullable String message) {
     return Integer.parseInt(String.valueOf(message).split(" ", -1)[3]);
+  }
+
+  /** A CONNECT with a Receive Maximum of 1. */
+  private String receivingOne() {
+    return "10 %02x 0004 4d515454 05 00 0000 03210001 %s".formatted(16 + id.length(), idInHex());
   }
 
   private String idInHex() {

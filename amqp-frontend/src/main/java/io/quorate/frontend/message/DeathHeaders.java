@@ -82,12 +82,10 @@ public final class DeathHeaders implements DeadLetterFormat {
       changed.setRoutingKey(newKey).clearBlindKeys().setIsRekeyed(true);
     }
     Message letter = changed.build();
-    Set<String> allKeys = new LinkedHashSet<>(routingKeys(letter, headers));
-    allKeys.addAll(letter.getBlindKeysList());
     Map<String, Object> routed = HeaderValues.present(headers);
     return new Letter(
         newKey == null ? letter : withDeliverableKey(letter),
-        List.copyOf(allKeys),
+        allRoutingKeys(letter, headers),
         properties.priority() == null ? -1 : properties.priority(),
         new RoutedMessage() {
           @Override
@@ -140,6 +138,13 @@ public final class DeathHeaders implements DeadLetterFormat {
         -1,
         () -> MqttFormat.headers(will),
         queue -> false);
+  }
+
+  /** The message's own key, then those of CC and BCC. */
+  static List<String> allRoutingKeys(Message message, Map<String, @Nullable Object> headers) {
+    Set<String> keys = new LinkedHashSet<>(routingKeys(message, headers));
+    keys.addAll(message.getBlindKeysList());
+    return List.copyOf(keys);
   }
 
   /** The message's own key and those of CC: the keys that its history may show. */
