@@ -62,6 +62,11 @@ public interface Hooks {
     return false;
   }
 
+  /** Whether it starts on a node only when the other nodes have stopped it, to keep the order. */
+  default boolean awaitsPredecessor() {
+    return true;
+  }
+
   /** Whether a local source delivers its messages without the transformation of its queue. */
   default boolean wantsStored() {
     return false;

@@ -194,6 +194,12 @@ record Crossing(
       return kind == Kind.AUTO_DELETE && traffic.isPolling;
     }
 
+    /** Its consumer keeps auto-delete queues alive. */
+    @Override
+    public boolean awaitsPredecessor() {
+      return false;
+    }
+
     @Override
     public boolean isWanted() {
       return traffic.hasRoom();

@@ -22,7 +22,6 @@ import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
-import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.system.PlainText;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -77,9 +76,6 @@ final class Runner implements AutoCloseable {
   private final LoopProgress progress;
   private final AtomicBoolean isStale = new AtomicBoolean(true);
   private final Map<Key, Run> runs = new HashMap<>();
-
-  /** The runs that may have a predecessor on another node. */
-  private final List<Run> arriving = new ArrayList<>();
 
   /** The deleted shovels whose notes this node is working off. */
   private final Set<Key> sweeping = new HashSet<>();
@@ -212,8 +208,9 @@ final class Runner implements AutoCloseable {
         stop(run);
       }
     }
-    specs.keySet().forEach(key -> guard(() -> startIfOwn(key, null)));
-    startArriving();
+    List<Run> arriving = new ArrayList<>();
+    specs.keySet().forEach(key -> guard(() -> addIfOwn(key, null).ifPresent(arriving::add)));
+    startArriving(arriving);
     if (led.contains(CATALOG)) {
       findNotesOfDeleted();
     }
@@ -259,46 +256,38 @@ final class Runner implements AutoCloseable {
     return ledGroups.contains(Plan.shard(spec, context.broker().catalog()));
   }
 
-  private void startIfOwn(Key key, @Nullable Run before) {
+  /** Returns the new run, which the caller starts. */
+  private Optional<Run> addIfOwn(Key key, @Nullable Run before) {
     BridgeSpec spec = specs.get(key);
+    Run run = null;
     if (spec != null && !isClosed && !runs.containsKey(key) && isOwn(spec)) {
-      boolean hasSameEnds =
-          before != null
-              && before.spec.source().equals(spec.source())
-              && before.spec.destination().equals(spec.destination());
       Carryover carryover =
-          before != null && hasSameEnds
+          before != null
+                  && before.spec.source().equals(spec.source())
+                  && before.spec.destination().equals(spec.destination())
               ? before.carryover
               : Carryover.of(
                   context,
                   spec,
                   new HeldMemory(largeMessages, () -> context.post(() -> wake(key))));
-      Run run = new Run(context, spec, carryover, () -> restartHere(key));
+      run = new Run(context, spec, carryover, () -> restartHere(key));
       runs.put(key, run);
       running = runs.size();
-      // A migration keeps auto-delete queues alive by consuming them, and so must not wait.
-      if (before == null && !key.kind().equals(Migrations.COMPONENT)) {
-        arriving.add(run);
-      } else {
-        run.start();
-      }
-      if (hasSameEnds) {
-        return;
-      }
     }
-    if (before != null) {
+    if (before != null && (run == null || run.carryover != before.carryover)) {
       before.carryover.memory().close();
     }
+    return Optional.ofNullable(run);
   }
 
   /** A predecessor first forwards or gives back its messages, so that they stay in order. */
-  private void startArriving() {
-    List<Run> all = List.copyOf(arriving);
-    arriving.clear();
-    if (!all.isEmpty()) {
+  private void startArriving(List<Run> arriving) {
+    arriving.stream().filter(run -> !run.hooks.awaitsPredecessor()).forEach(Run::start);
+    List<Run> waiting = arriving.stream().filter(run -> run.hooks.awaitsPredecessor()).toList();
+    if (!waiting.isEmpty()) {
       bridges
-          .awaitStopElsewhere(all.stream().map(run -> run.spec.key()).toList())
-          .whenCompleteAsync((done, failure) -> all.forEach(Run::start), context::post);
+          .awaitStopElsewhere(waiting.stream().map(run -> run.spec.key()).toList())
+          .whenCompleteAsync((done, failure) -> waiting.forEach(Run::start), context::post);
     }
   }
 
@@ -322,7 +311,7 @@ final class Runner implements AutoCloseable {
               guard(() -> new Cleanup(context, run.spec, run.hooks, this::planned).start());
               runs.remove(key);
               running = runs.size();
-              startIfOwn(key, run);
+              addIfOwn(key, run).ifPresent(Run::start);
             });
   }
 
