@@ -25,6 +25,14 @@ public interface Hooks {
     Hooks create(Context context, BridgeSpec spec);
   }
 
+  /** When a remote source fetches with {@code basic.get} instead of a consumer. */
+  enum Polling {
+    NEVER,
+    /** While the queue is auto-delete and has no consumer: the end of a first one would delete it. */
+    IF_AUTO_DELETE,
+    NOW
+  }
+
   /**
    * Asked five times a second, and after each event. While it is false the bridge has no consumer;
    * it forwards what it has, and stays connected.
@@ -33,19 +41,9 @@ public interface Hooks {
     return true;
   }
 
-  /**
-   * Whether a remote source of AMQP 0-9-1 uses {@code basic.get}, unless it has a consumer already.
-   */
-  default boolean polls() {
-    return false;
-  }
-
-  /**
-   * Whether a remote source of AMQP 0-9-1 polls an auto-delete queue that has no consumer. The end
-   * of a first consumer would delete that queue.
-   */
-  default boolean sparesAutoDelete() {
-    return false;
+  /** Asked while a remote source has no consumer. */
+  default Polling polling() {
+    return Polling.NEVER;
   }
 
   /**

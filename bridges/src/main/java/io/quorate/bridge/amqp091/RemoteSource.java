@@ -75,7 +75,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   /**
    * @param prefetch the highest one that suits the limit of the bridge and the size of its messages
-   * @param isSpared see {@link Hooks#sparesAutoDelete}
+   * @param isSpared see {@link Hooks.Polling#IF_AUTO_DELETE}
    */
   private record Opened(
       Socket socket, String queue, long ready, int prefetch, boolean isStream, boolean isSpared) {}
@@ -163,7 +163,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
     boolean isStream = place.mayBeStream() && isStream(connection, from);
     boolean isSpared =
-        hooks.sparesAutoDelete()
+        hooks.polling() == Hooks.Polling.IF_AUTO_DELETE
             && !isStream
             && from.binding() == null
             && isRabbitMq(connection, "\\d+")
@@ -219,8 +219,9 @@ public final class RemoteSource extends RemoteEnd implements Source {
   }
 
   /**
-   * Only the refusal of a declaration tells that a queue is auto-delete. Returns the property that
-   * it names, which for any other queue is an argument; empty if the user may not declare.
+   * Returns the property that the refusal of a declaration names: {@code auto_delete} for such a
+   * queue, and an argument for any other; empty if the user may not declare. A broker names only
+   * the first difference, so a queue that is not durable needs a second declaration.
    */
   private static String difference(Connection connection, String queue) throws IOException {
     String first = difference(connection, queue, true);
@@ -370,7 +371,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     if (isChanging || isClosed) {
       return;
     } else if (tag == null && isWanted && room > 0) {
-      if (hooks.polls()) {
+      if (hooks.polling() == Hooks.Polling.NOW) {
         poll();
       } else if (opened().isSpared) {
         pollOrJoin();

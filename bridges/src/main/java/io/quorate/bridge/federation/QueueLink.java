@@ -77,8 +77,8 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
     }
 
     @Override
-    public boolean sparesAutoDelete() {
-      return true;
+    public Polling polling() {
+      return Polling.IF_AUTO_DELETE;
     }
 
     /** An auto-delete queue that has only been polled does not end by itself. */

@@ -190,8 +190,8 @@ record Crossing(
     }
 
     @Override
-    public boolean polls() {
-      return kind == Kind.AUTO_DELETE && traffic.isPolling;
+    public Polling polling() {
+      return kind == Kind.AUTO_DELETE && traffic.isPolling ? Polling.NOW : Polling.NEVER;
     }
 
     /** Its consumer keeps auto-delete queues alive. */

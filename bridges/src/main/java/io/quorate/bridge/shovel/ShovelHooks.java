@@ -69,8 +69,8 @@ final class ShovelHooks implements Hooks {
   }
 
   @Override
-  public boolean sparesAutoDelete() {
-    return true;
+  public Polling polling() {
+    return Polling.IF_AUTO_DELETE;
   }
 
   @Override
