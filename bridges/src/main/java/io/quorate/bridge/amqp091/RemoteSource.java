@@ -22,6 +22,8 @@ import io.quorate.bridge.Source;
 import io.quorate.bridge.StreamPlace;
 import io.quorate.bridge.To;
 import io.quorate.bridge.TransitNames;
+import io.quorate.bridge.amqp10.QueueAddress;
+import io.quorate.bridge.amqp10.QueueInquiry;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.bridge.remote.Socket;
 import io.quorate.frontend.core.Purpose;
@@ -39,6 +41,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -73,12 +77,19 @@ public final class RemoteSource extends RemoteEnd implements Source {
     private boolean isLimited;
   }
 
+  /** Whether the queue is to be spared: see {@link Hooks.Polling#IF_AUTO_DELETE}. */
+  private enum Sparing {
+    NO,
+    YES,
+    /** No declaration tells it. */
+    INQUIRE
+  }
+
   /**
    * @param prefetch the highest one that suits the limit of the bridge and the size of its messages
-   * @param isSpared see {@link Hooks.Polling#IF_AUTO_DELETE}
    */
   private record Opened(
-      Socket socket, String queue, long ready, int prefetch, boolean isStream, boolean isSpared) {}
+      Socket socket, String queue, long ready, int prefetch, boolean isStream, Sparing sparing) {}
 
   private final BridgeSpec spec;
   private final From from;
@@ -93,6 +104,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private @Nullable Listener listener;
   private @Nullable Opened opened;
 
+  /** Stays open for an auto-delete queue, since the user may not even declare it passively. */
+  private @Nullable QueueInquiry inquiry;
+
+  private boolean isSpared;
   private @Nullable String consumerTag;
   private boolean isChanging;
   private boolean isChecking;
@@ -138,8 +153,38 @@ public final class RemoteSource extends RemoteEnd implements Source {
           opened = result;
           place.setStream(result.isStream);
           result.socket.readProperties(channel().getChannelNumber(), content);
-          events.onOpen(result.ready, 0);
+          if (result.sparing == Sparing.INQUIRE) {
+            inquire();
+          } else {
+            onOpen(result.sparing == Sparing.YES);
+          }
         });
+  }
+
+  private void inquire() {
+    String problem =
+        "without the configure permission, only AMQP 1.0 tells whether the queue is auto-delete: ";
+    inquiry =
+        QueueInquiry.connect(
+            context,
+            QueueAddress.ofAmqp091(address(), from.queue()),
+            reason -> onLost(problem + reason));
+    inquiry.ask(answer -> onOpen(answer.isAutoDelete()));
+  }
+
+  private void onOpen(boolean isAutoDelete) {
+    isSpared = isAutoDelete;
+    if (!isSpared) {
+      closeInquiry();
+    }
+    listener().onOpen(opened().ready, 0);
+  }
+
+  private void closeInquiry() {
+    if (inquiry != null) {
+      inquiry.close();
+      inquiry = null;
+    }
   }
 
   private Opened setUp(Channel channel, Protection protection, long most) throws IOException {
@@ -156,19 +201,27 @@ public final class RemoteSource extends RemoteEnd implements Source {
     boolean isNumbered = spec.options().isNumbered() && protection != Protection.NONE;
     if (knowsTransit(connection)) {
       if (isNumbered && beginTransit(connection, transit)) {
-        return new Opened(shared().socket(), transit, ready, highest, false, false);
+        return new Opened(shared().socket(), transit, ready, highest, false, Sparing.NO);
       } else if (spec.key().kind().equals(Bridges.SHOVEL) || hooks.followsCatalog()) {
         endTransit(connection, transit); // of an earlier definition of a shovel or an exchange link
       }
     }
     boolean isStream = place.mayBeStream() && isStream(connection, from);
-    boolean isSpared =
-        hooks.polling() == Hooks.Polling.IF_AUTO_DELETE
-            && !isStream
-            && from.binding() == null
-            && isRabbitMq(connection, "\\d+")
-            && difference(connection, from.queue()).equals("auto_delete");
-    return new Opened(shared().socket(), from.queue(), ready, highest, isStream, isSpared);
+    Sparing sparing = isStream ? Sparing.NO : sparing(connection);
+    return new Opened(shared().socket(), from.queue(), ready, highest, isStream, sparing);
+  }
+
+  private Sparing sparing(Connection connection) throws IOException {
+    if (hooks.polling() != Hooks.Polling.IF_AUTO_DELETE
+        || from.binding() != null
+        || !isRabbitMq(connection, "\\d+")) {
+      return Sparing.NO;
+    }
+    return switch (difference(connection, from.queue())) {
+      case "auto_delete" -> Sparing.YES;
+      case "" -> isRabbitMq(connection, FROM_VERSION_4) ? Sparing.INQUIRE : Sparing.NO;
+      default -> Sparing.NO;
+    };
   }
 
   /** Declares and binds the queue, so that it collects messages. Completes on the loop. */
@@ -373,7 +426,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     } else if (tag == null && isWanted && room > 0) {
       if (hooks.polling() == Hooks.Polling.NOW) {
         poll();
-      } else if (opened().isSpared) {
+      } else if (isSpared) {
         pollOrJoin();
       } else {
         startConsumer(null);
@@ -391,24 +444,43 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   /** Beside another consumer the bridge consumes too, so that the queue outlasts that one. */
   private void pollOrJoin() {
-    long begunNanos = System.nanoTime();
-    if (isFull || begunNanos - countAtNanos < 0) {
+    if (canCount()) {
+      countThen(counts -> counts.consumers() > 0, () -> startConsumer(null));
+    } else {
       poll();
-      return;
     }
+  }
+
+  /** No answer is read from a full socket. */
+  private boolean canCount() {
+    return !isFull && System.nanoTime() - countAtNanos >= 0;
+  }
+
+  /** Begins a change of the consumer if the counts of the queue allow it. Else it counts later. */
+  private void countThen(Predicate<QueueInquiry.Answer> condition, Runnable change) {
+    long begunNanos = System.nanoTime();
     isChanging = true;
-    request(
-        channel -> channel.consumerCount(from.queue()),
-        consumers -> {
-          if (consumers > 0) {
-            startConsumer(null);
+    Consumer<QueueInquiry.Answer> onCounted =
+        counts -> {
+          if (condition.test(counts)) {
+            change.run();
           } else {
             isChanging = false;
             countAtNanos =
                 begunNanos + Math.max(COUNT_NANOS, CHECK_SHARE * (System.nanoTime() - begunNanos));
             listener().onConsumerChanged();
           }
-        });
+        };
+    if (inquiry != null) {
+      inquiry.ask(onCounted);
+    } else {
+      request(
+          channel -> {
+            AMQP.Queue.DeclareOk ok = channel.queueDeclarePassive(from.queue());
+            return new QueueInquiry.Answer(true, ok.getMessageCount(), ok.getConsumerCount());
+          },
+          onCounted);
+    }
   }
 
   /**
@@ -755,6 +827,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   @Override
   public CompletableFuture<Void> close() {
+    closeInquiry();
     Opened was = opened;
     if (was == null) {
       return closeChannel();

@@ -13,6 +13,7 @@ import io.quorate.bridge.Source;
 import io.quorate.bridge.StreamPlace;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.StreamOptions;
+import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.HeaderValues;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.qpid.protonj2.buffer.ProtonBuffer;
 import org.apache.qpid.protonj2.engine.IncomingDelivery;
 import org.apache.qpid.protonj2.engine.Receiver;
@@ -54,6 +56,7 @@ public final class Amqp10Source implements Source {
   private final StreamPlace place;
   private final HeldMemory memory;
   private final Peer peer;
+  private final @Nullable Consumer<QueueAddress> onAutoDelete;
   private final Queue<IncomingDelivery> unread = new ArrayDeque<>();
   private final Map<Parcel, IncomingDelivery> unsettled = new HashMap<>();
 
@@ -71,7 +74,17 @@ public final class Amqp10Source implements Source {
   private long deliveries;
   private boolean isWanted;
 
-  public Amqp10Source(Context context, BridgeSpec spec, StreamPlace place, HeldMemory memory) {
+  /**
+   * @param onAutoDelete is told instead of attaching to such a queue, which would end with the
+   *     link; null to attach to any queue
+   */
+  public Amqp10Source(
+      Context context,
+      BridgeSpec spec,
+      StreamPlace place,
+      HeldMemory memory,
+      @Nullable Consumer<QueueAddress> onAutoDelete) {
+    this.onAutoDelete = onAutoDelete;
     this.context = context;
     this.spec = spec;
     this.from = spec.source();
@@ -97,12 +110,38 @@ public final class Amqp10Source implements Source {
   @Override
   public void open(Listener events, Protection protection) {
     listener = events;
-    peer.open(
-        this::link,
+    peer.open(session -> session.openHandler(begun -> peer.attempt(() -> inquire(begun))));
+  }
+
+  private void inquire(Session session) {
+    // These brokers take a plain name for a queue.
+    String address = from.queue().startsWith("/") ? from.queue() : Addresses.ofQueue(from.queue());
+    QueueAddress queue = QueueAddress.ofAmqp10(peer.uri, address);
+    Consumer<QueueAddress> handOver = onAutoDelete;
+    if (handOver == null || queue == null || !QueueInquiry.isAnswered(session)) {
+      attach(session);
+      return;
+    }
+    QueueInquiry inquiry = new QueueInquiry(peer, queue.name());
+    inquiry.attach(session);
+    inquiry.ask(
+        answer -> {
+          if (answer.isAutoDelete()) {
+            handOver.accept(queue);
+            listener().onInterrupted();
+          } else {
+            attach(session);
+          }
+        });
+  }
+
+  private void attach(Session session) {
+    peer.attach(
+        link(session),
         () -> {
           if (!isClosed) {
             place.setStream(place.mayBeStream() && isStream());
-            events.onOpen(0, 0);
+            listener().onOpen(0, 0);
           }
         });
   }

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -42,7 +43,7 @@ import org.apache.qpid.protonj2.types.Symbol;
 import org.apache.qpid.protonj2.types.transport.ErrorCondition;
 import org.jspecify.annotations.Nullable;
 
-/** The connection of one end, with one session and one link at a time. For the loop. */
+/** The connection of one end, with one session. For the loop. */
 final class Peer {
 
   private static final ThreadFactory DIALERS = DaemonThreads.named("quorate-bridge-dial");
@@ -63,7 +64,7 @@ final class Peer {
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private @Nullable Channel socket;
   private @Nullable Engine engine;
-  private boolean isAttached;
+  private boolean isReady;
   private boolean isEnding;
 
   /**
@@ -79,6 +80,13 @@ final class Peer {
    * @param links makes the link, and does not open it
    */
   <L extends Link<L>> void open(Function<Session, L> links, Runnable onAttached) {
+    open(session -> attach(links.apply(session), onAttached));
+  }
+
+  /**
+   * @param onBegun gets the session before the broker has answered, and leads to {@link #setReady}
+   */
+  void open(Consumer<Session> onBegun) {
     try {
       closed.thenRun(context.connections().reserve());
     } catch (IOException e) {
@@ -89,7 +97,7 @@ final class Peer {
         .loop()
         .schedule(
             () -> {
-              if (!isAttached) {
+              if (!isReady) {
                 lose(null, "no answer in time");
               }
             },
@@ -99,7 +107,7 @@ final class Peer {
     DIALERS.newThread(() -> findRoute(route)).start();
     context.then(
         route,
-        found -> connect(found, () -> attach(links.apply(begin(found.login)), onAttached)),
+        found -> connect(found, () -> onBegun.accept(begin(found.login))),
         reason -> lose(null, reason));
   }
 
@@ -180,16 +188,26 @@ final class Peer {
   }
 
   <L extends Link<L>> void attach(L link, Runnable onAttached) {
-    link.detachHandler(this::onRemoteClose).closeHandler(this::onRemoteClose);
-    link.openHandler(
+    watch(link)
+        .openHandler(
             opened -> {
               // A broker that refuses a link answers without the terminus, and then detaches.
               if ((link.isSender() ? link.getRemoteTarget() : link.getRemoteSource()) != null) {
-                isAttached = true;
+                setReady();
                 onAttached.run();
               }
             })
         .open();
+  }
+
+  /** The end of the link ends the connection. */
+  <L extends Link<L>> L watch(L link) {
+    return link.detachHandler(this::onRemoteClose).closeHandler(this::onRemoteClose);
+  }
+
+  /** The opening has succeeded, so its time limit no longer applies. */
+  void setReady() {
+    isReady = true;
   }
 
   private void write(ProtonBuffer output) {
@@ -257,7 +275,7 @@ final class Peer {
   /** In a task of its own, since neither the engine nor the transfer expects a call now. */
   void lose(@Nullable Symbol condition, String reason) {
     if (!isEnding) {
-      if (!isAttached) {
+      if (!isReady) {
         context.network().onFailed(uri);
       }
       close();

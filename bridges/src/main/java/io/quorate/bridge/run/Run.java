@@ -13,12 +13,14 @@ import io.quorate.bridge.amqp091.RemoteDestination;
 import io.quorate.bridge.amqp091.RemoteSource;
 import io.quorate.bridge.amqp10.Amqp10Source;
 import io.quorate.bridge.amqp10.Amqp10Target;
+import io.quorate.bridge.amqp10.QueueAddress;
 import io.quorate.bridge.local.LocalDestination;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.local.Mover;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
 import io.quorate.raftqueue.api.system.PlainText;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -61,6 +63,9 @@ final class Run {
   /** Null while the bridge is paused. */
   private final @Nullable Work work;
 
+  /** For the next opening of the source. */
+  private BridgeSpec nextSpec;
+
   private boolean hasTurn;
   private boolean isStopping;
   private boolean hasTimer;
@@ -78,6 +83,7 @@ final class Run {
     this.lease = new SourceLease(context, spec.source());
     this.context = context;
     this.spec = spec;
+    this.nextSpec = spec;
     this.restart = restart;
     this.hooks = spec.hooks().create(context, spec);
     this.state = spec.options().isPaused() ? State.PAUSED : State.STARTING;
@@ -108,13 +114,29 @@ final class Run {
   }
 
   private Source source() {
-    if (spec.source().isAmqp10()) {
-      return new Amqp10Source(context, spec, carryover.place(), carryover.memory());
+    BridgeSpec next = nextSpec;
+    nextSpec = spec;
+    if (next.source().isAmqp10()) {
+      return new Amqp10Source(
+          context,
+          next,
+          carryover.place(),
+          carryover.memory(),
+          hooks.polling() == Hooks.Polling.IF_AUTO_DELETE ? this::pollNext : null);
     }
-    return spec.source().isLocal()
-        ? new LocalSource(context, spec, hooks, carryover.memory())
+    return next.source().isLocal()
+        ? new LocalSource(context, next, hooks, carryover.memory())
         : new RemoteSource(
-            context, spec, hooks, carryover.prefetch(), carryover.place(), carryover.memory());
+            context, next, hooks, carryover.prefetch(), carryover.place(), carryover.memory());
+  }
+
+  /** Only AMQP 0-9-1 can fetch without a consumer. */
+  private void pollNext(QueueAddress queue) {
+    From from =
+        From.queue(List.of(queue.amqp091()), queue.name(), Map.of(), spec.source().consumerTag());
+    nextSpec =
+        new BridgeSpec(
+            spec.key(), from, spec.destination(), spec.options(), spec.hooks(), spec.details());
   }
 
   private Destination destination() {
