@@ -28,7 +28,9 @@ public interface Hooks {
   /** When a remote source fetches with {@code basic.get} instead of a consumer. */
   enum Polling {
     NEVER,
-    /** While the queue is auto-delete and has no consumer: the end of a first one would delete it. */
+    /**
+     * While the queue is auto-delete and has no consumer: the end of a first one would delete it.
+     */
     IF_AUTO_DELETE,
     NOW
   }
@@ -44,6 +46,14 @@ public interface Hooks {
   /** Asked while a remote source has no consumer. */
   default Polling polling() {
     return Polling.NEVER;
+  }
+
+  /**
+   * Whether the last consumer of a remote auto-delete queue stays until the queue is empty,
+   * although it is not wanted.
+   */
+  default boolean takesBacklog() {
+    return true;
   }
 
   /**

@@ -96,6 +96,14 @@ public interface Source {
   /** Whether a delivery can come. */
   boolean isConsuming();
 
+  /**
+   * Whether {@link #close} could delete the queue. Such a source goes on consuming when it is not
+   * wanted, until it can leave without a loss.
+   */
+  default boolean holdsQueue() {
+    return false;
+  }
+
   void ack(List<Parcel> parcels);
 
   /** The queue drops the message, or makes it a dead letter. */

@@ -92,6 +92,7 @@ public final class Transfer implements Work {
   long forwarded;
   long remaining;
   private boolean isRecounting;
+  private boolean isLeaving;
   private long progressMs;
   private String failure = "";
   private String refusal = "";
@@ -134,6 +135,11 @@ public final class Transfer implements Work {
     end(End.STOPPED);
   }
 
+  @Override
+  public void setLeaving(boolean isLeaving) {
+    this.isLeaving = isLeaving;
+  }
+
   private void end(End why) {
     if (end == null || (why == End.FAILED && end == End.FINISHED)) {
       end = why;
@@ -165,7 +171,7 @@ public final class Transfer implements Work {
     Input from = input;
     if (from != null && from.isOpen) {
       from.source.setPrefetch(prefetch());
-      from.source.demand(end == null && !hasEnough() && hooks.isWanted(), room());
+      from.source.demand(end == null && !isLeaving && !hasEnough() && hooks.isWanted(), room());
       recountIfIdle(from, now);
       yieldMemory(from, now);
     }
@@ -488,6 +494,11 @@ public final class Transfer implements Work {
   @Override
   public boolean isConsuming() {
     return input != null && input.isOpen && input.source.isConsuming();
+  }
+
+  @Override
+  public boolean holdsSource() {
+    return input != null && input.isOpen && input.source.holdsQueue();
   }
 
   private boolean isOpen() {
@@ -825,7 +836,7 @@ public final class Transfer implements Work {
       if (this == output) {
         window = sent.isEmpty() ? window : 1;
         closeDestination();
-        if (!isOpen) {
+        if (!isOpen && !holdsSource()) {
           closeSource(); // it is down: other consumers may have the messages
         }
         retryLater("destination " + destination.uri() + ": " + reason);

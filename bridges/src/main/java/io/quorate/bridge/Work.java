@@ -41,6 +41,14 @@ public interface Work {
     return false;
   }
 
+  /** See {@link Source#holdsQueue}. */
+  default boolean holdsSource() {
+    return false;
+  }
+
+  /** Whether it ends its consumer as soon as that loses nothing. */
+  default void setLeaving(boolean isLeaving) {}
+
   long forwarded();
 
   /** The deliveries that it has not acked. */

@@ -434,12 +434,30 @@ public final class RemoteSource extends RemoteEnd implements Source {
     } else if (tag != null && isWanted && needsMorePrefetch()) {
       startConsumer(tag);
     } else if (tag != null && !isWanted) {
-      change(
-          channel -> {
-            channel.basicCancel(tag);
-            return "";
-          });
+      if (!isSpared || !hooks.takesBacklog()) {
+        cancel(tag);
+      } else if (canCount()) {
+        countThen(this::canLeave, () -> cancel(tag));
+      }
     }
+  }
+
+  /** An auto-delete queue ends with its last consumer, and so do its unacknowledged messages. */
+  private boolean canLeave(QueueInquiry.Answer counts) {
+    return counts.consumers() > 1 || (counts.ready() == 0 && unacked.isEmpty());
+  }
+
+  private void cancel(String tag) {
+    change(
+        channel -> {
+          channel.basicCancel(tag);
+          return "";
+        });
+  }
+
+  @Override
+  public boolean holdsQueue() {
+    return isSpared && isConsuming();
   }
 
   /** Beside another consumer the bridge consumes too, so that the queue outlasts that one. */

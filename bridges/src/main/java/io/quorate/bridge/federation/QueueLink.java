@@ -20,6 +20,9 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
 
   private static final String TYPE = "queue";
 
+  /** A message that has passed a link so often goes round in a circle. */
+  private static final int MAX_VISITS = 10;
+
   /** The consumers of the upstream come first. */
   private static final Map<String, Object> CONSUMER = Map.of("x-priority", -1L);
 
@@ -58,6 +61,10 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
     private final Demand.Watch demand = federation.demand.watch(queue.ref());
     private String uri = upstream.givenUris().get(0).toString();
     private long taken;
+
+    /** Of the latest message. */
+    private long visits;
+
     private volatile boolean hasDeclared;
 
     Running(Context context) {
@@ -79,6 +86,12 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
     @Override
     public Polling polling() {
       return Polling.IF_AUTO_DELETE;
+    }
+
+    /** Two queues without clients that federate each other would exchange it for ever. */
+    @Override
+    public boolean takesBacklog() {
+      return visits < MAX_VISITS;
     }
 
     /** An auto-delete queue that has only been polled does not end by itself. */
@@ -122,7 +135,9 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
       String key = parcel.message().getRoutingKey();
       parcel.editHeaders(
           headers ->
-              Trail.passQueue(headers, uri, queue.name(), parcel.isRedelivered(), exchange, key));
+              visits =
+                  Trail.passQueue(
+                      headers, uri, queue.name(), parcel.isRedelivered(), exchange, key));
       return true;
     }
 

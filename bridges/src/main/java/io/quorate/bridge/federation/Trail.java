@@ -68,8 +68,12 @@ final class Trail {
     headers.put(RECEIVED_FROM, prepend(entry, in(headers, RECEIVED_FROM)));
   }
 
-  /** As {@link #passExchange}. A message may go back and forth: each link counts its visits. */
-  static void passQueue(
+  /**
+   * As {@link #passExchange}. A message may go back and forth: each link counts its visits.
+   *
+   * @return how often the message has passed this link before
+   */
+  static long passQueue(
       Map<String, @Nullable Object> headers,
       String uri,
       String queue,
@@ -97,6 +101,7 @@ final class Trail {
     Map<String, Object> entry = entry(uri, "queue", queue, isRedelivered);
     entry.put("visit-count", visits + 1);
     headers.put(RECEIVED_FROM, prepend(entry, others));
+    return visits;
   }
 
   private static Map<String, Object> entry(

@@ -45,6 +45,10 @@ final class Run {
   /** A start that takes longer may have outlasted that request, which began earlier. */
   private static final long LATE_MS = 2_000;
 
+  private static final String PAUSE_WAITS =
+      "the pause waits until the auto-delete source is empty or has another consumer, because the"
+          + " other broker would delete it with its messages";
+
   final BridgeSpec spec;
   final Hooks hooks;
   final Outage outage = new Outage();
@@ -68,6 +72,7 @@ final class Run {
 
   private boolean hasTurn;
   private boolean isStopping;
+  private boolean isPauseDeferred;
   private boolean hasTimer;
   private boolean wasOpen;
   private State state;
@@ -208,6 +213,10 @@ final class Run {
     if (collector.hasTried() || isStopping) {
       work.step();
     }
+    if (isPauseDeferred && !work.holdsSource()) {
+      isPauseDeferred = false;
+      restart.run();
+    }
     carryover.place().saveIfDue();
     long pauseMs = work.pauseLeftMs();
     if (pauseMs > 0 && !hasTimer) {
@@ -226,7 +235,9 @@ final class Run {
       collector.onSourceOpened();
     }
     wasOpen = isOpen;
-    if (now == State.RUNNING && !collector.problem().isEmpty()) {
+    if (isPauseDeferred) {
+      note(State.BLOCKED, of.reason().isEmpty() ? PAUSE_WAITS : PAUSE_WAITS + "; " + of.reason());
+    } else if (now == State.RUNNING && !collector.problem().isEmpty()) {
       note(State.TERMINATED, collector.problem());
     } else {
       note(now, collector.hasTried() && now != State.STARTING ? of.reason() : collector.problem());
@@ -275,6 +286,18 @@ final class Run {
     return work != null && work.forwarded() > 0 && work.idleMs() < 1_000;
   }
 
+  /**
+   * Returns whether the bridge is to pause and cannot yet. It then restarts when it has left its
+   * source, and so follows the plan.
+   */
+  boolean defersPause(boolean isPausePlanned) {
+    if (work != null && !isStopping) {
+      isPauseDeferred = isPausePlanned && work.holdsSource();
+      work.setLeaving(isPauseDeferred);
+    }
+    return isPauseDeferred;
+  }
+
   boolean isStopping() {
     return isStopping;
   }
@@ -283,6 +306,7 @@ final class Run {
   CompletableFuture<Void> stop() {
     if (!isStopping) {
       isStopping = true;
+      isPauseDeferred = false;
       lease.step(false);
       CompletableFuture<Boolean> ended = CompletableFuture.completedFuture(true);
       if (work != null) {

@@ -204,7 +204,10 @@ final class Runner implements AutoCloseable {
       }
     }
     for (Run run : List.copyOf(runs.values())) {
-      if (!run.spec.equals(specs.get(run.spec.key())) || !isOwn(run.spec)) {
+      BridgeSpec next = specs.get(run.spec.key());
+      boolean isOwn = isOwn(run.spec);
+      boolean isDeferred = run.defersPause(isOwn && next != null && next.options().isPaused());
+      if (!isDeferred && (!isOwn || !run.spec.equals(next))) {
         stop(run);
       }
     }
