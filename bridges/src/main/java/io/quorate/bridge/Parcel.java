@@ -31,6 +31,7 @@ public final class Parcel {
   private Message message;
   private boolean isAcked;
   private boolean isShelved;
+  private int shelvedHash;
   private int requeues;
   private long queueId;
 
@@ -39,6 +40,9 @@ public final class Parcel {
 
   Destination.@Nullable Way way;
   int refusals;
+
+  /** Whether its {@link Transfer} has shelved it, and has to read it again before an offer. */
+  boolean lacksBody;
 
   /** In {@link HeldMemory}. */
   long reservedBytes;
@@ -122,6 +126,9 @@ public final class Parcel {
 
   /** Frees the memory of the body. See {@link Source#shelve}. */
   public void shelve() {
+    if (!isShelved) {
+      shelvedHash = message.getBody().hashCode();
+    }
     isShelved = true;
     message = withoutBody(message);
     original = withoutBody(original);
@@ -143,10 +150,18 @@ public final class Parcel {
     return isShelved ? propertyBytes : bytes;
   }
 
-  /** Takes the body of the same message, in the format to which this one has been converted. */
-  public void restoreBody(Message reread) {
+  /**
+   * Takes the body of the same message, in the format to which this one has been converted.
+   *
+   * @return false if it is another body, as after a change of the queue's transformation
+   */
+  public boolean restoreBody(Message reread) {
     Message same = reread.getFormat() == message.getFormat() ? reread : BasicFormat.convert(reread);
+    if (same.getBody().hashCode() != shelvedHash) {
+      return false;
+    }
     message = message.toBuilder().setBody(same.getBody()).build();
+    return true;
   }
 
   public void setMessage(Message changed) {

@@ -128,10 +128,15 @@ public interface Source {
     throw new UnsupportedOperationException("a remote queue cannot delay a message");
   }
 
+  /** The bytes of its window if the bridge is to {@link #shelve} refused messages; else 0. */
+  default long shelvingWindowBytes() {
+    return 0;
+  }
+
   /** Forgets the body of a delivery, which makes room for others. Only a local source does. */
   default void shelve(Parcel parcel) {}
 
-  /** Reads a shelved body again. Completes on the loop; with false if the message is gone. */
+  /** Reads a shelved body again. Completes on the loop; with false if that body is gone. */
   default CompletableFuture<Boolean> reread(Parcel parcel) {
     return CompletableFuture.completedFuture(true);
   }

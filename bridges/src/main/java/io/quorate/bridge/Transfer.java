@@ -216,11 +216,19 @@ public final class Transfer implements Work {
 
   private void send() {
     Output to = output;
-    if (to == null || !to.isOpen || waiting.isEmpty()) {
+    if (to == null || !to.isOpen || waiting.isEmpty() || (input != null && input.isRereading)) {
       return;
     }
     while (to == output && end != End.FAILED && !waiting.isEmpty() && sent.size() < window) {
       Parcel next = waiting.remove();
+      if (next.lacksBody) {
+        if (refused.holdBack(next)) {
+          continue;
+        }
+        waiting.add(next);
+        reread(Objects.requireNonNull(input), next);
+        break;
+      }
       sent.add(next);
       if (!to.destination.offer(next)) {
         takeBack(next);
@@ -230,6 +238,44 @@ public final class Transfer implements Work {
     if (to == output) {
       to.destination.flush();
     }
+  }
+
+  /** Frees the window for other ways. A whole prefetch of the small messages fills only half. */
+  private void shelveIfLarge(Parcel parcel) {
+    long windowBytes = input == null ? 0 : input.source.shelvingWindowBytes();
+    if (input != null
+        && windowBytes > 0
+        && !parcel.lacksBody
+        && (parcel.isShelved() || parcel.bytes() > windowBytes / 2 / options.prefetch())) {
+      parcel.lacksBody = true;
+      input.source.shelve(parcel);
+      memory.release(parcel);
+      wake.run();
+    }
+  }
+
+  /**
+   * The bodies that are read again take one window, or are one larger message. Only that one waits
+   * for the pool, which a blocked bridge can keep for ever.
+   */
+  private void reread(Input from, Parcel parcel) {
+    long windowBytes = from.source.shelvingWindowBytes();
+    long sentBytes = sent.stream().filter(Parcel::isShelved).mapToLong(Parcel::bytes).sum();
+    if (sentBytes > 0 && sentBytes + parcel.bytes() > windowBytes) {
+      return;
+    }
+    // Those behind it cannot go first, so it must not wait for their memory.
+    waiting.stream().filter(one -> one.reservedBytes > 0).forEach(this::shelveIfLarge);
+    if (parcel.bytes() <= windowBytes) {
+      memory.add(parcel.bytes());
+    } else if (!memory.reserve(parcel.bytes())) {
+      return;
+    }
+    memory.onArrived(parcel);
+    from.isRereading = true;
+    from.source
+        .reread(parcel)
+        .whenComplete((isFound, error) -> from.onReread(parcel, isFound, error));
   }
 
   private boolean takeBack(Parcel parcel) {
@@ -569,6 +615,7 @@ public final class Transfer implements Work {
     boolean isOpen;
     long openedMs;
     boolean hasDelivered;
+    boolean isRereading;
 
     Input(Source source) {
       this.source = source;
@@ -614,6 +661,21 @@ public final class Transfer implements Work {
       hasDelivered = true;
       memory.onArrived(parcel);
       return !hasEnough(); // the source takes any other back when it closes
+    }
+
+    void onReread(Parcel parcel, @Nullable Boolean isFound, @Nullable Throwable error) {
+      isRereading = false;
+      if (this != input) {
+        return;
+      } else if (error != null) {
+        memory.release(parcel); // the next tick tries again
+        refusal = "cannot read a refused message again: " + Context.reason(error);
+      } else if (Boolean.TRUE.equals(isFound)) {
+        parcel.lacksBody = false;
+        wake.run();
+      } else {
+        onInterrupted();
+      }
     }
 
     @Override
@@ -714,7 +776,11 @@ public final class Transfer implements Work {
     @Override
     public boolean holdBack(Parcel parcel, Destination.Way way) {
       parcel.way = way;
-      return this == output && refused.holdBack(parcel) && sent.remove(parcel);
+      boolean isHeld = this == output && refused.holdBack(parcel) && sent.remove(parcel);
+      if (isHeld) {
+        shelveIfLarge(parcel);
+      }
+      return isHeld;
     }
 
     @Override
@@ -738,6 +804,7 @@ public final class Transfer implements Work {
               || !refused.reason().isEmpty())) {
         refusal = "";
         refused.onRefused(parcel, reason, way.mayCopy() && !hasClosed, clockMs.getAsLong());
+        shelveIfLarge(parcel);
       } else {
         waiting.add(parcel);
         refusal = reason;

@@ -10,6 +10,7 @@ import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
+import io.quorate.bridge.To;
 import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.core.QueueTransformation;
@@ -46,6 +47,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Consumes a queue or a stream of this cluster, or a transit queue. */
@@ -489,6 +491,14 @@ public final class LocalSource implements Source {
     heldBytes -= parcel.windowBytes();
   }
 
+  /** A destination queue has no other route, and messages that are fetched ahead evade limits. */
+  @Override
+  public long shelvingWindowBytes() {
+    return spec.destination() instanceof To to && to.queue() == null
+        ? context.windowBytes().getAsLong()
+        : 0;
+  }
+
   @Override
   public void shelve(Parcel parcel) {
     long before = parcel.windowBytes();
@@ -506,10 +516,12 @@ public final class LocalSource implements Source {
     QueueDefinition of = Objects.requireNonNull(queue);
     var transformation = new QueueTransformation(context.frontend(), of);
     return StoredMessages.read(broker, of, parcel.tag())
-        .thenApplyAsync(
-            found -> {
-              found.map(transformation::apply).ifPresent(parcel::restoreBody);
-              return found.isPresent();
+        .handleAsync(
+            (found, error) -> {
+              if (error != null) {
+                throw new CompletionException(RefusedException.cause(error));
+              }
+              return found.isPresent() && parcel.restoreBody(transformation.apply(found.get()));
             },
             context::post);
   }
