@@ -92,6 +92,38 @@ class FederationChangeTest {
     }
   }
 
+  @Test
+  void aLinkThatIsTheLastConsumerOfAnAutoDeleteQueueTakesItsBacklog() throws Exception {
+    String name = "f" + ++count;
+    String far = name + "-far";
+    int backlog = 200;
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      channel.basicQos(1);
+      channel.queueDeclare(name, true, false, true, null);
+      channel.queueDeclare(far, true, false, true, null);
+      channel.basicConsume(name, (tag, one) -> {}, tag -> {});
+      String leaving = channel.basicConsume(far, (tag, one) -> {}, tag -> {});
+      putUpstream(name, "'uri':'amqp://ADDRESS','prefetch-count':2,'queue':'%s'".formatted(far));
+      api.succeed(
+          "PUT",
+          "policies/%2F/" + name,
+          "{'pattern':'^%s$','definition':{'federation-upstream':'%s'}}".formatted(name, name));
+      Polling.await(() -> channel.consumerCount(far) == 2);
+      channel.basicCancel(leaving);
+
+      channel.txSelect(); // the link must not find the queue empty between two of them
+      for (int i = 0; i < backlog; i++) {
+        channel.basicPublish("", far, null, new byte[0]);
+      }
+      channel.txCommit();
+
+      Polling.await(() -> channel.messageCount(name) == backlog - 1);
+    } finally {
+      api.succeed("DELETE", "parameters/federation-upstream/%2F/" + name, "");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',

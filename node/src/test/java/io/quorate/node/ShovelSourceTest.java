@@ -18,7 +18,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** No message stays behind at the source of a shovel, whatever else happens there. */
 @Tag("nodes")
@@ -42,20 +45,196 @@ class ShovelSourceTest extends ShovelFixture {
 
   @Test
   void aShovelConsumesARemoteAutoDeleteQueueOnlyAfterAClientDoes() throws Exception {
-    declare(Route.PULL, null, null);
-    source.queueDelete(from);
-    source.queueDeclare(from, true, false, true, null);
+    declareAutoDelete(Route.PULL);
     put(Route.PULL, queues() + ",'src-predeclared':true");
     publish(0, 5);
     assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
     assertThat(source.consumerCount(from)).isZero();
 
-    String client = source.basicConsume(from, (tag, one) -> {}, tag -> {});
-    await("its consumer", () -> source.consumerCount(from) == 2);
-    source.basicCancel(client);
+    leaveShovelAsLastConsumer();
 
     publish(0, 5);
     assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+  }
+
+  private void declareAutoDelete(Route route) throws IOException {
+    declare(route, null, null);
+    source.queueDelete(from);
+    source.queueDeclare(from, true, false, true, null);
+  }
+
+  private String joinClient() throws Exception {
+    String client = source.basicConsume(from, (tag, one) -> {}, tag -> {});
+    await("its consumer", () -> source.consumerCount(from) == 2);
+    return client;
+  }
+
+  private void leaveShovelAsLastConsumer() throws Exception {
+    source.basicCancel(joinClient());
+  }
+
+  /**
+   * @param address of AMQP 1.0, without the name of the queue; null for AMQP 0-9-1
+   */
+  private void pull(String address, boolean mayConfigure) throws Exception {
+    addUser(otherApi, name, "", ".*");
+    if (!mayConfigure) {
+      otherApi.succeed("PUT", "permissions/%2F/" + name, "{'configure':'','write':'','read':'.*'}");
+    }
+    String queue =
+        address == null
+            ? "'src-predeclared':true,'src-queue':'"
+            : "'src-protocol':'amqp10','src-address':'" + address;
+    put(
+        "'src-uri':'%s',%s%s','dest-uri':'amqp://','dest-queue':'%s'"
+            .formatted(uri(true).replace("mover", name), queue, from, to));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/queues/, true", "'', true", "/queues/, false", ", false"})
+  void aRemoteAutoDeleteQueueOutlastsAPause(String address, boolean mayConfigure) throws Exception {
+    declareAutoDelete(Route.PULL);
+    pull(address, mayConfigure);
+    publish(0, 5);
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+    assertThat(source.consumerCount(from)).isZero();
+
+    pause();
+    publish(0, 5);
+    resume();
+
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+  }
+
+  @ParameterizedTest
+  @NullSource
+  @ValueSource(strings = "/queues/")
+  void aUserWhoMayOnlyReadConsumesAnyOtherQueue(String address) throws Exception {
+    declare(Route.PULL, null, null);
+
+    pull(address, false);
+
+    await("its consumer", () -> source.consumerCount(from) == 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({", true", "/queues/, false"})
+  void thePauseOfTheLastConsumerWaitsForTheBacklog(String address, boolean mayConfigure)
+      throws Exception {
+    declareAutoDelete(Route.PULL);
+    pull(address, mayConfigure);
+    leaveShovelAsLastConsumer();
+    fill(api, to);
+    publish(0, 20);
+    awaitState("blocked", "full");
+
+    api.succeed("PUT", "shovels/%2F/" + name + "/pause", "");
+
+    awaitState("blocked", "the pause waits");
+    api.succeed("DELETE", "policies/%2F/" + to, "");
+    awaitState("paused", "");
+    assertThat(receive(target, to, 20)).isEqualTo(numbers(20));
+  }
+
+  @Test
+  void aShovelPausesBesideAnotherConsumerOfAnAutoDeleteQueue() throws Exception {
+    declareAutoDelete(Route.PULL);
+    pull(null, true);
+    joinClient();
+    fill(api, to);
+    publish(0, 20);
+    awaitState("blocked", "full");
+
+    pause();
+
+    assertThat(source.consumerCount(from)).isOne();
+  }
+
+  @Test
+  void theLastConsumerOfAnAutoDeleteQueueStaysWhileItsDestinationIsDown() throws Exception {
+    declareAutoDelete(Route.THROUGH);
+    put(Route.THROUGH, queues() + ",'src-predeclared':true,'dest-predeclared':true");
+    leaveShovelAsLastConsumer();
+    target.queueDelete(to);
+    publish(0, 5);
+    awaitState("terminated", "NOT_FOUND");
+
+    target.queueDeclare(to, true, false, false, null);
+
+    assertThat(receive(target, to, 5)).containsExactlyInAnyOrderElementsOf(numbers(5));
+  }
+
+  /** Makes a queue refuse all messages, until the policy of its name is deleted. */
+  private static void fill(ApiCalls at, String queue) throws Exception {
+    at.succeed(
+        "PUT",
+        "policies/%2F/" + queue,
+        "{'pattern':'^%s$','definition':{'max-length':0,'overflow':'reject-publish'}}"
+            .formatted(queue));
+  }
+
+  /** The queue {@code to} is full. Another has the name of the shovel. Their names are the keys. */
+  private void declareTwoRoutes(Route route, String type) throws Exception {
+    declare(route, Map.of("x-queue-type", type), null);
+    source.exchangeDeclare(from, "fanout");
+    source.queueBind(from, from, "");
+    target.queueDeclare(name, true, false, false, null);
+    fill(route.isTargetRemote ? otherApi : api, to);
+  }
+
+  private void putTwoRoutes(Route route, String more) throws Exception {
+    source.basicPublish(from, name, null, "0".getBytes(UTF_8));
+    source.waitForConfirmsOrDie(60_000);
+    put(route, "'src-queue':'%s','dest-exchange':''%s".formatted(from, more));
+  }
+
+  /** The messages exceed the shovel's share of memory together, or each alone. */
+  @ParameterizedTest
+  @CsvSource({
+    "LOCAL, quorum, 20, 1",
+    "PUSH, quorum, 20, 1",
+    "LOCAL, stream, 20, 1",
+    "LOCAL, quorum, 3, 9"
+  })
+  void largeRefusedMessagesHoldUpNoOtherRoute(Route route, String type, int messages, int mebibytes)
+      throws Exception {
+    declareTwoRoutes(route, type);
+    for (int i = 0; i < messages; i++) {
+      source.basicPublish(from, to, null, (" ".repeat(mebibytes << 20) + i).getBytes(UTF_8));
+    }
+
+    putTwoRoutes(
+        route, type.equals("stream") ? ",'src-consumer-args':{'x-stream-offset':'first'}" : "");
+
+    assertThat(receive(target, name, 1)).containsExactly(0);
+    (route.isTargetRemote ? otherApi : api).succeed("DELETE", "policies/%2F/" + to, "");
+    assertThat(receive(target, to, messages))
+        .containsExactlyInAnyOrderElementsOf(numbers(messages));
+  }
+
+  @Test
+  void aRefusedMessageIsTransformedAsAWholeOrNotAtAll() throws Exception {
+    declareTwoRoutes(Route.LOCAL, "quorum");
+    for (int i = 0; i < 10; i++) {
+      source.basicPublish(from, to, null, ("{}" + " ".repeat(1 << 20)).getBytes(UTF_8));
+    }
+    putTwoRoutes(Route.LOCAL, "");
+    await("the other route", () -> target.messageCount(name) == 1);
+
+    api.succeed(
+        "PUT",
+        "policies/%2F/" + from,
+        "{'pattern':'^%s$','definition':{'transform':'set body.v = 1; set headers.v = 1'}}"
+            .formatted(from));
+    api.succeed("DELETE", "policies/%2F/" + to, "");
+
+    await("all", () -> target.messageCount(to) == 10);
+    for (int i = 0; i < 10; i++) {
+      GetResponse one = target.basicGet(to, true);
+      Map<String, Object> headers = one.getProps().getHeaders();
+      assertThat(headers != null && headers.containsKey("v"))
+          .isEqualTo(new String(one.getBody(), UTF_8).contains("v"));
+    }
   }
 
   @Test
