@@ -3,7 +3,9 @@ package io.quorate.raftqueue.shard;
 import io.quorate.link.v1.ShardCost;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Quarantine;
+import io.quorate.log.v1.Transaction;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
@@ -182,7 +184,7 @@ public final class ShardReplica implements ReplicatedState {
     RaftGroup current = group;
     if (current != null
         && !state.quarantines().anyProvisional()
-        && snapshots.isDue(current, state.store().pages())) {
+        && snapshots.isDue(current, state.store().pages(), appliedIndex)) {
       current.takeSnapshot();
     }
   }
@@ -220,11 +222,15 @@ public final class ShardReplica implements ReplicatedState {
   public void relieveDisk(long roomBytes) {
     loop.execute(
         () -> {
-          if (!failed
-              && group != null
-              && !state.quarantines().anyProvisional()
-              && snapshots.freesDisk(group, state.store(), appliedIndex, roomBytes)) {
+          if (failed || group == null || state.quarantines().anyProvisional()) {
+            return;
+          }
+          if (snapshots.freesDisk(group, state.store(), appliedIndex, roomBytes)) {
             group.takeSnapshot();
+          } else if (snapshots.needsEntry(state.store().pages(), appliedIndex)) {
+            Operation empty =
+                Operation.newBuilder().setTransaction(Transaction.getDefaultInstance()).build();
+            services.send(shard, empty, isApplied -> {});
           }
         });
   }

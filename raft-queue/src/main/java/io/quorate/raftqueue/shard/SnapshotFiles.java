@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,12 @@ final class SnapshotFiles {
   private volatile long lastIndex = -1;
   private volatile long previousIndex = -1;
 
+  private final AtomicLong written = new AtomicLong();
+
+  // The index for which needsEntry was true last, and the snapshot that frees its files.
+  private long outdatedIndex = -1;
+  private long neededUpTo;
+
   /**
    * @param minLogBytes minimum bytes of log entries between two snapshots
    */
@@ -55,11 +62,12 @@ final class SnapshotFiles {
    * Whether the log has outgrown the last snapshot, or many page files remain only because of
    * earlier snapshots. Event loop only.
    */
-  boolean isDue(RaftGroup group, Pages pages) {
+  boolean isDue(RaftGroup group, Pages pages, long appliedIndex) {
     return group.bytesSinceSnapshot() > Math.max(minLogBytes, lastBytes)
         || group.hasLongLog()
-        || pages.snapshotOnlyBytes()
-            > Math.max(MAX_SNAPSHOT_ONLY_FACTOR * minLogBytes, pages.usedBytes() / 4);
+        || (previousIndex != appliedIndex
+            && pages.snapshotOnlyBytes()
+                > Math.max(MAX_SNAPSHOT_ONLY_FACTOR * minLogBytes, pages.usedBytes() / 4));
   }
 
   /**
@@ -72,9 +80,27 @@ final class SnapshotFiles {
   boolean freesDisk(RaftGroup group, MessageStore store, long appliedIndex, long roomBytes) {
     Pages pages = store.pages();
     // A backlog that has only grown gains little, and a replica that sits out may need its log.
-    boolean isWorthIt = pages.snapshotOnlyBytes() > 0 || pages.usedBytes() <= minLogBytes;
+    boolean isWorthIt =
+        pages.snapshotOnlyBytes() > 0
+            || written.get() < neededUpTo
+            || pages.usedBytes() <= minLogBytes;
     long writtenBytes = Math.min(store.residentBytes(), lastBytes + group.bytesSinceSnapshot());
     return previousIndex != appliedIndex && isWorthIt && writtenBytes <= roomBytes;
+  }
+
+  /**
+   * True once for an index whose snapshot keeps files that were compacted after it. Only a snapshot
+   * of a later entry can replace it, and blocked publishers add none. Event loop only.
+   */
+  boolean needsEntry(Pages pages, long appliedIndex) {
+    if (previousIndex != appliedIndex
+        || outdatedIndex == appliedIndex
+        || pages.snapshotOnlyBytes() == 0) {
+      return false;
+    }
+    outdatedIndex = appliedIndex;
+    neededUpTo = written.get() + 2;
+    return true;
   }
 
   /**
@@ -119,6 +145,7 @@ final class SnapshotFiles {
       done.completeExceptionally(e);
       return;
     }
+    written.incrementAndGet();
     previousIndex = lastIndex;
     lastIndex = snapshot.appliedIndex();
     done.complete(snapshot.appliedIndex());

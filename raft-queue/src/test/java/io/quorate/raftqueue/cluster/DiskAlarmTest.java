@@ -115,6 +115,28 @@ class DiskAlarmTest {
     }
   }
 
+  /** The purge leaves one page file unused, which causes a snapshot while the next is compacted. */
+  @Test
+  void anAlarmFreesAFileThatIsCompactedAfterTheLastEntry() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 1).snapshotBytes(4 << 20).pageOutBytes(1 << 20).startAll()) {
+      QueueRef purged = ClusterMemberTest.declare(cluster.broker(1), "purged", 0);
+      QueueRef kept = ClusterMemberTest.declare(cluster.broker(1), "kept", 0);
+      for (int i = 0; i < 70; i++) {
+        QueueRef queue = i > 35 && i < 60 && i % 4 == 0 ? kept : purged;
+        assertThat(publish(cluster, 1, queue, 1 << 20)).isEqualTo(Outcome.ACCEPTED);
+      }
+      TestCluster.await(() -> snapshotBytes(directory.toFile(), false) > 64 << 20);
+
+      cluster.broker(1).purge(purged).get(30, TimeUnit.SECONDS);
+      cluster.freeSpace(1).set(LIMIT - 1);
+
+      TestCluster.await(
+          Duration.ofSeconds(60), () -> snapshotBytes(directory.toFile(), false) < 30 << 20);
+      assertThat(cluster.broker(1).stats(kept).get(20, TimeUnit.SECONDS).ready()).isEqualTo(6);
+    }
+  }
+
   /** Unlike {@link Files#walk}, it does not fail at a file that is deleted meanwhile. */
   private static long snapshotBytes(File file, boolean isOfSnapshot) {
     File[] children = file.listFiles();
