@@ -4,6 +4,7 @@ import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.raftqueue.queue.storage.Digest;
 import java.util.ArrayDeque;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,11 @@ public final class Cancellations {
   }
 
   public boolean hasKey(long key) {
-    return unfinished.stream().anyMatch(one -> one.getKey() == key);
+    return anyMatch(one -> one.getKey() == key);
+  }
+
+  boolean anyMatch(Predicate<UnfinishedCancellation> test) {
+    return unfinished.stream().anyMatch(test);
   }
 
   /** Rises whenever they have continued. */

@@ -81,9 +81,7 @@ final class DelayKeys {
             (position, key) -> {
               if (key == wanted.getKey()
                   && found.size() < max
-                  && position >= from
-                  && position < wanted.getBelowPosition()
-                  && isWaiting(position, wanted.getAfterMs())) {
+                  && removes(wanted, messages, position)) {
                 found.add(position);
               }
             });
@@ -92,8 +90,11 @@ final class DelayKeys {
     return found;
   }
 
-  private boolean isWaiting(long position, long afterMs) {
-    return messages.value(Column.READY_AT, position) > afterMs
+  static boolean removes(UnfinishedCancellation wanted, QueueMessages messages, long position) {
+    return messages.value(Column.DELAY_KEY, position) == wanted.getKey()
+        && position >= wanted.getFromPosition()
+        && position < wanted.getBelowPosition()
+        && messages.value(Column.READY_AT, position) > wanted.getAfterMs()
         && messages.deliveryCount(position) == 0
         && !messages.isDeadLetter(position);
   }

@@ -237,7 +237,18 @@ public final class QueueState {
   }
 
   public boolean isDuplicate(KeyRule rule) {
-    return keys != null && keys.isDuplicate(rule);
+    if (keys == null || !keys.isDuplicate(rule)) {
+      return false;
+    }
+    Cancellations unfinished = unfinishedCancellations();
+    return unfinished == null
+        || !rule.hasSettings() // below level 3
+        || !isCancelled(keys.holderOf(rule.getHigh(), rule.getLow()), unfinished);
+  }
+
+  /** Whether a later entry is going to remove a message for a cancellation. */
+  private boolean isCancelled(long position, Cancellations unfinished) {
+    return position != 0 && unfinished.anyMatch(one -> DelayKeys.removes(one, messages, position));
   }
 
   private boolean isQueued(long position) {

@@ -28,6 +28,7 @@ import io.quorate.log.v1.StreamRecord;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.log.v1.UnfinishedCancellation;
+import io.quorate.log.v1.UnfinishedCancellationOrBuilder;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
@@ -73,6 +74,14 @@ final class ShardModel {
       this.position = position;
       this.body = body;
       this.placement = placement;
+    }
+
+    boolean isCancelledBy(UnfinishedCancellationOrBuilder wanted) {
+      return delayKey == wanted.getKey()
+          && position < wanted.getBelowPosition()
+          && placement.getReadyAtMs() > wanted.getAfterMs()
+          && returns == 0
+          && letter == 0;
     }
 
     /** The bounds of queues and shards are out of reach here: see {@link AnnotationsTest}. */
@@ -196,7 +205,15 @@ final class ShardModel {
                       key.isSame(rule)
                           && key.rule.getUntilMs() > rule.getNowMs()
                           && key.position != rule.getDoomedPosition()
+                          && !(rule.hasSettings() && isCancelled(key))
                           && fits(key, rule));
+    }
+
+    boolean isCancelled(Key key) {
+      return !key.isInWindow()
+          && messages.stream()
+              .filter(m -> m.position == key.position)
+              .anyMatch(m -> unfinished.stream().anyMatch(m::isCancelledBy));
     }
 
     /** A key from level 2 counts at level 3 only if the present rule could have made it. */
@@ -745,11 +762,7 @@ final class ShardModel {
     List<QueuedMessage> messages = queues.get(id).messages;
     int before = cancelledInEntry;
     for (QueuedMessage m : List.copyOf(messages)) {
-      if (m.delayKey == wanted.getKey()
-          && m.position < wanted.getBelowPosition()
-          && m.placement.getReadyAtMs() > wanted.getAfterMs()
-          && m.returns == 0
-          && m.letter == 0) {
+      if (m.isCancelledBy(wanted)) {
         if (cancelledInEntry > before && cancelledInEntry >= limit) {
           return List.of(wanted.setFromPosition(m.position).build());
         }
