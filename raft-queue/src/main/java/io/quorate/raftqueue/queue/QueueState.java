@@ -3,7 +3,6 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.LetterRoute;
-import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Annotation;
@@ -229,11 +228,6 @@ public final class QueueState {
   /** Null if it has had no key for deduplication. */
   public @Nullable DeduplicationKeys keys() {
     return keys;
-  }
-
-  /** Whether a message with this number was stored before. */
-  public boolean hasTaken(Producer producer) {
-    return producers().ask(producer) == Producers.Answer.TAKEN;
   }
 
   public boolean isDuplicate(KeyRule rule) {

@@ -19,6 +19,7 @@ class PipelinedKeysTest {
     LENGTH("max-length %d"),
     BYTES("max-length-bytes %d0"),
     PRIORITIES("max-priority 2 x-max-length %d"),
+    DELIVERY_LIMIT("delivery-limit 0 x-max-length %d"),
     WINDOW("cache-size 3 x-max-length %d");
 
     final String arguments;
@@ -33,8 +34,12 @@ class PipelinedKeysTest {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
       Kind kind = Kind.values()[seed % Kind.values().length];
-      String start = start(kind, random);
-      List<String> requests = requests(kind, random);
+      // In the other queues, a waiting consumer gets other messages from a burst even without keys.
+      int credit = kind == Kind.LENGTH || kind == Kind.BYTES ? random.nextInt(3) : 0;
+      String start = start(kind, credit, random);
+      // Even without keys, a requeue overtakes a burst at a consumer, and changes which bytes fit.
+      boolean requeues = credit == 0 && kind != Kind.BYTES && random.nextBoolean();
+      List<String> requests = requests(kind, requeues, random);
       StringBuilder pipelined = new StringBuilder();
       for (String request : requests) {
         pipelined.append(request).append(" &;");
@@ -52,20 +57,18 @@ class PipelinedKeysTest {
     }
   }
 
-  private static String start(Kind kind, Random random) {
-    // In the other queues, a waiting consumer gets other messages from a burst even without keys.
-    int credit = kind == Kind.LENGTH || kind == Kind.BYTES ? random.nextInt(3) : 0;
-    return "nodes n1;%s;time 1000;publish n1 held unique=1 route=0;get n1 g1;"
+  private static String start(Kind kind, int credit, Random random) {
+    return "nodes n1;%s;time 1000;publish n1 held@2.1 unique=1 route=0;get n1 g1;"
             .formatted(kind.arguments.formatted(1 + random.nextInt(3)))
         + "consume n1 c1 credit=%d;".formatted(credit);
   }
 
-  private static List<String> requests(Kind kind, Random random) {
+  private static List<String> requests(Kind kind, boolean requeues, Random random) {
     List<String> requests = new ArrayList<>();
     int routes = 1 + random.nextInt(3);
     int count = 3 + random.nextInt(15);
     for (int i = 0; i < count; i++) {
-      String body = "m" + i + "x".repeat(random.nextInt(5));
+      String body = "m" + i + "x".repeat(random.nextInt(5)) + (i > 0 ? number(random) : "");
       requests.add(
           "publish n1 %s unique=%d route=%d priority=%d delay=%d"
               .formatted(
@@ -76,11 +79,23 @@ class PipelinedKeysTest {
                   i > 0 && random.nextInt(10) == 0 ? 5_000 : 0));
     }
     int ack = random.nextInt(count);
-    requests.add(ack, "ack g1 held");
+    requests.add(ack, (requeues ? "requeue" : "ack") + " g1 held");
     // Its second ack fails, so the leader undoes its publishes.
     requests.add(
         random.nextInt(ack + 1), "commit-transaction g1 publish=t1 publish=t2 ack=held ack=held");
+    // This one fails only when it is applied.
+    requests.add(
+        random.nextInt(count),
+        "commit-transaction g1 publish=t3@1.9,unique=%d,route=%d"
+            .formatted(random.nextInt(5), random.nextInt(routes)));
     return requests;
+  }
+
+  /** Some messages have a number, which may be taken or of a replaced producer. */
+  private static String number(Random random) {
+    return random.nextInt(4) > 0
+        ? ""
+        : "@%d.%d".formatted(1 + random.nextInt(2), 1 + random.nextInt(3));
   }
 
   private static String run(String script) {

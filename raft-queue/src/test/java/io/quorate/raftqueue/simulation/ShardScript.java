@@ -322,6 +322,10 @@ final class ShardScript {
             .setGroup(number(words, "group", 0))
             .setDelayMs(number(words, "delay", 0))
             .setCommittedAtMs(number(words, "committed", 0));
+    frontend.client.publish(withOptions(enqueue, words), 1, outcome("publish " + message));
+  }
+
+  private static Enqueue.Builder withOptions(Enqueue.Builder enqueue, List<String> words) {
     if (number(words, "route", 0) != 0) {
       enqueue.getMessageBuilder().setRoutingKey("r" + number(words, "route", 0));
     }
@@ -331,7 +335,7 @@ final class ShardScript {
     if (number(words, "key", 0) != 0) {
       enqueue.getKeysBuilder().setDelayKey(number(words, "key", 0));
     }
-    if (number(words, "ttl", 0) != 0) {
+    if (number(words, "ttl", -1) >= 0) {
       enqueue.setTtlMs(number(words, "ttl", 0));
     }
     if (number(words, "unique", 0) != 0) {
@@ -348,7 +352,7 @@ final class ShardScript {
           .setHeader(KeyHeaders.DEDUPLICATION)
           .setSize(number(words, "window", 0));
     }
-    frontend.client.publish(enqueue, 1, outcome("publish " + message));
+    return enqueue;
   }
 
   /** BODY, or BODY@EPOCH.NUMBER of the one producer that numbers its messages. */
@@ -448,6 +452,8 @@ final class ShardScript {
       String body = word.substring(word.indexOf('=') + 1);
       switch (word.substring(0, word.indexOf('='))) {
         case "ack" -> transaction.addOperations(ackOf(receiver, body));
+        case "requeue" ->
+            transaction.addOperationsBuilder().setRequeue(ackOf(receiver, body).getAck());
         case "publish" -> transaction.addOperations(publishing(body));
         case "send" -> transaction.addOutgoing(Outbox.outgoing(0, 1, publishing(body)));
         case "id" -> {
@@ -499,7 +505,8 @@ final class ShardScript {
   }
 
   static Operation publishing(String message) {
-    return Operation.newBuilder().setEnqueue(message(message)).build();
+    List<String> words = List.of(message.split(","));
+    return Operation.newBuilder().setEnqueue(withOptions(message(words.get(0)), words)).build();
   }
 
   private void get(String node, String name, boolean autoAck) {

@@ -74,8 +74,13 @@ final class Decisions {
     }
   }
 
-  /** Appends an operation; false if it has to wait for this node's catalog. */
-  boolean decide(FrontendSession frontend, Operation operation) {
+  /**
+   * Appends an operation; false if it has to wait for this node's catalog, or for a twin.
+   *
+   * @param mayDeliver whether the burst ends, so that a queue can have its turn first
+   */
+  boolean decide(FrontendSession frontend, Operation operation, boolean mayDeliver) {
+    frontend.awaitsTwin = false;
     if (operation.getSequence() != frontend.lastReceived + 1) {
       return true; // received before
     }
@@ -87,14 +92,14 @@ final class Decisions {
       return true;
     }
     try {
-      return decideNext(frontend, moves.withoutAbsentQueues(operation));
+      return decideNext(frontend, moves.withoutAbsentQueues(operation), mayDeliver);
     } catch (RuntimeException e) {
       failures.add(Attempt.of(frontend.session(), operation), e, context);
       return true; // the frontend sends it to the next leadership
     }
   }
 
-  private boolean decideNext(FrontendSession frontend, Operation operation) {
+  private boolean decideNext(FrontendSession frontend, Operation operation, boolean mayDeliver) {
     if (operation.getMovedQueueIdsCount() > 0 && !operation.hasEnqueue()) {
       frontend.resent.remove(operation.getSequence());
       append(frontend, operation);
@@ -115,6 +120,11 @@ final class Decisions {
         && (need == Need.REQUIRED || (need == Need.WANTED && !queues.catalog.isOverdue()))) {
       return false;
     }
+    if (current != null && awaitsTwin(frontend, operation, current, mayDeliver)) {
+      frontend.awaitsTwin = true;
+      context.requestFlush(); // the operations before it may be delayed acks
+      return false;
+    }
     Operation decided = operation;
     switch (operation.getKindCase()) {
       case ENQUEUE -> {
@@ -122,7 +132,7 @@ final class Decisions {
           decided =
               isOverQuota(frontend, operation)
                   ? refusal(operation)
-                  : decideEnqueue(operation, current);
+                  : decideEnqueue(operation, current, false);
         }
       }
       case ACK, REQUEUE -> {
@@ -154,7 +164,10 @@ final class Decisions {
             isOverQuota(frontend, operation)
                 ? refusal(operation)
                 : transactions.decide(
-                    frontend, operation, meant, part -> decide(frontend, part, meant, current));
+                    frontend,
+                    operation,
+                    meant,
+                    (part, follows) -> decide(frontend, part, meant, current, follows));
       }
       case MOVE_PART -> {
         if (operation.getMovePart().getQueueId() > definitions.lastQueueId()) {
@@ -175,6 +188,30 @@ final class Decisions {
       context.requestFlush(); // it applies only to what was appended before
     }
     return true;
+  }
+
+  /**
+   * A message whose twin is in doubt waits as a request does: until the earlier operations of its
+   * node are applied, and the queue has delivered or dropped what follows from them. It does not
+   * wait for other nodes, which may never pause.
+   */
+  private boolean awaitsTwin(
+      FrontendSession frontend, Operation operation, CatalogProof current, boolean mayDeliver) {
+    if (operation.getSequence() <= frontend.proposedBefore) {
+      return false;
+    }
+    for (Operation part : Transactions.parts(operation)) {
+      Enqueue enqueue = part.getEnqueue();
+      for (int i = 0; enqueue.hasKeys() && i < enqueue.getQueueIdsCount(); i++) {
+        QueueLeader queue = queues.find(enqueue.getQueueIds(i));
+        if (queue != null
+            && queue.hasTwinInDoubt(enqueue, current)
+            && !(mayDeliver && frontend.isSettled() && queue.deliverPending())) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** Such an operation is refused as a whole, so its messages do not even enter the log. */
@@ -238,21 +275,23 @@ final class Decisions {
       FrontendSession frontend,
       Operation operation,
       Predicate<Unacked> meant,
-      @Nullable CatalogProof current) {
+      @Nullable CatalogProof current,
+      boolean followsParts) {
     return switch (operation.getKindCase()) {
-      case ENQUEUE -> decideEnqueue(operation, current);
+      case ENQUEUE -> decideEnqueue(operation, current, followsParts);
       case STORE_OFFSET -> operation; // only apply knows what is stored by then
       default -> decideRelease(frontend, operation, meant, current);
     };
   }
 
   /** An operation with what becomes of its message in each queue, if a queue has rules for it. */
-  private Operation decideEnqueue(Operation operation, @Nullable CatalogProof current) {
+  private Operation decideEnqueue(
+      Operation operation, @Nullable CatalogProof current, boolean followsParts) {
     Enqueue enqueue = operation.getEnqueue();
     Enqueue.Builder placed = null;
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
       QueueLeader queue = queues.find(enqueue.getQueueIds(i));
-      Placement placement = queue == null ? null : queue.place(enqueue, current);
+      Placement placement = queue == null ? null : queue.place(enqueue, current, followsParts);
       if (placement != null && placed == null) {
         placed = enqueue.toBuilder().clearTtlMs();
         for (int before = 0; before < i; before++) {

@@ -13,7 +13,6 @@ import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +25,6 @@ final class Deduplication {
   private static final long FORGET_AFTER_MS = 1_000;
 
   private final QueueContext queue;
-  private final LongPredicate isDoomed;
 
   /** Whether an operation that forgets keys is in the log and not applied. */
   private boolean isForgetting;
@@ -35,27 +33,26 @@ final class Deduplication {
   private QueueSettings converted = QueueSettings.NONE;
   private KeySettings conversion = keySettings(QueueSettings.NONE);
 
-  /**
-   * @param isDoomed whether the message at a position is going to be dropped undelivered
-   */
-  Deduplication(QueueContext queue, LongPredicate isDoomed) {
-    this.isDoomed = isDoomed;
+  Deduplication(QueueContext queue) {
     this.queue = queue;
   }
 
   /** Null if the queue does not look for duplicates of this message. */
+  MessageKeys.@Nullable Key key(MessageKeys keys, QueueSettings settings) {
+    MessageKeys.Key key = find(keys, settings.deduplicationHeader());
+    MessageKeys.Window exchange = key == null ? windowOfExchange(keys) : null;
+    return exchange == null ? key : find(keys, exchange.getHeader());
+  }
+
+  /** Null for a message without a {@link #key}. */
   @Nullable KeyRule rule(MessageKeys keys, CatalogProof current) {
     QueueSettings settings = queue.settings(current);
-    MessageKeys.Window exchange = windowOfExchange(keys);
-    MessageKeys.Key key = find(keys, settings.deduplicationHeader());
-    if (key == null && exchange != null) {
-      key = find(keys, exchange.getHeader());
-    }
+    MessageKeys.Key key = key(keys, settings);
     if (key == null) {
       return null;
     }
     KeySettings present = cached(settings);
-    KeyOrigin origin = origin(keys, exchange);
+    KeyOrigin origin = origin(keys, windowOfExchange(keys));
     long now = queue.clusterTimeMs();
     KeyRule.Builder rule =
         KeyRule.newBuilder()
@@ -71,10 +68,6 @@ final class Deduplication {
       KeyExchange source = known == null ? null : known.sourceOf(key.getHigh(), key.getLow());
       if (source != null && queue.isDeleted(source)) {
         rule.setDeletedExchange(source);
-      }
-      long twin = known == null ? 0 : known.holderOf(key.getHigh(), key.getLow());
-      if (twin != 0 && rule.getUntilMs() == DeduplicationKeys.WHILE_QUEUED && isDoomed.test(twin)) {
-        rule.setDoomedPosition(twin);
       }
     }
     return rule.build();

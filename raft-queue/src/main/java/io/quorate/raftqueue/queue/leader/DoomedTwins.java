@@ -8,172 +8,179 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
-import io.quorate.raftqueue.queue.leader.Forecast.Item;
-import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.queue.leader.Displacement.Arrival;
+import io.quorate.raftqueue.queue.leader.Displacement.Key;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a message from being the duplicate of a twin that the messages before it replace or push
- * out. That drop is decided when they are applied, so it can follow the copy in the log.
+ * Keeps a message from being the duplicate of a twin that is about to be dropped. A drop is decided
+ * when its cause has been applied, so it can follow the copy in the log.
+ *
+ * <p>Invariant: a twin counts only if it stays whatever becomes of the operations before the copy.
+ * A copy that {@link #isInDoubt} waits for their outcome if it can, and is stored otherwise.
  */
 final class DoomedTwins {
 
-  private record Key(long high, long low) {
-    static Key of(KeyRule rule) {
-      return new Key(rule.getHigh(), rule.getLow());
-    }
-  }
-
-  /**
-   * A message that is in the log and not applied.
-   *
-   * @param key null unless it is going to hold one
-   */
-  private record Arrival(
-      Message message, @Nullable Key key, Item item, boolean becomesReady, boolean takesRoom) {}
-
   private final FifoLeader queue;
-  private final LastValues lastValues;
+  private final LongPredicate mayBeUnfit;
 
   /** The latest of the messages that {@link LengthLimit#proposed} counts. */
-  private final Deque<Arrival> arrivals = new ArrayDeque<>();
+  private final Deque<Arrival> arrivals = new ArrayDeque<>(0);
 
-  private final Map<Key, Deque<Item>> holders = new HashMap<>();
+  /** How many of them have each key. */
+  private final Map<Key, Integer> proposedKeys = new HashMap<>();
 
-  /** Real positions are unknown before apply. These only sort behind all stored messages. */
-  private long nextPosition = Long.MAX_VALUE / 2;
+  private @Nullable Displacement displacement;
 
-  private @Nullable Forecast forecast;
-
-  DoomedTwins(FifoLeader queue, LastValues lastValues) {
+  /**
+   * @param mayBeUnfit whether a stored message may be dropped for a reason of its own
+   */
+  DoomedTwins(FifoLeader queue, LongPredicate mayBeUnfit) {
     this.queue = queue;
-    this.lastValues = lastValues;
+    this.mayBeUnfit = mayBeUnfit;
   }
 
-  /** Whether one message of a queue can end the key of another. */
-  static boolean arePossible(FifoLeader queue, QueueSettings settings, boolean hasKey) {
-    boolean displaces =
-        settings.lastValue() || (settings.limitsLength() && !settings.refusesWhenFull());
-    if (!displaces || settings.cacheSize() != 0 || settings.cacheTtl() != 0) {
-      return false;
-    }
-    return (hasKey || settings.deduplicationHeader() != null || keysOf(queue) != null)
-        && queue.level() >= Release.LEVEL_3;
+  /** Whether a stored or proposed message may hold a key for as long as it is in the queue. */
+  boolean hasTwin(Key key) {
+    return queue.level() >= Release.LEVEL_3
+        && (proposedKeys.containsKey(key) || storedTwin(key) != 0);
   }
 
-  private static @Nullable DeduplicationKeys keysOf(FifoLeader queue) {
+  private long storedTwin(Key key) {
+    DeduplicationKeys keys = storedKeys();
+    return keys == null ? 0 : keys.holderOf(key.high(), key.low());
+  }
+
+  private @Nullable DeduplicationKeys storedKeys() {
     QueueState state = queue.state();
     return state == null ? null : state.keys();
   }
 
-  /** Returns a rule by which the key of a doomed twin does not count. */
-  KeyRule excuse(KeyRule rule, QueueSettings settings) {
-    if (rule.getUntilMs() != DeduplicationKeys.WHILE_QUEUED
-        || !(settings.lastValue() || queue.rules.length.wouldDrop(settings, 0))) {
+  /** Whether the twin of a message may be dropped when all proposed operations are applied. */
+  boolean isInDoubt(KeyRule rule, QueueSettings settings) {
+    Key key = Key.of(rule);
+    return key != null
+        && !rule.getIsDeadLetter()
+        && hasTwin(key)
+        && (mayLoseProposed(key, settings) || mayLoseStored(key, displacement(settings)));
+  }
+
+  /**
+   * Returns a rule by which a twin in doubt does not count.
+   *
+   * @param followsParts whether it follows other parts of its transaction. Else it has waited for
+   *     its own node, and may as well have come before what other nodes have proposed.
+   */
+  KeyRule excuse(KeyRule rule, QueueSettings settings, boolean followsParts) {
+    Key key = Key.of(rule);
+    if (key == null || !isInDoubt(rule, settings)) {
       return rule;
     }
-    Deque<Item> proposed = holders.get(Key.of(rule));
-    if (proposed != null && forecast(settings).removes(proposed.getLast())) {
+    if (followsParts && mayLoseProposed(key, settings)) {
       return rule.toBuilder().setIsDeadLetter(true).build(); // the twin has no position to name
     }
-    long twin = storedTwin(rule);
+    Displacement before =
+        followsParts ? displacement(settings) : new Displacement(queue, settings, null);
+    return mayLoseStored(key, before)
+        ? rule.toBuilder().setDoomedPosition(storedTwin(key)).build()
+        : rule;
+  }
+
+  private boolean mayLoseProposed(Key key, QueueSettings settings) {
+    return proposedKeys.containsKey(key) && displacement(settings).mayRemoveProposed(key);
+  }
+
+  private boolean mayLoseStored(Key key, Displacement before) {
+    long twin = storedTwin(key);
     QueueMessages messages = queue.stored();
-    boolean isDoomed =
-        twin != 0
-            && messages != null
-            && (forecast(settings).removes(Item.of(messages, twin))
-                || lastValues.isReplaced(messages, twin));
-    return isDoomed ? rule.toBuilder().setDoomedPosition(twin).build() : rule;
+    return twin != 0
+        && messages != null
+        && (mayBeUnfit.test(twin) || before.mayRemoveStored(key, messages, twin));
   }
 
-  private long storedTwin(KeyRule rule) {
-    DeduplicationKeys keys = keysOf(queue);
-    return keys == null ? 0 : keys.holderOf(rule.getHigh(), rule.getLow());
-  }
-
-  private Forecast forecast(QueueSettings settings) {
-    Forecast known = forecast;
-    if (known == null) {
-      known = new Forecast(queue, lastValues, settings);
-      forecast = known;
-      arrivals.forEach(this::foresee);
+  private Displacement displacement(QueueSettings settings) {
+    Displacement known = displacement;
+    if (known == null || !known.isValid(settings)) {
+      known = new Displacement(queue, settings, List.copyOf(arrivals));
+      displacement = known;
     }
     return known;
   }
 
-  private void foresee(Arrival arrival) {
-    if (forecast != null && arrival.becomesReady()) {
-      forecast.add(arrival.item(), arrival.takesRoom());
+  /** After {@link LengthLimit#onProposed}. */
+  void onProposed(
+      Enqueue enqueue,
+      @Nullable Placement placement,
+      @Nullable KeyRule rule,
+      QueueSettings settings) {
+    boolean canRemoveTwin =
+        (rule != null || settings.deduplicationHeader() != null || storedKeys() != null)
+            && settings.cacheSize() == 0
+            && settings.cacheTtl() == 0
+            && (settings.lastValue()
+                || (settings.limitsLength() && !settings.refusesWhenFull())
+                || Expiry.ownTtl(enqueue) == 0);
+    if (!canRemoveTwin && arrivals.isEmpty()) {
+      return;
     }
-  }
-
-  void onProposed(Enqueue enqueue, Placement placement, @Nullable KeyRule rule) {
-    QueueState state = queue.state();
-    boolean isStored =
-        (state == null || !enqueue.hasProducer() || !state.hasTaken(enqueue.getProducer()))
-            && (rule == null || !isDuplicate(rule));
-    Key key = isStored && rule != null ? Key.of(rule) : null;
-    Message message = enqueue.getMessage();
-    long bytes = MessageStore.payload(message);
-    Item item = new Item(nextPosition++, placement.getGroup(), placement.getPriority(), bytes);
-    boolean becomesReady = isStored && placement.getReadyAtMs() == 0;
-    Arrival arrival = new Arrival(message, key, item, becomesReady, Expiry.ownTtl(enqueue) > 0);
+    Arrival arrival =
+        new Arrival(
+            enqueue.getMessage(),
+            placement == null ? Placement.getDefaultInstance() : placement,
+            rule == null ? null : Key.of(rule),
+            rule == null ? Arrival.Kind.ORDINARY : kindOf(rule),
+            Expiry.ownTtl(enqueue) == 0);
     arrivals.add(arrival);
-    if (key != null) {
-      holders.computeIfAbsent(key, first -> new ArrayDeque<>(1)).add(item);
+    count(arrival, 1);
+    if (displacement != null) {
+      displacement.add(arrival);
     }
-    foresee(arrival);
   }
 
-  private boolean isDuplicate(KeyRule rule) {
-    if (holders.containsKey(Key.of(rule))) {
-      return !rule.getIsDeadLetter();
+  /** Whatever removes a ready twin is yet to be proposed, so it comes after the copy. */
+  private Arrival.Kind kindOf(KeyRule rule) {
+    if (rule.getIsDeadLetter()) {
+      return Arrival.Kind.TAKES_KEY_OVER;
     }
+    Key key = Key.of(rule);
     QueueState state = queue.state();
-    return state != null && state.isDuplicate(rule) && !mayLeave(storedTwin(rule));
-  }
-
-  /** Whether an operation in the log may remove a message. */
-  private boolean mayLeave(long position) {
-    return switch (queue.states.of(position)) {
-      case LEAVING -> true;
-      case UNACKED -> queue.states.unacked().isAcking(position);
-      case READY -> queue.purging;
-      case DELAYED -> queue.purging || queue.rules.delays.isCancelling();
-      case HELD, LETTER, GONE -> false;
-    };
+    boolean isDuplicate =
+        key != null
+            && state != null
+            && !queue.purging
+            && state.isDuplicate(rule)
+            && queue.states.isReady(storedTwin(key));
+    return isDuplicate ? Arrival.Kind.DUPLICATE : Arrival.Kind.ORDINARY;
   }
 
   /** The latest decision is undone, or else the oldest message was applied without effect. */
   @SuppressWarnings("ReferenceEquality") // equal messages are different arrivals
   void onUnplaced(Message message) {
     if (!arrivals.isEmpty() && arrivals.getLast().message() == message) {
-      forget(arrivals.removeLast());
+      count(arrivals.removeLast(), -1);
     }
     onChanged();
   }
 
-  /** The messages of the queue have changed, or its consumers or settings may have. */
+  /** A message was applied, or may have become ready. */
   void onChanged() {
-    forecast = null;
+    displacement = null;
     while (!arrivals.isEmpty() && arrivals.size() > queue.rules.length.proposed()) {
-      forget(arrivals.removeFirst());
+      count(arrivals.removeFirst(), -1);
     }
   }
 
-  private void forget(Arrival arrival) {
-    Deque<Item> items = holders.get(arrival.key());
-    if (items != null && items.remove(arrival.item()) && items.isEmpty()) {
-      holders.remove(arrival.key());
+  private void count(Arrival arrival, int sign) {
+    Key key = arrival.key();
+    if (key != null && proposedKeys.merge(key, sign, Integer::sum) == 0) {
+      proposedKeys.remove(key);
     }
-  }
-
-  boolean isIdle() {
-    return arrivals.isEmpty();
   }
 }

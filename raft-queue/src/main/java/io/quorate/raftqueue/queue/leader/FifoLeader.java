@@ -284,10 +284,16 @@ final class FifoLeader extends ScheduledQueue
   }
 
   @Override
-  public @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
-    Placement placement = rules.place(enqueue, current);
+  public @Nullable Placement place(
+      Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts) {
+    Placement placement = rules.place(enqueue, current, followsParts);
     promised.onPlaced(enqueue);
     return placement;
+  }
+
+  @Override
+  public boolean hasTwinInDoubt(Enqueue enqueue, CatalogProof current) {
+    return rules.hasTwinInDoubt(enqueue.getKeys(), current);
   }
 
   @Override

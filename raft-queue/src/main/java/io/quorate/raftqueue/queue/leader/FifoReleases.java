@@ -55,9 +55,6 @@ final class FifoReleases implements QueueLeader.Releases {
     }
     List<Long> valid =
         queue.states.unacked().decideRelease(frontend, messages, meant, operation.hasRequeue());
-    if (operation.hasAck() && DoomedTwins.arePossible(queue, queue.settings(), false)) {
-      queue.states.unacked().onAcking(valid);
-    }
     if (operation.hasAck() && messages.getRejected()) {
       CatalogProof proof = Objects.requireNonNull(current);
       Drop.Builder drop =

@@ -44,8 +44,11 @@ final class FrontendSession {
   /** That of the whole shard. */
   final UnackedLimit unackedLimit;
 
-  /** Operations from the first on that waits for this node's catalog. */
+  /** Operations from the first on that waits for this node's catalog, or for its twin. */
   final ArrayDeque<Operation> blocked = new ArrayDeque<>();
+
+  /** Whether the first of {@link #blocked} has a message whose twin is in doubt. */
+  boolean awaitsTwin;
 
   /** Requests that wait for the operations before them, in order. */
   final ArrayDeque<Request> requests = new ArrayDeque<>();

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,15 +139,6 @@ final class LastValues {
       int to = Math.min(away.size(), from + MessageSize.MAX_POSITIONS);
       queue.proposeReplaced(DeliveredMessages.newBuilder().addAllPositions(away.subList(from, to)));
     }
-  }
-
-  /** The position of the last value with a key, which may be gone; or -1. */
-  long lastOf(long key) {
-    return keys == null ? -1 : keys.last.getOrDefault(key, -1L);
-  }
-
-  void forEachReplaced(LongConsumer action) {
-    replaced.forEach(action::accept);
   }
 
   boolean anyReplaced() {

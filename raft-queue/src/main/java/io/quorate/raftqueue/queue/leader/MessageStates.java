@@ -280,6 +280,11 @@ final class MessageStates implements MessageView {
     return of(position) == State.READY;
   }
 
+  /** Whether a requeue or a transaction has taken a message from its consumer, and not ended. */
+  boolean mayReturn(long position) {
+    return unacked.isRequeuing(position) || unacked.isHeld(position);
+  }
+
   @Override
   public boolean awaitsFirstDelay(QueueMessages messages, long position) {
     if (messages.value(Column.READY_AT, position) == 0 || messages.deliveryCount(position) > 0) {
@@ -320,6 +325,10 @@ final class MessageStates implements MessageView {
     long first = ready.firstOfLowestPriority(messages, heldBack(messages));
     long waiting = groups == null ? -1 : groups.firstWaiting(messages, false, heldBack(messages));
     return waiting >= 0 && (first < 0 || waiting < first) ? waiting : first;
+  }
+
+  boolean hasPriorities() {
+    return ready.hasPriorities();
   }
 
   /** As {@link ReadyMessages#firstAbove}. */

@@ -180,8 +180,14 @@ interface QueueLeader extends QueueListener {
    * What becomes of a message in this queue; null if it is stored without a limit.
    *
    * @param current without it no setting refuses the message or limits its life
+   * @param followsParts whether other parts of its transaction come before it
    */
-  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current);
+  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts);
+
+  /** Whether a message may be the duplicate of one that the queue is about to drop. */
+  default boolean hasTwinInDoubt(Enqueue enqueue, CatalogProof current) {
+    return false;
+  }
 
   /** A message that {@link #place} has accepted does not enter the queue. */
   default void unplace(Message message, Placement placement) {}

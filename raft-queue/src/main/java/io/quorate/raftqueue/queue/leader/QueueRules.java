@@ -5,6 +5,7 @@ import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
+import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -42,6 +43,7 @@ final class QueueRules {
   private final Expiry expiry;
   private final DeliveryLimit deliveryLimit;
   private final LastValues lastValues;
+  private final DoomedTwins twins;
   final ConsumerTimeout consumerTimeout;
   private final FifoLeader queue;
 
@@ -49,9 +51,6 @@ final class QueueRules {
   private long timerAtMs;
 
   private Timer timer = Timer.NONE;
-
-  /** Null unless such twins are possible and messages are arriving. */
-  private @Nullable DoomedTwins twins;
 
   QueueRules(FifoLeader queue) {
     this.queue = queue;
@@ -62,7 +61,8 @@ final class QueueRules {
             queue,
             () -> queue.leaders.consumersKnown(queue.id()),
             queue.deletion()::closeIfExpired);
-    this.deduplication = new Deduplication(queue, this::isDoomed);
+    this.deduplication = new Deduplication(queue);
+    this.twins = new DoomedTwins(queue, this::mayBeUnfit);
     this.retries = new RetryDelays(queue);
     this.expiry = new Expiry(queue);
     this.deliveryLimit = new DeliveryLimit(queue);
@@ -95,8 +95,19 @@ final class QueueRules {
     length.letConsumersCatchUp();
   }
 
+  /** See {@link QueueLeader#hasTwinInDoubt}. */
+  boolean hasTwinInDoubt(MessageKeys keys, CatalogProof current) {
+    QueueSettings settings = queue.settings(current);
+    MessageKeys.Key key = deduplication.key(keys, settings);
+    if (key == null || !twins.hasTwin(new Displacement.Key(key.getHigh(), key.getLow()))) {
+      return false;
+    }
+    KeyRule rule = deduplication.rule(keys, current);
+    return rule != null && twins.isInDoubt(rule, settings);
+  }
+
   /** See {@link QueueLeader#place}. */
-  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
+  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts) {
     long bytes = MessageStore.payload(enqueue.getMessage());
     if (!enqueue.hasForwarder() && (queue.isSetAside() || queue.isRemnant())) {
       return Placement.newBuilder().setRefused(true).build();
@@ -111,19 +122,15 @@ final class QueueRules {
             ? deduplication.rule(enqueue.getKeys(), current)
             : null;
     QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
-    if (twins == null && DoomedTwins.arePossible(queue, settings, rule != null)) {
-      twins = new DoomedTwins(queue, lastValues);
-    }
-    if (twins != null && rule != null) {
-      rule = twins.excuse(rule, settings);
+    if (rule != null) {
+      rule = twins.excuse(rule, settings, followsParts);
     }
     // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
     QueueState state = rule == null ? null : queue.state();
     boolean isKnown = rule != null && state != null && state.isDuplicate(rule);
     Placement placement = place(enqueue, current, settings, bytes, isKnown);
-    if (twins != null && (placement == null || !placement.getRefused())) {
-      twins.onProposed(
-          enqueue, placement == null ? Placement.getDefaultInstance() : placement, rule);
+    if (placement == null || !placement.getRefused()) {
+      twins.onProposed(enqueue, placement, rule, settings);
     }
     if (rule == null) {
       return placement;
@@ -196,22 +203,12 @@ final class QueueRules {
 
     expiry.onEnqueued(messages, position);
     lastValues.onEnqueued(messages, position);
-    updateTwins();
+    twins.onChanged();
   }
 
   void onUnplaced(Message message, Placement placement) {
     length.onApplied(MessageStore.payload(message), placement.getReadyAtMs() != 0);
-    if (twins != null) {
-      twins.onUnplaced(message);
-    }
-    updateTwins();
-  }
-
-  private void updateTwins() {
-    if (twins != null) {
-      twins.onChanged();
-      twins = twins.isIdle() ? null : twins;
-    }
+    twins.onUnplaced(message);
   }
 
   /** Makes up to about so many messages ready whose delay has passed, and returns their number. */
@@ -228,7 +225,7 @@ final class QueueRules {
 
   void beforeDelivery(QueueMessages messages) {
     lastValues.markReplaced(messages);
-    updateTwins();
+    twins.onChanged();
   }
 
   void onDelayPassed(QueueMessages messages, long position) {
@@ -251,6 +248,7 @@ final class QueueRules {
     expiry.onReady(messages, position);
     deliveryLimit.onReady(messages, position);
     lastValues.onReady(messages, position);
+    twins.onChanged();
   }
 
   /** Whether a message must not be delivered any more, by settings that may be out of date. */
@@ -258,19 +256,26 @@ final class QueueRules {
     return removalOf(messages, position, messages.deliveryCount(position), settings) != null;
   }
 
-  /**
-   * Whether a message is unfit, or will be after its requeue. Its drop may not be in the log yet.
-   */
-  private boolean isDoomed(long position) {
+  /** Whether a message is unfit, or may be when it returns. Its drop may not be in the log yet. */
+  private boolean mayBeUnfit(long position) {
     QueueMessages messages = queue.stored();
-    boolean isGivenBack = queue.states.unacked().isGivenBack(position);
-    if (messages == null || !(isGivenBack || queue.states.isReady(position))) {
+    if (messages == null) {
       return false;
     }
-    int deliveryCount = messages.deliveryCount(position) + (isGivenBack ? 1 : 0);
-    return (!isGivenBack && queue.mayBeUnacked(position)) // nothing expires at its consumer
+    lastValues.follow(messages, queue.settings());
+    if (queue.settings().lastValue() && lastValues.isReplaced(messages, position)) {
+      return true;
+    }
+    boolean mayReturn = queue.states.mayReturn(position);
+    if (!mayReturn && !queue.states.isReady(position)) {
+      return false;
+    }
+    int deliveryCount = messages.deliveryCount(position) + (mayReturn ? 1 : 0);
+    return (!mayReturn && queue.mayBeUnacked(position)) // nothing expires at its consumer
         ? DeliveryLimit.isExceeded(deliveryCount, queue.settings())
-        : removalOf(messages, position, deliveryCount, queue.settings()) != null;
+        : removalOf(messages, position, deliveryCount, queue.settings()) != null
+            // As if it had had its chance to be delivered, which may end in this burst.
+            || expiry.isExpired(messages, position, 1, queue.settings());
   }
 
   /** False if the present settings let the message stay. */

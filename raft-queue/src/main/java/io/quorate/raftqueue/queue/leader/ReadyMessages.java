@@ -59,6 +59,10 @@ final class ReadyMessages {
     }
   }
 
+  boolean hasPriorities() {
+    return levels.size() > 1;
+  }
+
   /** A queue may have messages of this priority from a position on. */
   void addPriority(long value, long position) {
     if (value != DEFAULT && !levels.containsKey(value)) {

@@ -92,7 +92,7 @@ public final class ShardLeader implements ApplyListener {
       decisions.forgetRefused(frontend, work.getAnsweredSequence());
     }
     for (Operation operation : work.getOperationsList()) {
-      if (!frontend.blocked.isEmpty() || !decisions.decide(frontend, operation)) {
+      if (!frontend.blocked.isEmpty() || !decisions.decide(frontend, operation, false)) {
         frontend.blocked.add(operation);
       }
     }
@@ -151,10 +151,15 @@ public final class ShardLeader implements ApplyListener {
 
   private void decideBlocked() {
     for (FrontendSession frontend : frontends.all()) {
-      while (!frontend.blocked.isEmpty() && decisions.decide(frontend, frontend.blocked.peek())) {
-        frontend.blocked.remove();
-        context.requestFlush(); // it has waited long enough
-      }
+      decideBlocked(frontend, false);
+    }
+  }
+
+  private void decideBlocked(FrontendSession frontend, boolean mayDeliver) {
+    while (!frontend.blocked.isEmpty()
+        && decisions.decide(frontend, frontend.blocked.peek(), mayDeliver)) {
+      frontend.blocked.remove();
+      context.requestFlush(); // it has waited long enough
     }
   }
 
@@ -300,6 +305,9 @@ public final class ShardLeader implements ApplyListener {
     queues.recordAttachedConsumers();
     for (FrontendSession frontend : frontends.all()) {
       requests.run(frontend);
+      if (frontend.awaitsTwin) {
+        decideBlocked(frontend, true);
+      }
       if (frontend.hasRoomAgain()) {
         queues.touchWaiting(frontend.takeWaitingQueues());
       }

@@ -120,7 +120,8 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   }
 
   @Override
-  public @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current) {
+  public @Nullable Placement place(
+      Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts) {
     return isSetAside() && !enqueue.hasForwarder()
         ? Placement.newBuilder().setRefused(true).build()
         : null;

@@ -13,7 +13,6 @@ import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  * transaction, unless it has committed. In both cases its outbox ends the hold.
  */
 final class Transactions {
+
+  /** Turns one operation of a transaction into what the log has. */
+  interface PartDecision {
+    Operation apply(Operation part, boolean followsParts);
+  }
 
   private final LeaderContext context;
   private final QueueLeaders queues;
@@ -42,13 +46,12 @@ final class Transactions {
    * A transaction or a hold as the log has it.
    *
    * @param meant whether the transaction can be about a delivery
-   * @param decide turns one of its operations into what the log has
    */
   Operation decide(
       FrontendSession frontend,
       Operation operation,
       Predicate<Unacked> meant,
-      Function<Operation, Operation> decide) {
+      PartDecision decide) {
     boolean isCopy = operation.getSequence() <= frontend.proposedBefore; // apply skips it
     boolean isRefused =
         isCopy || !operation.getHold().getReservedQueueIdsList().stream().allMatch(this::isOpen);
@@ -85,12 +88,12 @@ final class Transactions {
       FrontendSession frontend,
       List<Operation> parts,
       Predicate<Unacked> meant,
-      Function<Operation, Operation> decide) {
+      PartDecision decide) {
     List<Operation> decided = new ArrayList<>(parts.size());
     for (Operation requested : parts) {
       boolean possible = hasAll(frontend, requested, meant) && hasTargets(requested.getEnqueue());
       if (possible) {
-        Operation operation = decide.apply(requested);
+        Operation operation = decide.apply(requested, !decided.isEmpty());
         decided.add(operation);
         beginRelease(operation);
         possible =

@@ -58,9 +58,6 @@ final class UnackedMessages {
   /** See {@link #isGivenBack}. */
   private Set<Long> givenBack = Set.of();
 
-  /** See {@link #isAcking}. */
-  private Set<Long> acking = Set.of();
-
   /** Ready messages whose removal is in the log and not applied: their bytes by position. */
   private final Map<Long, Long> leaving = new HashMap<>();
 
@@ -175,7 +172,6 @@ final class UnackedMessages {
   }
 
   private @Nullable Unacked take(long position) {
-    forgetAcking(position);
     if (!requeuing.isEmpty()) {
       requeuing.remove(position);
       requeuedAgain.remove(position);
@@ -207,7 +203,6 @@ final class UnackedMessages {
    * {@link #beginRequeue} had refused.
    */
   boolean endRequeue(long position) {
-    forgetAcking(position);
     requeuing.remove(position);
     forgetGivenBack(position);
     return requeuedAgain.remove(position);
@@ -229,28 +224,13 @@ final class UnackedMessages {
     return !givenBack.isEmpty() && givenBack.contains(position);
   }
 
+  int givenBackCount() {
+    return givenBack.size();
+  }
+
   private void forgetGivenBack(long position) {
     if (!givenBack.isEmpty()) {
       givenBack.remove(position);
-    }
-  }
-
-  void onAcking(List<Long> positions) {
-    if (acking.isEmpty()) {
-      acking = new HashSet<>(); // most queues never need one
-    }
-    acking.addAll(positions);
-  }
-
-  /** Whether an ack is in the log and not applied. Known only for {@link DoomedTwins}. */
-  boolean isAcking(long position) {
-    Unacked message = messages.get(position);
-    return acking.contains(position) || (message != null && message.autoAcked() != null);
-  }
-
-  private void forgetAcking(long position) {
-    if (!acking.isEmpty()) {
-      acking.remove(position);
     }
   }
 
@@ -301,7 +281,7 @@ final class UnackedMessages {
                     && positions.add(position));
   }
 
-  private boolean isRequeuing(long position) {
+  boolean isRequeuing(long position) {
     return !requeuing.isEmpty() && requeuing.contains(position);
   }
 
