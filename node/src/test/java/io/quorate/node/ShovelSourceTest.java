@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -148,6 +149,41 @@ class ShovelSourceTest extends ShovelFixture {
     pause();
 
     assertThat(source.consumerCount(from)).isOne();
+  }
+
+  @Test
+  void ofTwoShovelsThatPauseTogetherOneWaitsForTheBacklog() throws Exception {
+    declareAutoDelete(Route.PULL);
+    String client = source.basicConsume(from, (tag, one) -> {}, tag -> {});
+    String first = name;
+    for (String each : List.of(first + "b", first)) {
+      name = each;
+      put(Route.PULL, queues() + ",'src-predeclared':true");
+    }
+    await("their consumers", () -> source.consumerCount(from) == 3);
+    source.basicCancel(client);
+    fill(api, to);
+    publish(0, 20);
+    awaitState("blocked", "full");
+
+    FutureTask<?> other =
+        new FutureTask<>(() -> api.succeed("PUT", "shovels/%2F/" + first + "b/pause", ""));
+    new Thread(other).start();
+    api.succeed("PUT", "shovels/%2F/" + first + "/pause", "");
+    other.get();
+
+    await("a pause", () -> pausedShovels() > 0);
+    api.succeed("DELETE", "policies/%2F/" + to, "");
+    await("both pauses", () -> pausedShovels() == 2);
+    api.succeed("DELETE", "parameters/shovel/%2F/" + first + "b", "");
+    assertThat(target.messageCount(to)).isEqualTo(20);
+  }
+
+  private static long pausedShovels() throws Exception {
+    JsonElement all = JsonParser.parseString(api.succeed("GET", "shovels", ""));
+    return all.getAsJsonArray().asList().stream()
+        .filter(one -> one.getAsJsonObject().get("state").getAsString().equals("paused"))
+        .count();
   }
 
   @Test

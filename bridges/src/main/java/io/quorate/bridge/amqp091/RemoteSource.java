@@ -437,7 +437,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
       if (!isSpared || !hooks.takesBacklog()) {
         cancel(tag);
       } else if (canCount()) {
-        countThen(this::canLeave, () -> cancel(tag));
+        countThen(this::canLeave, counts -> leave(tag, counts));
       }
     }
   }
@@ -445,6 +445,25 @@ public final class RemoteSource extends RemoteEnd implements Source {
   /** An auto-delete queue ends with its last consumer, and so do its unacknowledged messages. */
   private boolean canLeave(QueueInquiry.Answer counts) {
     return counts.consumers() > 1 || (counts.ready() == 0 && unacked.isEmpty());
+  }
+
+  /**
+   * Two bridges that leave together have counted each other. Those of one connection share its
+   * thread, so one request counts again and cancels.
+   */
+  private void leave(String tag, QueueInquiry.Answer counts) {
+    if (inquiry != null || counts.consumers() <= 1) {
+      cancel(tag);
+      return;
+    }
+    change(
+        channel -> {
+          if (channel.consumerCount(from.queue()) <= 1) {
+            return tag;
+          }
+          channel.basicCancel(tag);
+          return "";
+        });
   }
 
   private void cancel(String tag) {
@@ -463,7 +482,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
   /** Beside another consumer the bridge consumes too, so that the queue outlasts that one. */
   private void pollOrJoin() {
     if (canCount()) {
-      countThen(counts -> counts.consumers() > 0, () -> startConsumer(null));
+      countThen(counts -> counts.consumers() > 0, counts -> startConsumer(null));
     } else {
       poll();
     }
@@ -475,13 +494,14 @@ public final class RemoteSource extends RemoteEnd implements Source {
   }
 
   /** Begins a change of the consumer if the counts of the queue allow it. Else it counts later. */
-  private void countThen(Predicate<QueueInquiry.Answer> condition, Runnable change) {
+  private void countThen(
+      Predicate<QueueInquiry.Answer> condition, Consumer<QueueInquiry.Answer> change) {
     long begunNanos = System.nanoTime();
     isChanging = true;
     Consumer<QueueInquiry.Answer> onCounted =
         counts -> {
           if (condition.test(counts)) {
-            change.run();
+            change.accept(counts);
           } else {
             isChanging = false;
             countAtNanos =
