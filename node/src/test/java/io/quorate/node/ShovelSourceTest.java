@@ -118,6 +118,22 @@ class ShovelSourceTest extends ShovelFixture {
     await("its consumer", () -> source.consumerCount(from) == 1);
   }
 
+  @Test
+  void aReaderWithOneConnectionLosesNothingInAPause() throws Exception {
+    declareAutoDelete(Route.PULL);
+    addUser(otherApi, name, "", ".*");
+    otherApi.succeed("PUT", "user-limits/" + name + "/max-connections", "{'value':1}");
+    pull(null, false);
+    publish(0, 5);
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+
+    pause();
+    publish(0, 5);
+    resume();
+
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+  }
+
   @ParameterizedTest
   @CsvSource({", true", "/queues/, false"})
   void thePauseOfTheLastConsumerWaitsForTheBacklog(String address, boolean mayConfigure)

@@ -31,6 +31,7 @@ import io.quorate.frontend.core.StreamOptions;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -46,6 +47,8 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Consumes a queue of another broker. AMQP's prefetch counts messages, so the socket is not read
@@ -53,6 +56,7 @@ import org.jspecify.annotations.Nullable;
  * source starts again with a prefetch that suits the size of its messages.
  */
 public final class RemoteSource extends RemoteEnd implements Source {
+  private static final Logger LOG = LoggerFactory.getLogger(RemoteSource.class);
 
   private static final long MAX_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -108,6 +112,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private @Nullable QueueInquiry inquiry;
 
   private boolean isSpared;
+
+  /** The inquiry has failed. Polling deletes no queue, and needs no counts. */
+  private boolean mayBeAutoDelete;
+
   private @Nullable String consumerTag;
   private boolean isChanging;
   private boolean isChecking;
@@ -162,14 +170,21 @@ public final class RemoteSource extends RemoteEnd implements Source {
   }
 
   private void inquire() {
-    String problem =
-        "without the configure permission, only AMQP 1.0 tells whether the queue is auto-delete: ";
-    inquiry =
-        QueueInquiry.connect(
-            context,
-            QueueAddress.ofAmqp091(address(), from.queue()),
-            reason -> onLost(problem + reason));
+    QueueAddress queue = QueueAddress.ofAmqp091(address(), from.queue());
+    inquiry = QueueInquiry.connect(context, queue, this::onInquiryLost);
     inquiry.ask(answer -> onOpen(answer.isAutoDelete()));
+  }
+
+  /** A user may be limited to one connection, or a proxy to AMQP 0-9-1. */
+  private void onInquiryLost(String reason) {
+    if (isSpared) {
+      onLost("cannot count the consumers of the auto-delete queue over AMQP 1.0: " + reason);
+    } else if (!isClosed) {
+      String text = "%s polls its source, since it cannot ask whether that is auto-delete: %s";
+      LOG.warn("{}", PlainText.printable(text.formatted(spec.key(), reason)));
+      mayBeAutoDelete = true;
+      onOpen(false);
+    }
   }
 
   private void onOpen(boolean isAutoDelete) {
@@ -424,7 +439,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     if (isChanging || isClosed) {
       return;
     } else if (tag == null && isWanted && room > 0) {
-      if (hooks.polling() == Hooks.Polling.NOW) {
+      if (mayBeAutoDelete || hooks.polling() == Hooks.Polling.NOW) {
         poll();
       } else if (isSpared) {
         pollOrJoin();
