@@ -57,6 +57,22 @@ class PipelinedKeysTest {
     }
   }
 
+  @Test
+  void aFloodOfCopiesInDoubtHoldsUpItsNodeForFewRounds() {
+    StringBuilder script =
+        new StringBuilder("nodes n1;arguments x-message-deduplication true x-max-length 1;");
+    script.append("publish n1 first unique=2;");
+    for (int i = 0; i < 300; i++) {
+      script.append("publish n1 m%d unique=%d &;".formatted(i, 1 + i % 2));
+    }
+    script.append("run;commit-one;".repeat(50)).append("receive n1;# done;settle;get n1 g1");
+
+    String events = ShardScript.run(script.toString().replace(';', '\n'));
+
+    assertThat(events.substring(0, events.indexOf("# done"))).contains("publish m299: accepted");
+    assertThat(events).contains("get g1: m299");
+  }
+
   private static String start(Kind kind, int credit, Random random) {
     return "nodes n1;%s;time 1000;publish n1 held@2.1 unique=1 route=0;get n1 g1;"
             .formatted(kind.arguments.formatted(1 + random.nextInt(3)))

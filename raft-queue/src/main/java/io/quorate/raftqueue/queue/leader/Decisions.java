@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  */
 final class Decisions {
 
+  /** Behind how many waits for a twin an operation can be. Each takes a round of replication. */
+  private static final int MAX_TWIN_WAITS = 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(ShardLeader.class);
 
   /** How much an operation depends on a {@link CatalogProof}. */
@@ -120,7 +123,8 @@ final class Decisions {
         && (need == Need.REQUIRED || (need == Need.WANTED && !queues.catalog.isOverdue()))) {
       return false;
     }
-    if (current != null && awaitsTwin(frontend, operation, current, mayDeliver)) {
+    boolean cannotWait = frontend.twinWaits >= MAX_TWIN_WAITS;
+    if (current != null && !cannotWait && awaitsTwin(frontend, operation, current, mayDeliver)) {
       frontend.awaitsTwin = true;
       context.requestFlush(); // the operations before it may be delayed acks
       return false;
@@ -132,7 +136,7 @@ final class Decisions {
           decided =
               isOverQuota(frontend, operation)
                   ? refusal(operation)
-                  : decideEnqueue(operation, current, false);
+                  : decideEnqueue(operation, current, cannotWait);
         }
       }
       case ACK, REQUEUE -> {
@@ -167,7 +171,8 @@ final class Decisions {
                     frontend,
                     operation,
                     meant,
-                    (part, follows) -> decide(frontend, part, meant, current, follows));
+                    (part, follows) ->
+                        decide(frontend, part, meant, current, follows || cannotWait));
       }
       case MOVE_PART -> {
         if (operation.getMovePart().getQueueId() > definitions.lastQueueId()) {
@@ -276,9 +281,9 @@ final class Decisions {
       Operation operation,
       Predicate<Unacked> meant,
       @Nullable CatalogProof current,
-      boolean followsParts) {
+      boolean cannotWait) {
     return switch (operation.getKindCase()) {
-      case ENQUEUE -> decideEnqueue(operation, current, followsParts);
+      case ENQUEUE -> decideEnqueue(operation, current, cannotWait);
       case STORE_OFFSET -> operation; // only apply knows what is stored by then
       default -> decideRelease(frontend, operation, meant, current);
     };
@@ -286,12 +291,12 @@ final class Decisions {
 
   /** An operation with what becomes of its message in each queue, if a queue has rules for it. */
   private Operation decideEnqueue(
-      Operation operation, @Nullable CatalogProof current, boolean followsParts) {
+      Operation operation, @Nullable CatalogProof current, boolean cannotWait) {
     Enqueue enqueue = operation.getEnqueue();
     Enqueue.Builder placed = null;
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
       QueueLeader queue = queues.find(enqueue.getQueueIds(i));
-      Placement placement = queue == null ? null : queue.place(enqueue, current, followsParts);
+      Placement placement = queue == null ? null : queue.place(enqueue, current, cannotWait);
       if (placement != null && placed == null) {
         placed = enqueue.toBuilder().clearTtlMs();
         for (int before = 0; before < i; before++) {

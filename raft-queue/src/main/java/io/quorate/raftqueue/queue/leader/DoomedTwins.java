@@ -75,19 +75,19 @@ final class DoomedTwins {
   /**
    * Returns a rule by which a twin in doubt does not count.
    *
-   * @param followsParts whether it follows other parts of its transaction. Else it has waited for
-   *     its own node, and may as well have come before what other nodes have proposed.
+   * @param cannotWait as in {@link QueueLeader#place}. Else it has waited for its own node, and may
+   *     as well have come before what other nodes have proposed.
    */
-  KeyRule excuse(KeyRule rule, QueueSettings settings, boolean followsParts) {
+  KeyRule excuse(KeyRule rule, QueueSettings settings, boolean cannotWait) {
     Key key = Key.of(rule);
     if (key == null || !isInDoubt(rule, settings)) {
       return rule;
     }
-    if (followsParts && mayLoseProposed(key, settings)) {
+    if (cannotWait && mayLoseProposed(key, settings)) {
       return rule.toBuilder().setIsDeadLetter(true).build(); // the twin has no position to name
     }
     Displacement before =
-        followsParts ? displacement(settings) : new Displacement(queue, settings, null);
+        cannotWait ? displacement(settings) : new Displacement(queue, settings, null);
     return mayLoseStored(key, before)
         ? rule.toBuilder().setDoomedPosition(storedTwin(key)).build()
         : rule;
@@ -144,7 +144,6 @@ final class DoomedTwins {
     }
   }
 
-  /** Whatever removes a ready twin is yet to be proposed, so it comes after the copy. */
   private Arrival.Kind kindOf(KeyRule rule) {
     if (rule.getIsDeadLetter()) {
       return Arrival.Kind.TAKES_KEY_OVER;
@@ -152,12 +151,17 @@ final class DoomedTwins {
     Key key = Key.of(rule);
     QueueState state = queue.state();
     boolean isDuplicate =
-        key != null
-            && state != null
-            && !queue.purging
-            && state.isDuplicate(rule)
-            && queue.states.isReady(storedTwin(key));
+        key != null && state != null && state.isDuplicate(rule) && stays(storedTwin(key));
     return isDuplicate ? Arrival.Kind.DUPLICATE : Arrival.Kind.ORDINARY;
+  }
+
+  /** Whether the removal of a message is yet to be proposed, and so comes after the copy. */
+  private boolean stays(long position) {
+    return switch (queue.states.of(position)) {
+      case READY -> !queue.purging;
+      case UNACKED -> !queue.states.unacked().mayBeAcked(position);
+      case DELAYED, LEAVING, HELD, LETTER, GONE -> false;
+    };
   }
 
   /** The latest decision is undone, or else the oldest message was applied without effect. */

@@ -285,8 +285,8 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   public @Nullable Placement place(
-      Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts) {
-    Placement placement = rules.place(enqueue, current, followsParts);
+      Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait) {
+    Placement placement = rules.place(enqueue, current, cannotWait);
     promised.onPlaced(enqueue);
     return placement;
   }

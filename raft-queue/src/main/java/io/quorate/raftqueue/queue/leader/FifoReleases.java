@@ -48,13 +48,18 @@ final class FifoReleases implements QueueLeader.Releases {
       Predicate<Unacked> meant,
       @Nullable CatalogProof current) {
     DeliveredMessages messages = Decisions.released(operation);
-    QueueState state = Holds.isWithdrawal(messages) ? queue.state() : null;
-    if (state != null && queue.withdrawals.hasAll(messages.getPositionsList())) {
+    QueueState state = queue.state();
+    if (state != null
+        && Holds.isWithdrawal(messages)
+        && queue.withdrawals.hasAll(messages.getPositionsList())) {
       queue.withdrawals.propose(state.messages(), messages.getPositionsList());
       return operation;
     }
     List<Long> valid =
         queue.states.unacked().decideRelease(frontend, messages, meant, operation.hasRequeue());
+    if (operation.hasAck() && state != null && state.keys() != null) {
+      queue.states.unacked().onAcking(valid);
+    }
     if (operation.hasAck() && messages.getRejected()) {
       CatalogProof proof = Objects.requireNonNull(current);
       Drop.Builder drop =

@@ -50,6 +50,9 @@ final class FrontendSession {
   /** Whether the first of {@link #blocked} has a message whose twin is in doubt. */
   boolean awaitsTwin;
 
+  /** How many operations have waited for a twin since {@link #blocked} was last empty. */
+  int twinWaits;
+
   /** Requests that wait for the operations before them, in order. */
   final ArrayDeque<Request> requests = new ArrayDeque<>();
 

@@ -180,9 +180,10 @@ interface QueueLeader extends QueueListener {
    * What becomes of a message in this queue; null if it is stored without a limit.
    *
    * @param current without it no setting refuses the message or limits its life
-   * @param followsParts whether other parts of its transaction come before it
+   * @param cannotWait whether it does not wait for the operations before it: they are parts of its
+   *     transaction, or its node has waited too often
    */
-  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts);
+  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait);
 
   /** Whether a message may be the duplicate of one that the queue is about to drop. */
   default boolean hasTwinInDoubt(Enqueue enqueue, CatalogProof current) {

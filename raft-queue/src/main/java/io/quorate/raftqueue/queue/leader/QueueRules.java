@@ -107,7 +107,7 @@ final class QueueRules {
   }
 
   /** See {@link QueueLeader#place}. */
-  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts) {
+  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait) {
     long bytes = MessageStore.payload(enqueue.getMessage());
     if (!enqueue.hasForwarder() && (queue.isSetAside() || queue.isRemnant())) {
       return Placement.newBuilder().setRefused(true).build();
@@ -123,7 +123,7 @@ final class QueueRules {
             : null;
     QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
     if (rule != null) {
-      rule = twins.excuse(rule, settings, followsParts);
+      rule = twins.excuse(rule, settings, cannotWait);
     }
     // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
     QueueState state = rule == null ? null : queue.state();

@@ -156,11 +156,16 @@ public final class ShardLeader implements ApplyListener {
   }
 
   private void decideBlocked(FrontendSession frontend, boolean mayDeliver) {
-    while (!frontend.blocked.isEmpty()
-        && decisions.decide(frontend, frontend.blocked.peek(), mayDeliver)) {
+    while (!frontend.blocked.isEmpty()) {
+      boolean hasAwaitedTwin = frontend.awaitsTwin;
+      if (!decisions.decide(frontend, frontend.blocked.peek(), mayDeliver)) {
+        return;
+      }
       frontend.blocked.remove();
+      frontend.twinWaits += hasAwaitedTwin ? 1 : 0;
       context.requestFlush(); // it has waited long enough
     }
+    frontend.twinWaits = 0;
   }
 
   /** The settings of queues may have changed: rules for their messages take effect at once. */

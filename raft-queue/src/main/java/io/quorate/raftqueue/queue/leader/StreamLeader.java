@@ -121,7 +121,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
 
   @Override
   public @Nullable Placement place(
-      Enqueue enqueue, @Nullable CatalogProof current, boolean followsParts) {
+      Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait) {
     return isSetAside() && !enqueue.hasForwarder()
         ? Placement.newBuilder().setRefused(true).build()
         : null;

@@ -58,6 +58,9 @@ final class UnackedMessages {
   /** See {@link #isGivenBack}. */
   private Set<Long> givenBack = Set.of();
 
+  /** The messages whose ack is in the log and not applied, in a queue that has keys. */
+  private Set<Long> acking = Set.of();
+
   /** Ready messages whose removal is in the log and not applied: their bytes by position. */
   private final Map<Long, Long> leaving = new HashMap<>();
 
@@ -172,6 +175,7 @@ final class UnackedMessages {
   }
 
   private @Nullable Unacked take(long position) {
+    forgetAcking(position);
     if (!requeuing.isEmpty()) {
       requeuing.remove(position);
       requeuedAgain.remove(position);
@@ -203,6 +207,7 @@ final class UnackedMessages {
    * {@link #beginRequeue} had refused.
    */
   boolean endRequeue(long position) {
+    forgetAcking(position);
     requeuing.remove(position);
     forgetGivenBack(position);
     return requeuedAgain.remove(position);
@@ -231,6 +236,25 @@ final class UnackedMessages {
   private void forgetGivenBack(long position) {
     if (!givenBack.isEmpty()) {
       givenBack.remove(position);
+    }
+  }
+
+  void onAcking(List<Long> positions) {
+    if (acking.isEmpty()) {
+      acking = new HashSet<>(); // most queues never need one
+    }
+    acking.addAll(positions);
+  }
+
+  /** Whether an ack may be in the log and not applied. Known only in a queue that has keys. */
+  boolean mayBeAcked(long position) {
+    Unacked message = messages.get(position);
+    return acking.contains(position) || message == null || message.autoAcked() != null;
+  }
+
+  private void forgetAcking(long position) {
+    if (!acking.isEmpty()) {
+      acking.remove(position);
     }
   }
 
