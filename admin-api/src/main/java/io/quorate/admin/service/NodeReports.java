@@ -81,10 +81,11 @@ public final class NodeReports {
   /** Sets what replies for this node. */
   void replyWith(List<Reporter<?>> first) {
     reporters.addAll(first);
+    // Requests arrive while the node stops, too. Then supplyAsync would throw on the asking thread.
     status.onAsked(
-        bytes ->
-            CompletableFuture.supplyAsync(
-                    () -> decode(bytes, TypeToken.get(Request.class)), executor)
+        asked ->
+            completedFuture(asked)
+                .thenApplyAsync(bytes -> decode(bytes, TypeToken.get(Request.class)), executor)
                 .thenCompose(request -> report(request)));
   }
 

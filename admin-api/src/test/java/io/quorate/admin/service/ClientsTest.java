@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -118,5 +120,15 @@ class ClientsTest {
     assertThatThrownBy(() -> close(clients, "n", Integer.MAX_VALUE))
         .matches(failure -> RefusedException.is(failure, RefusedException.Reason.UNAVAILABLE))
         .hasMessageContaining("nodes 2");
+  }
+
+  @Test
+  void aNodeThatStopsCountsAsOneThatDoesNotReply() {
+    Clients clients = withoutReplyTo();
+    ExecutorService stopped = Executors.newSingleThreadExecutor();
+    stopped.shutdown();
+    new NodeReports(status(2), stopped).replyWith(List.of());
+
+    assertThat(close(clients, "n1", 1)).containsExactly("n1");
   }
 }

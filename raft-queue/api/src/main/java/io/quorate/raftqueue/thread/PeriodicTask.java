@@ -65,6 +65,9 @@ public final class PeriodicTask {
     return () -> {
       try {
         task.run();
+      } catch (RejectedExecutionException e) {
+        // The executors of a node stop one after the other, and none waits for a run in progress.
+        LOG.debug("{} has met an executor that has stopped", name);
       } catch (RuntimeException e) {
         LOG.error("{} failed; this is a defect", name, e);
       }
