@@ -229,11 +229,23 @@ final class Publisher {
         default -> {
           context.metrics().refused(1);
           if (message.qos() > 0) {
-            refuse(this, ReasonCode.QUOTA_EXCEEDED, Outcome.WHY_REJECTED);
+            refuseForQueue();
           } else {
             context.metrics().dropped(DropReason.QUEUE_REFUSED);
           }
         }
+      }
+    }
+
+    /**
+     * A late copy is refused after the message was committed with its packet id. That id has to end
+     * first: else the client's next attempt would be confirmed, and reach nobody.
+     */
+    private void refuseForQueue() {
+      Runnable refusal = () -> refuse(this, ReasonCode.QUOTA_EXCEEDED, Outcome.WHY_REJECTED);
+      boolean mayBeCommitted = among != null && among.isCommitted;
+      if (!mayBeCommitted || !handshakes.release(message.packetId(), refusal)) {
+        refusal.run();
       }
     }
   }

@@ -11,6 +11,7 @@ import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What MQTT connections ask of the broker, and what they do when its answers are late. */
 @Tag("nodes")
@@ -250,6 +252,52 @@ class MqttWorkTest {
       released.complete(null);
 
       assertThat(publisher.next()).startsWith("PUBACK 000197");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_retained_message_with_qos_2_is_published_again_after_its_late_copy_was_refused(
+      boolean isVersion5) throws Exception {
+    String topic = "again-" + isVersion5;
+    CountDownLatch held = new CountDownLatch(1);
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    InvocationHandler refusing =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("commit")) {
+            held.countDown();
+            return released.thenCompose(none -> broker.queues().commit((Commit) arguments[0]));
+          } else if (method.getName().equals("publish")
+              && MqttFormat.isLateCopy((Message) arguments[0])) {
+            ((Completion) arguments[3]).done(Outcome.REJECTED);
+            return null;
+          }
+          return method.invoke(broker.queues(), arguments);
+        };
+    try (FrontendServer server = server(refusing);
+        RawMqttClient client = new RawMqttClient(broker.port(), false)) {
+      client.connect("to-" + topic, true, 0);
+      try (RawMqttClient publisher = new RawMqttClient(server.port(), isVersion5)) {
+        publisher.connect("from-" + topic, false, 0);
+        publisher.publish(5, topic, 1, "state");
+        held.await();
+        client.subscribe(topic, 0);
+        assertThat(client.next()).startsWith("SUBACK");
+        released.complete(null);
+        assertThat(String.valueOf(publisher.next()))
+            .startsWith(isVersion5 ? "PUBREC 000197" : "null");
+      }
+
+      try (RawMqttClient publisher = new RawMqttClient(server.port(), isVersion5)) {
+        publisher.connect("from-" + topic, false, 0);
+        publisher.publish(5, topic, 1, "state");
+        assertThat(publisher.next()).startsWith("PUBREC");
+        publisher.publish(0, topic, 0, "last");
+
+        assertThat(client.next()).endsWith(topic + " 0 state");
+        publisher.publish(3, topic, 2, ""); // another test counts the retained messages
+        assertThat(publisher.next()).startsWith("PUBACK");
+      }
     }
   }
 
