@@ -429,6 +429,7 @@ public final class ClusterMember implements AutoCloseable {
   private void follow(Membership.Node node) {
     if (node.state() == Membership.State.REMOVED) {
       links.removePeer(node.id());
+      clock.remove(node.id());
     } else {
       connect(node.id(), node.host(), node.raftPort());
     }

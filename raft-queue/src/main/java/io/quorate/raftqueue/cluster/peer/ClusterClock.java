@@ -2,7 +2,9 @@ package io.quorate.raftqueue.cluster.peer;
 
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -28,6 +30,7 @@ public final class ClusterClock {
   private final LongSupplier wallClockMs;
   private final LongSupplier nanoTime;
   private final Map<Integer, Difference> differences = new HashMap<>();
+  private final Set<Integer> removed = new HashSet<>();
 
   /** Follows from the differences when one changes: the time is read far more often. */
   private volatile Known known = new Known(new long[0], new long[0], NEVER_AGREED);
@@ -81,10 +84,25 @@ public final class ClusterClock {
    * @param ageNanos how long ago it read the clock, at most
    */
   public synchronized void observe(int node, long clockMs, long ageNanos) {
+    if (removed.contains(node)) { // its last answer was on its way
+      return;
+    }
     long now = monotonicMs();
     long least = clockMs - now;
     differences.put(
         node, new Difference(least, least + TimeUnit.NANOSECONDS.toMillis(ageNanos) + 1));
+    update(now);
+  }
+
+  /** A node has left the cluster for good. Nobody can correct its clock, so that must not count. */
+  public synchronized void remove(int node) {
+    removed.add(node);
+    if (differences.remove(node) != null) {
+      update(monotonicMs());
+    }
+  }
+
+  private void update(long now) {
     Known next = new Known(sorted(Difference::least), sorted(Difference::most), known.last());
     long own = wallClockMs.getAsLong() - now;
     long difference = next.difference(own);

@@ -106,4 +106,20 @@ class ClusterClockTest {
     observe(3, -HOUR, 1);
     assertThat(clock.millis()).isCloseTo(time - HOUR, within(ClusterClock.TOLERANCE_MS + 3));
   }
+
+  @Test
+  void theClocksOfRemovedNodesDoNotOutvoteACorrection() {
+    observe(2, 0, 1);
+    for (int node = 3; node <= 5; node++) {
+      observe(node, 0, 1);
+      clock.remove(node);
+      observe(node, 0, 1);
+    }
+    assertThat(clock.millis()).isEqualTo(time);
+
+    error = HOUR;
+    observe(2, HOUR, 1);
+
+    assertThat(clock.millis()).isEqualTo(time + HOUR);
+  }
 }
