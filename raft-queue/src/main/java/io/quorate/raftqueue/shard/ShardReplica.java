@@ -617,6 +617,11 @@ public final class ShardReplica implements ReplicatedState {
     return done;
   }
 
+  /** A snapshot for a backup was written, or has failed. Any thread. */
+  public void onBackup() {
+    loop.execute(snapshots::distrustCount);
+  }
+
   private void capturePrepared(Path file, Path attachments, CompletableFuture<Long> done) {
     if (preparedSnapshot == done) { // else it was abandoned
       preparedSnapshot = null;
@@ -667,6 +672,9 @@ public final class ShardReplica implements ReplicatedState {
           state.store().pages().close();
           repairer.stop();
           state = restored;
+          if (file != null) {
+            snapshots.distrustCount();
+          }
           agenda = new Agenda(shard, restored, services.definitions());
           quarantines = restored.quarantines().recorded();
           repairer = newRepairer(restored);

@@ -45,8 +45,10 @@ final class SnapshotFiles {
 
   private final AtomicLong written = new AtomicLong();
 
-  // The index for which needsEntry was true last, and the snapshot that frees its files.
+  /** The index for which {@link #needsEntry} was true last. */
   private long outdatedIndex = -1;
+
+  /** Until so many snapshots are written, earlier ones may keep files that nobody has counted. */
   private long neededUpTo;
 
   /**
@@ -80,10 +82,7 @@ final class SnapshotFiles {
   boolean freesDisk(RaftGroup group, MessageStore store, long appliedIndex, long roomBytes) {
     Pages pages = store.pages();
     // A backlog that has only grown gains little, and a replica that sits out may need its log.
-    boolean isWorthIt =
-        pages.snapshotOnlyBytes() > 0
-            || written.get() < neededUpTo
-            || pages.usedBytes() <= minLogBytes;
+    boolean isWorthIt = mayKeepUnusedFiles(pages) || pages.usedBytes() <= minLogBytes;
     long writtenBytes = Math.min(store.residentBytes(), lastBytes + group.bytesSinceSnapshot());
     return previousIndex != appliedIndex && isWorthIt && writtenBytes <= roomBytes;
   }
@@ -95,12 +94,24 @@ final class SnapshotFiles {
   boolean needsEntry(Pages pages, long appliedIndex) {
     if (previousIndex != appliedIndex
         || outdatedIndex == appliedIndex
-        || pages.snapshotOnlyBytes() == 0) {
+        || !mayKeepUnusedFiles(pages)) {
       return false;
     }
     outdatedIndex = appliedIndex;
-    neededUpTo = written.get() + 2;
+    distrustCount();
     return true;
+  }
+
+  private boolean mayKeepUnusedFiles(Pages pages) {
+    return pages.snapshotOnlyBytes() > 0 || written.get() < neededUpTo;
+  }
+
+  /**
+   * {@link Pages#snapshotOnlyBytes} begins at zero after a restart, and takes each snapshot for one
+   * that replaces another, which that of a backup does not. Event loop only.
+   */
+  void distrustCount() {
+    neededUpTo = written.get() + 2;
   }
 
   /**

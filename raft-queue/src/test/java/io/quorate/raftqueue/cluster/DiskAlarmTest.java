@@ -39,6 +39,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with a disk alarm sits out, or else blocks the publishers of the shards that need it. */
 @Tag("replication")
@@ -135,6 +137,52 @@ class DiskAlarmTest {
           Duration.ofSeconds(60), () -> snapshotBytes(directory.toFile(), false) < 30 << 20);
       assertThat(cluster.broker(1).stats(kept).get(20, TimeUnit.SECONDS).ready()).isEqualTo(6);
     }
+  }
+
+  /** The purge is too small to cause a snapshot, and too much stays for an unconditional one. */
+  @ParameterizedTest
+  @ValueSource(strings = {"backups", "restart"})
+  void anAlarmFreesTheFilesOfAPurgeAfter(String event, @TempDir Path backups) throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 1).snapshotBytes(16 << 20).pageOutBytes(1 << 20).startAll()) {
+      QueueRef purged = ClusterMemberTest.declare(cluster.broker(1), "purged", 0);
+      QueueRef kept = ClusterMemberTest.declare(cluster.broker(1), "kept", 0);
+      for (int i = 0; i < 53; i++) {
+        assertThat(publish(cluster, 1, i < 33 ? purged : kept, 1 << 20))
+            .isEqualTo(Outcome.ACCEPTED);
+      }
+      takeSnapshot(cluster);
+      assertThat(snapshotBytes(directory.toFile(), false)).isGreaterThan(50 << 20);
+      cluster.broker(1).purge(purged).get(30, TimeUnit.SECONDS);
+      if (event.equals("backups")) {
+        BackupTest.write(cluster.member(1).status().backup(), backups.resolve("first"));
+        BackupTest.write(cluster.member(1).status().backup(), backups.resolve("second"));
+      } else {
+        takeSnapshot(cluster);
+        cluster.stop(1);
+        cluster.start(1);
+        cluster.awaitReady();
+      }
+
+      cluster.freeSpace(1).set(LIMIT - 1);
+
+      TestCluster.await(
+          Duration.ofSeconds(60), () -> snapshotBytes(directory.toFile(), false) < 50 << 20);
+      assertThat(cluster.broker(1).stats(kept).get(20, TimeUnit.SECONDS).ready()).isEqualTo(20);
+    }
+  }
+
+  private static void takeSnapshot(TestCluster cluster) {
+    RaftGroup group = cluster.member(1).groups.get(0);
+    TestCluster.await(
+        Duration.ofSeconds(60),
+        () -> {
+          if (group.bytesSinceSnapshot() == 0) {
+            return true;
+          }
+          group.takeSnapshot(); // it does nothing while another one is being written
+          return false;
+        });
   }
 
   /** Unlike {@link Files#walk}, it does not fail at a file that is deleted meanwhile. */

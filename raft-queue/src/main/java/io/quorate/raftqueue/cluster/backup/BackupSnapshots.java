@@ -184,7 +184,11 @@ public final class BackupSnapshots {
             .orTimeout(NodeRpc.SNAPSHOT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
             .thenApplyAsync(index -> describe(find(id), replica.status().term(), index), io)
             .whenComplete((reply, failure) -> segments.release());
-    BackupPages pages = new BackupPages(shards.apply(replica.id()), files);
+    ShardReplica shard = shards.apply(replica.id());
+    if (shard != null) {
+      written.whenComplete((index, failure) -> shard.onBackup());
+    }
+    BackupPages pages = new BackupPages(shard, files);
     Snapshot snapshot = new Snapshot(id, reader, files, pages, segments, written, described);
     snapshots.put(id, snapshot);
     return snapshot;
