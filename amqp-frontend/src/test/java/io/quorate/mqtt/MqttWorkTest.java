@@ -83,6 +83,7 @@ class MqttWorkTest {
 
   @Test
   void a_narrow_filter_reads_only_its_own_of_100_000_retained_messages() throws Exception {
+    broker.queues().purge(retained).get(); // the node would read the topics of other tests, too
     int count = 100_000;
     CountDownLatch stored = new CountDownLatch(count);
     for (int i = 0; i < count; i++) {
@@ -123,7 +124,7 @@ class MqttWorkTest {
         assertThat(message).matches("PUBLISH 1 site/\\d+/7 0 old");
         assertThat(messages.add(message)).isTrue();
       }
-      assertThat(read.get()).as("with the topics of other tests").isLessThan(count + 210);
+      assertThat(read.get()).isLessThan(count + 210);
     }
   }
 
@@ -295,8 +296,6 @@ class MqttWorkTest {
         publisher.publish(0, topic, 0, "last");
 
         assertThat(client.next()).endsWith(topic + " 0 state");
-        publisher.publish(3, topic, 2, ""); // another test counts the retained messages
-        assertThat(publisher.next()).startsWith("PUBACK");
       }
     }
   }
