@@ -82,6 +82,7 @@ class ReleasedDataTest {
     Path release = ReleaseSamples.own();
     tar(
         "--exclude=operator.key",
+        "--exclude=node.ports", // with a path of this machine
         "--exclude=*.lock", // with the name of this machine
         "-czf",
         release.resolve(DATA).toString(),
