@@ -50,7 +50,7 @@ class RollingUpgradeIT {
   private static final int PAUSE_MS = 100;
 
   /** How docs/operations.md names the archive of the next release. */
-  private static final String ARCHIVE = "quorate-0.2.0.tar.gz";
+  private static final String ARCHIVE = "quorate-0.3.0.tar.gz";
 
   /** The nodes share this machine. */
   private final LaunchedCluster cluster =
