@@ -112,6 +112,30 @@ class MembershipTest {
     }
   }
 
+  @Test
+  void oneNodeOfTwoCanStopAsSoonAsItCountsAsRemoved() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 2)) {
+      cluster.startAll();
+      QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
+      ConcurrentLinkedQueue<Outcome> outcomes = new ConcurrentLinkedQueue<>();
+      List<String> sent = new ArrayList<>();
+      publish(cluster, 1, queue, sent, outcomes);
+
+      set(cluster, 2, 1, State.LEAVING);
+      TestCluster.await(LIMIT, () -> cluster.member(2).members.isRemoved(1));
+      cluster.stop(1);
+      cluster.stop(2);
+      cluster.start(2);
+      cluster.awaitReady();
+
+      ClusterMemberTest.declare(cluster.broker(2), "alone", 0);
+      publish(cluster, 2, queue, sent, outcomes);
+      assertThat(outcomes).containsOnly(Outcome.ACCEPTED);
+      assertThat(cluster.broker(2).stats(queue).get(20, TimeUnit.SECONDS).ready())
+          .isEqualTo(sent.size());
+    }
+  }
+
   /** A replica that gets a snapshot while entries are appended, and replaces another one. */
   @Test
   void replacesADeadNodeUnderLoad() throws Exception {

@@ -319,10 +319,9 @@ public final class MembershipTask {
       }
     }
     ReplicaMoves moves = new ReplicaMoves(current, voters, leaders, status::isReachable);
-    for (Membership.Node node : current.nodes().values()) {
-      if (node.state() == State.LEAVING && !moves.isNeeded(node.id())) {
-        return current.with(node.withState(State.REMOVED));
-      }
+    Membership.Node leaving = moves.nextLeaving();
+    if (leaving != null) {
+      return current.with(leaving);
     }
     Membership next = moves.next(replicaPlanner(current, lost));
     restingVersion = next == null && moves.areDone() ? current.version() : -1;

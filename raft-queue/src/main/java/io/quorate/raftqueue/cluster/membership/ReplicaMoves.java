@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.HashSet;
 import java.util.List;
@@ -61,21 +63,44 @@ final class ReplicaMoves {
   }
 
   /**
+   * A node that leaves, after its next step; null if none can take one. A removed node may stop at
+   * once. So if the catalog needs its vote even to drop it, it becomes a listener first.
+   */
+  Membership.@Nullable Node nextLeaving() {
+    for (Membership.Node node : current.nodes().values()) {
+      if (node.state() != State.LEAVING || isNeeded(node.id())) {
+        continue;
+      }
+      if (current.level() < Release.LEVEL_2 || canCatalogDecideWithout(node.id())) {
+        return node.withState(State.REMOVED);
+      } else if (!node.isListener()) {
+        return node.withVote(false);
+      }
+    }
+    return null;
+  }
+
+  private boolean canCatalogDecideWithout(int node) {
+    return GroupReconciler.hasMajority(catalogVoters(), isReachable.and(voter -> voter != node));
+  }
+
+  private List<Integer> catalogVoters() {
+    return voters.getOrDefault(RaftGroup.CATALOG, List.of());
+  }
+
+  /**
    * Whether a group may still need a node that leaves. The plan alone does not tell: a shard keeps
    * the node while another one is down, and the members of a shard without a leader are unknown.
-   * The catalog drops the node only after its removal, and must be able to do so.
+   * The catalog must have a majority once it has dropped the node.
    */
-  boolean isNeeded(int node) {
+  private boolean isNeeded(int node) {
     for (int shard : current.shards().keySet()) {
       List<Integer> found = voters.get(shard);
       if (found == null || found.contains(node)) {
         return true;
       }
     }
-    List<Integer> others =
-        voters.getOrDefault(RaftGroup.CATALOG, List.of()).stream()
-            .filter(voter -> voter != node)
-            .toList();
+    List<Integer> others = catalogVoters().stream().filter(voter -> voter != node).toList();
     return !current.shardsOf(node).isEmpty() || !GroupReconciler.hasMajority(others, isReachable);
   }
 

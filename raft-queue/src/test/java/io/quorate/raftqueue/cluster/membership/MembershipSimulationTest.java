@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Membership.Node;
 import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -70,7 +71,7 @@ class MembershipSimulationTest {
     voters.clear();
     down.clear();
     lost.clear();
-    cluster = Membership.NONE;
+    cluster = Membership.NONE.withLevel(Release.LEVEL_2);
     for (int id = 1; id <= nodes; id++) {
       join(id);
     }
@@ -99,7 +100,9 @@ class MembershipSimulationTest {
         if (known != null && known.state() != State.REMOVED && cluster.members().size() > 1) {
           cluster =
               cluster.with(
-                  known.withState(known.state() == State.ACTIVE ? State.LEAVING : State.ACTIVE));
+                  known
+                      .withVote(true)
+                      .withState(known.state() == State.ACTIVE ? State.LEAVING : State.ACTIVE));
         }
       }
       default -> {
@@ -149,16 +152,20 @@ class MembershipSimulationTest {
     led.keySet().forEach(shard -> leaders.put(shard, leader(shard)));
     led.put(RaftGroup.CATALOG, cluster.voters());
     ReplicaMoves moves = new ReplicaMoves(cluster, led, leaders, this::isUp);
-    for (Node node : cluster.present()) {
-      if (node.state() == State.LEAVING && !moves.isNeeded(node.id())) {
-        cluster = cluster.with(node.withState(State.REMOVED));
-        assertThat(voters.values()).as(run).noneMatch(members -> members.contains(node.id()));
-        assertThat(hasMajority(cluster.voters())).as("%s: the catalog goes on", run).isTrue();
-        return true;
+    Node node = moves.nextLeaving();
+    if (node != null) {
+      if (node.state() == State.REMOVED) {
+        assertThat(2 * cluster.voters().stream().filter(id -> id != node.id() && isUp(id)).count())
+            .as("%s: the catalog can drop a removed node that stops at once", run)
+            .isGreaterThan(cluster.voters().size());
       }
+      cluster = cluster.with(node);
+      assertThat(voters.values()).as(run).noneMatch(members -> members.contains(node.id()));
+      assertThat(hasMajority(cluster.voters())).as("%s: the catalog goes on", run).isTrue();
+      return true;
     }
     Map<Integer, Long> free = new HashMap<>();
-    cluster.nodes().keySet().forEach(node -> free.put(node, 0L));
+    cluster.nodes().keySet().forEach(id -> free.put(id, 0L));
     free.keySet().removeAll(down);
     Membership next =
         moves.next(new ReplicaPlanner(REPLICATION, voters.size(), free, Map.of(), lost, Set.of()));
