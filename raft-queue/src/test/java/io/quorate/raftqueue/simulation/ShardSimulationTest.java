@@ -94,6 +94,11 @@ class ShardSimulationTest {
   }
 
   @Test
+  void aConsumerWhoseRequestHasTimedOutCanBeTheLastOfAnAutoDeleteQueue() {
+    assertThat(trace(1_365)).endsWith(PASSED);
+  }
+
+  @Test
   void aTakeoverCanRunAfterItsRequestHasTimedOut() {
     assertThat(trace(216)).endsWith(PASSED);
   }

@@ -286,6 +286,11 @@ final class SimConsumer implements DeliveryListener {
     return handle != null;
   }
 
+  /** The leader can have accepted a request that timed out. */
+  boolean hasTimedOut() {
+    return timedOut;
+  }
+
   boolean ended() {
     return ended;
   }

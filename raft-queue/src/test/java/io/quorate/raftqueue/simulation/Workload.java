@@ -415,6 +415,17 @@ final class Workload {
         && sim.isDeleted(queue)) {
       return; // its deletion has waited for dead letters that have just got a destination
     }
+    if (sim.isAutoDelete(queue)
+        && sim.isDeleted(queue)
+        && consumers.stream().anyMatch(one -> one.queueId() == queue && one.hasTimedOut())
+        && activeConsumers(queue) == 0) {
+      return; // its leader has waited for a consumer that never got its answer
+    }
+    sim.check(
+        !stats.isCompletedExceptionally() && !peek.isCompletedExceptionally(),
+        "q" + queue,
+        "queue %d is gone without a reason",
+        queue);
     checkPeeked(queue, stats.join(), peek.join());
     sim.operator().checkOldest(queue, stats.join());
     long unacked = sim.oracle().unacked(queue);
