@@ -127,8 +127,11 @@ final class GroupReconciler {
     }
     if (voters != null) {
       listeners.removeAll(voters);
+      // One voter of two goes first, and then returns as a listener. Else it could store the end
+      // of the change before a crashing leader does, and deny that leader the only other vote.
+      boolean staysAsListener = isCatalog && voters.size() > 1;
       for (int node : now.voters()) {
-        if (isCatalog && !voters.contains(node) && wanted.listeners().contains(node)) {
+        if (staysAsListener && !voters.contains(node) && wanted.listeners().contains(node)) {
           listeners.add(node);
         }
       }

@@ -5,6 +5,9 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -13,6 +16,7 @@ import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -93,6 +97,33 @@ final class RatisInternals {
   /** Ends the start of a division that waits for a leader. The caller holds the division's lock. */
   static void startAsFollower(RaftServer.Division division) throws IOException {
     call(division, "startAsPeer", RaftPeerRole.class, RaftPeerRole.FOLLOWER);
+  }
+
+  /** Gives a running listener its vote back. The caller holds the division's lock. */
+  static void makeFollower(RaftServer.Division division) throws IOException {
+    Object role = read(division, "role", Object.class);
+    call(role, "transitionRole", RaftPeerRole.class, RaftPeerRole.FOLLOWER);
+  }
+
+  /**
+   * Takes each voter of a joint configuration out of the listeners of both its halves, in memory. A
+   * new leader would create two senders for such a node, fail, and keep its role without leading.
+   */
+  static void dropVotersFromListeners(RaftConfiguration members) throws IOException {
+    if (members.getPreviousPeers().isEmpty()) {
+      return;
+    }
+    for (String name : List.of("conf", "oldConf")) {
+      replace(
+          read(members, name, Object.class),
+          "listeners",
+          Object.class,
+          old -> {
+            Map<?, ?> listeners = new HashMap<>((Map<?, ?>) old);
+            members.getAllPeers().forEach(voter -> listeners.remove(voter.getId()));
+            return listeners;
+          });
+    }
   }
 
   /** Wraps the file with the term and the vote, before the division starts. */

@@ -68,6 +68,8 @@ final class Voting {
    */
   RequestVoteReplyProto request(RequestVoteRequestProto request, VoteChannels channels)
       throws IOException {
+    // Each candidate of a joint configuration passes here, and keeps its members until it leads.
+    RatisInternals.dropVotersFromListeners(group.machine().division().getRaftConf());
     Election.Request question =
         group.election().request(request.getPreVote(), request.getCandidateTerm());
     while (question.isOpen()) {

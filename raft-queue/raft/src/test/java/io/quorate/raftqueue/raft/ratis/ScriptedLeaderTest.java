@@ -4,6 +4,7 @@ import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.election.Election;
 import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import io.quorate.raftqueue.raft.ratis.storage.DiscardedLog;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One real replica, to which the test sends what leaders would send, in an exact order. */
@@ -63,12 +65,17 @@ class ScriptedLeaderTest {
   private RaftLog log;
   private AppendReceiver receiver;
   private Path files;
+  private int self = 1;
 
   /** The replica has the entries 0 to 5 of term 1, and knows of no commit. */
   @BeforeEach
   void startWithEntries() throws Exception {
     cluster =
         new TestCluster(directory, 4, List.of(TestCluster.GROUP), TestCluster.NEVER_A_CANDIDATE);
+    startAndFill();
+  }
+
+  private void startAndFill() throws Exception {
     start();
     append(
         1,
@@ -320,7 +327,47 @@ class ScriptedLeaderTest {
   void aMemberThatRestartsDuringItsAdditionVotes(int oldMembers) throws Exception {
     LogEntryProto.Builder joint = members(1, 6, FOUR.subList(0, oldMembers + 1)).toBuilder();
     joint.getConfigurationEntryBuilder().addAllOldPeers(peers(FOUR.subList(1, oldMembers + 1)));
+    assertVotesAfterRestart(joint.build());
+  }
+
+  @Test
+  void aMemberThatRestartsWhileItBecomesAListenerVotes() throws Exception {
+    LogEntryProto.Builder joint = members(1, 6, List.of(2, 3, 4)).toBuilder();
+    joint
+        .getConfigurationEntryBuilder()
+        .addAllListeners(peers(List.of(1)))
+        .addAllOldPeers(peers(FOUR));
+    assertVotesAfterRestart(joint.build());
+  }
+
+  /** Node 2 has begun to change the role of node 3, and has died. */
+  @ParameterizedTest
+  @CsvSource({"true, 1", "true, 3", "false, 1"})
+  void aNewLeaderEndsTheChangeOfARole(boolean getsVote, int successor) throws Exception {
+    List<Integer> others = List.of(1, 2, 4);
+    List<Integer> voters = getsVote ? FOUR : others;
+    LogEntryProto.Builder joint = members(1, 6, voters).toBuilder();
+    joint
+        .getConfigurationEntryBuilder()
+        .addAllOldPeers(peers(getsVote ? others : FOUR))
+        .addAllOldListeners(peers(getsVote ? List.of(3) : List.of()))
+        .addAllListeners(peers(getsVote ? List.of() : List.of(3)));
     append(1, 1, joint.build());
+    for (self = 3; self <= 4; self++) {
+      startAndFill();
+      append(1, 1, joint.build());
+    }
+
+    cluster.stop(successor);
+    cluster.ownLimits.put(successor, TestCluster.STEADY);
+    RaftGroup leader = cluster.start(successor, THREE).group();
+
+    await(() -> cluster.leaderOrZero() == successor && leader.status().members().equals(voters));
+    assertThat(cluster.tryPropose("after the change")).isTrue();
+  }
+
+  private void assertVotesAfterRestart(LogEntryProto joint) throws Exception {
+    append(1, 1, joint);
 
     restart();
 
@@ -376,14 +423,14 @@ class ScriptedLeaderTest {
   }
 
   private void start() throws IOException {
-    TestCluster.Member member = cluster.start(1, THREE);
+    TestCluster.Member member = cluster.start(self, THREE);
     replica = (RatisGroup) member.group();
     state = member.state();
     log = replica.machine().division().getRaftLog();
-    files = cluster.directory(1);
+    files = cluster.directory(self);
     GroupRegistry groups = new GroupRegistry();
     groups.add(replica);
-    receiver = new AppendReceiver(groups, new RaftIdentity(cluster.config(1)));
+    receiver = new AppendReceiver(groups, new RaftIdentity(cluster.config(self)));
     receiver.setServer(replica.machine().division().getRaftServer());
   }
 
@@ -465,7 +512,7 @@ class ScriptedLeaderTest {
   }
 
   private RaftRpcRequestProto header() {
-    return replica.header(PeerIds.peerId(2), PeerIds.peerId(1));
+    return replica.header(PeerIds.peerId(2), PeerIds.peerId(self));
   }
 
   private static LogEntryProto entry(long term, long index) {
