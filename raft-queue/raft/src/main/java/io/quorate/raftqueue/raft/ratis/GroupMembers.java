@@ -114,20 +114,22 @@ final class GroupMembers {
       List<Integer> expected, List<Integer> members, List<Integer> listeners) {
     CompletableFuture<Void> changed =
         RatisCalls.confirmed(
-            () ->
-                server.setConfigurationAsync(
-                    new SetConfigurationRequest(
-                        group.calls().clientId(),
-                        server.getId(),
-                        group.groupId(),
-                        group.calls().next(),
-                        SetConfigurationRequest.Arguments.newBuilder()
-                            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                            .setServersInCurrentConf(addresses.members(expected))
-                            .setServersInNewConf(addresses.members(members))
-                            .setListenersInCurrentConf(addresses.members(listeners()))
-                            .setListenersInNewConf(addresses.members(listeners))
-                            .build())));
+            () -> {
+              RatisInternals.endFormerSenders(group.machine().division());
+              return server.setConfigurationAsync(
+                  new SetConfigurationRequest(
+                      group.calls().clientId(),
+                      server.getId(),
+                      group.groupId(),
+                      group.calls().next(),
+                      SetConfigurationRequest.Arguments.newBuilder()
+                          .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+                          .setServersInCurrentConf(addresses.members(expected))
+                          .setServersInNewConf(addresses.members(members))
+                          .setListenersInCurrentConf(addresses.members(listeners()))
+                          .setListenersInNewConf(addresses.members(listeners))
+                          .build()));
+            });
     checkNewMembers(changed);
     return changed.whenComplete((done, failure) -> group.followers().admit(listeners()));
   }

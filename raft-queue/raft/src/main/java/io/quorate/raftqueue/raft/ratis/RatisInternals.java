@@ -126,6 +126,21 @@ final class RatisInternals {
     }
   }
 
+  /**
+   * Ends a leader's senders to nodes that are no members, unless a change is in progress. A leader
+   * that was elected during a removal keeps such a sender, and could not add that node again.
+   */
+  static void endFormerSenders(RaftServer.Division division) throws IOException {
+    Object role = read(division, "role", Object.class);
+    Object leader = read(role, "leaderState", AtomicReference.class).get();
+    if (leader != null && read(leader, "stagingState", Object.class) == null) {
+      RaftConfiguration members = division.getRaftConf();
+      if (members.getPreviousPeers().isEmpty()) {
+        call(leader, "updateSenders", members.getClass(), members);
+      }
+    }
+  }
+
   /** Wraps the file with the term and the vote, before the division starts. */
   @SuppressWarnings("unchecked") // Ratis reads the reference as this interface only
   static void wrapVoteFile(RaftStorage storage, UnaryOperator<RaftStorageMetadataFile> wrapper)

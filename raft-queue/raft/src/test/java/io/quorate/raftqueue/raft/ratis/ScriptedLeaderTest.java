@@ -363,7 +363,11 @@ class ScriptedLeaderTest {
     RaftGroup leader = cluster.start(successor, THREE).group();
 
     await(() -> cluster.leaderOrZero() == successor && leader.status().members().equals(voters));
+    if (!getsVote) {
+      leader.changeMembers(voters, voters, List.of(3)).get(20, TimeUnit.SECONDS);
+    }
     assertThat(cluster.tryPropose("after the change")).isTrue();
+    cluster.awaitSizeEverywhere(6);
   }
 
   private void assertVotesAfterRestart(LogEntryProto joint) throws Exception {
