@@ -17,7 +17,9 @@ import org.slf4j.Marker;
  *   <li>requests to a group that is starting or stopping, or does not lead;
  *   <li>leadership transfers to an unreachable node, which the caller reports in one line;
  *   <li>replies while a leader steps down, which exceed its count of pending requests;
- *   <li>votes that cannot be written to a full disk, which the replica reports in one line.
+ *   <li>votes that cannot be written to a full disk, which the replica reports in one line;
+ *   <li>connections that a gRPC server accepts just as it stops, and then closes. The server of the
+ *       admin API has the same code.
  * </ul>
  */
 public final class ExpectedRaftErrorFilter extends TurboFilter {
@@ -82,11 +84,22 @@ public final class ExpectedRaftErrorFilter extends TurboFilter {
             .anyMatch(frame -> frame.getClassName().startsWith(PENDING_REQUESTS));
   }
 
+  /** Compares the ends of names, because Ratis has gRPC and Netty in packages of its own. */
+  private static boolean isConnectionToStoppedServer(Throwable failure) {
+    return failure.getClass().getName().endsWith("io.netty.util.IllegalReferenceCountException")
+        && Arrays.stream(failure.getStackTrace())
+            .anyMatch(
+                frame ->
+                    frame.getClassName().contains("io.grpc.netty.NettyServer$")
+                        && frame.getMethodName().equals("initChannel"));
+  }
+
   private static boolean isExpected(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (EXPECTED.contains(cause.getClass().getName())
           || isClosedLog(cause)
-          || isReplyWhileSteppingDown(cause)) {
+          || isReplyWhileSteppingDown(cause)
+          || isConnectionToStoppedServer(cause)) {
         return true;
       }
     }
