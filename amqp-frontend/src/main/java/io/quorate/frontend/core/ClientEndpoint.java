@@ -532,10 +532,12 @@ public final class ClientEndpoint {
 
   /** For what can happen to thousands of connections at once. */
   public void inTurn(Runnable task) {
-    CostlyWork work = inputWork;
-    if (work == null || !isOpen()) {
+    if (!isOpen()) {
       task.run();
-    } else if (work.hasTime()) {
+      return;
+    }
+    CostlyWork work = CostlyWork.of(protocol, CostlyWork.Kind.UPKEEP);
+    if (work.hasTime()) {
       work.run(task);
     } else {
       work.awaitTurn(() -> work.run(task));

@@ -18,10 +18,10 @@ import java.util.function.Supplier;
 public final class CostlyWork {
   /** Each kind has its own lines, so that publishers do not wait for consumers. */
   public enum Kind {
-    /**
-     * Long reads, changed rights and lost connections. Ordinary traffic must not use up this turn.
-     */
+    /** Long reads. Ordinary traffic must not use up this turn. */
     INPUT(5 * TURN_NANOS, 30_000),
+    /** Changed rights, lost connections and lost sessions, which come by the thousand. */
+    UPKEEP(TURN_NANOS, 30_000),
     /** Long reads of WebSockets, with all work for the frames in them. */
     FRAMES(5 * TURN_NANOS, 30_000),
     ROUTING(TURN_NANOS, 0),

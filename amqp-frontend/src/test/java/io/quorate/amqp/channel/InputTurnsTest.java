@@ -1,10 +1,13 @@
 package io.quorate.amqp.channel;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -46,6 +49,18 @@ class InputTurnsTest {
     assertThat(connection.reading).isFalse();
     connection.runUntil(() -> published == 41);
     assertThat(connection.reading).isTrue();
+  }
+
+  @Test
+  void aLongReadDoesNotWaitForTheEndsOfOtherConnections() throws InterruptedException {
+    AtomicBoolean hasSecondEnded = new AtomicBoolean();
+    connection.keepUp(
+        () -> new CompletableFuture<>().completeOnTimeout(true, 51, MILLISECONDS).join());
+    connection.keepUp(() -> hasSecondEnded.set(true));
+    connection.sendInTurn(20);
+    assertThat(published).isEqualTo(20);
+    assertThat(hasSecondEnded).isFalse();
+    connection.runUntil(hasSecondEnded::get);
   }
 
   @Test

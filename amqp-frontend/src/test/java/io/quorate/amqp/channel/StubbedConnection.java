@@ -241,6 +241,11 @@ final class StubbedConnection {
     connection.flowControl().onReturned(bytes);
   }
 
+  /** Work such as the end of a lost connection. */
+  void keepUp(Runnable task) {
+    connection.endpoint().inTurn(task);
+  }
+
   void disconnect() {
     connection.endpoint().onDisconnected("gone");
   }
