@@ -2,12 +2,16 @@ package io.quorate.raftqueue.raft.ratis;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
@@ -77,6 +81,55 @@ class SeededFaultsTest {
       }
     }
     group.check();
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aGroupSurvivesFailuresWhileANodeLosesAndGainsItsVote(long seed) throws Exception {
+    Random random = new Random(seed);
+    group = new CheckedGroup(directory);
+    group.found();
+    for (int round = 0; round < 2; round++) {
+      int node = (awaitLeader() + random.nextInt(2)) % 3 + 1;
+      List<Integer> others = CheckedGroup.FOUNDERS.stream().filter(id -> id != node).toList();
+      interruptChange(others, List.of(node), random);
+      interruptChange(CheckedGroup.FOUNDERS, List.of(), random);
+      group.changeMembers(CheckedGroup.FOUNDERS);
+      group.check();
+    }
+  }
+
+  /** Restarts the leader and some others once a node has one of the two entries of a change. */
+  private void interruptChange(List<Integer> voters, List<Integer> listeners, Random random)
+      throws Exception {
+    int leader = awaitLeader();
+    int witness = 1 + random.nextInt(3);
+    int entries = 1 + random.nextInt(2);
+    long nextIndex = group.log(leader).getNextIndex() + entries;
+    int[] stopped =
+        IntStream.rangeClosed(1, 3).filter(id -> random.nextBoolean() || id == leader).toArray();
+    System.out.printf(
+        "voters %s from node %d: %s stop after entry %d at node %d%n",
+        voters, leader, Arrays.toString(stopped), entries, witness);
+    RatisGroup replica = group.replica(leader);
+    CompletableFuture<Void> change =
+        replica
+            .changeMembers(replica.members().all(), voters, listeners)
+            .orTimeout(15, TimeUnit.SECONDS);
+    while (!change.isDone() && group.log(witness).getNextIndex() < nextIndex) {
+      LockSupport.parkNanos(50_000);
+    }
+    group.isolate(leader);
+    group.stop(stopped);
+    group.heal();
+    group.start(stopped);
+    group.check();
+  }
+
+  private int awaitLeader() {
+    AtomicInteger leader = new AtomicInteger();
+    group.until(() -> leader.updateAndGet(last -> group.leader()) != 0);
+    return leader.get();
   }
 
   private void inject(Fault fault, int node, Random random) throws Exception {
