@@ -127,11 +127,8 @@ final class GroupReconciler {
     }
     if (voters != null) {
       listeners.removeAll(voters);
-      // One voter of two goes first, and then returns as a listener. Else it could store the end
-      // of the change before a crashing leader does, and deny that leader the only other vote.
-      boolean staysAsListener = isCatalog && voters.size() > 1;
       for (int node : now.voters()) {
-        if (staysAsListener && !voters.contains(node) && wanted.listeners().contains(node)) {
+        if (isCatalog && !voters.contains(node) && wanted.listeners().contains(node)) {
           listeners.add(node);
         }
       }
@@ -148,7 +145,8 @@ final class GroupReconciler {
 
   /**
    * A dead voter of five goes before its successor comes. Four of six votes would need the
-   * successor's if the leader failed, and a listener refuses it until it has learned of the change.
+   * successor's if the leader failed, and a listener of 0.2.0 refuses it until it has learned of
+   * the change.
    */
   private static @Nullable List<Integer> withoutDeadVoter(
       int self, Roles now, Roles wanted, Predicate<Integer> isReachable) {

@@ -96,18 +96,6 @@ class VoterSimulationTest {
     assertThat(cluster.voters()).hasSize(5).contains(6);
   }
 
-  @Test
-  void oneVoterOfTwoLeavesTheGroupBeforeItListens() {
-    Roles wanted = new Roles(List.of(2), List.of(1));
-    Roles both = new Roles(List.of(1, 2), List.of());
-
-    Roles alone = GroupReconciler.next(RaftGroup.CATALOG, 2, both, wanted, this::isUp);
-
-    assertThat(alone).isEqualTo(new Roles(List.of(2), List.of()));
-    assertThat(GroupReconciler.next(RaftGroup.CATALOG, 2, alone, wanted, this::isUp))
-        .isEqualTo(wanted);
-  }
-
   private void found(int nodes, int level) {
     cluster = Membership.NONE;
     for (int id = 1; id <= nodes; id++) {

@@ -6,7 +6,6 @@ import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
@@ -49,16 +48,15 @@ final class ElectionCandidate {
   }
 
   /**
-   * Lets a replica vote that has restarted while it was being added, or was becoming a listener.
-   * Ratis would not, but the election of the leader that ends the change may need this vote. Called
-   * before the timer knows this candidate.
+   * Lets a replica vote that has restarted while it was being added, or as a listener. Ratis would
+   * not, but a candidate asks only the replicas that it knows as voters. Called before the timer
+   * knows this candidate.
    */
   void start() throws IOException {
     synchronized (division) {
       if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
         RatisInternals.startAsFollower(division);
-      } else if (division.getInfo().isListener()
-          && division.getRaftConf().getPeer(division.getId(), RaftPeerRole.FOLLOWER) != null) {
+      } else if (division.getInfo().isListener()) {
         RatisInternals.makeFollower(division);
       }
     }

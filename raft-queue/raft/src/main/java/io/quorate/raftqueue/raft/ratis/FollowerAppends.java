@@ -40,9 +40,6 @@ final class FollowerAppends {
       throws IOException {
     RaftServer.Division division = group.machine().division();
     // When Ratis changes the role, it waits for the threads of the old role, which need its lock.
-    if (division.getInfo().isListener()) {
-      return appendAndCheck(division, request, ratis);
-    }
     if (!division.getInfo().isFollower()) {
       AppendEntriesRequestProto heartbeat =
           request.toBuilder().clearEntries().setLeaderCommit(RaftLog.INVALID_LOG_INDEX).build();

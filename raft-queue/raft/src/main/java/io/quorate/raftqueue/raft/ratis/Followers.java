@@ -16,6 +16,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,12 +125,32 @@ final class Followers {
    */
   long majorityIndex(RaftConfiguration members, long forcedIndex) {
     Quorums current = quorums(members);
-    if (!current.isSettled) {
-      return UNSETTLED;
-    }
+    return current.isSettled ? storedIndex(current.quorums[0], forcedIndex) : UNSETTLED;
+  }
+
+  /**
+   * Returns the last entry that a follower may get now. A node that loses its vote cannot stand,
+   * but an election can need its vote until the change is committed. It would refuse that vote if
+   * it had the longest log, so it gets only what a majority of the remaining voters has forced.
+   *
+   * @param members the latest configuration in the leader's log, committed or not
+   */
+  long lastSendable(RaftPeerId id, RaftConfiguration members, RaftLog log) {
+    Quorums current = quorums(members);
     Quorum voters = current.quorums[0];
+    if ((current.isSettled && members.getLogEntryIndex() <= log.getLastCommittedIndex())
+        || Arrays.stream(voters.followers).anyMatch(voter -> voter.id.equals(id))) {
+      return Long.MAX_VALUE;
+    }
+    return Math.max(log.getLastCommittedIndex(), storedIndex(voters, log.getFlushIndex()));
+  }
+
+  private static long storedIndex(Quorum voters, long forcedIndex) {
     if (voters.needed == 0) {
       return forcedIndex;
+    }
+    if (voters.followers.length < voters.needed) {
+      return RaftLog.INVALID_LOG_INDEX; // a new leader is still creating its appenders
     }
     long[] matched = new long[voters.followers.length];
     for (int i = 0; i < matched.length; i++) {

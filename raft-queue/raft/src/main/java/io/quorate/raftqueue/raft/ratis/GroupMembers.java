@@ -52,7 +52,7 @@ final class GroupMembers {
     return roles().listeners();
   }
 
-  /** Returns whether this node is a listener. Ratis gives it that role only at its next start. */
+  /** Returns whether this node is a listener. Its role in Ratis is that of a follower. */
   boolean listens() {
     RaftServer.Division division = group.division();
     return division != null

@@ -170,16 +170,18 @@ final class RaftRpcInterceptor implements ServerInterceptor {
     }
 
     @Override
+    @SuppressWarnings("unchecked") // a vote replaces a vote
     public void sendMessage(R reply) {
       if (aborted) {
         return;
       }
-      if (reply instanceof RequestVoteReplyProto vote && !maySend(vote)) {
+      R sent = reply instanceof RequestVoteReplyProto vote ? (R) release(vote) : reply;
+      if (sent == null) {
         // The call fails at the candidate, which counts no vote from this replica.
         abort(
             Status.ABORTED.withDescription("the replica is bound to another leader or candidate"));
       } else {
-        super.sendMessage(reply);
+        super.sendMessage(sent);
       }
     }
 
@@ -197,13 +199,26 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       }
     }
 
-    private boolean maySend(RequestVoteReplyProto reply) {
+    /** Returns the answer that the candidate gets; null for none. */
+    private @Nullable RequestVoteReplyProto release(RequestVoteReplyProto ofRatis) {
       RequestVoteRequestProto request = voteRequest;
       RatisGroup group =
           request == null ? null : groups.find(request.getServerRequest().getRaftGroupId());
       if (request == null || group == null) {
-        return true;
+        return ofRatis;
       }
+      try {
+        RequestVoteReplyProto reply = UnknownCandidates.reconsider(group, request, ofRatis);
+        return maySend(group, request, reply) ? reply : null;
+      } catch (IOException e) {
+        group.reportLogFailure(e);
+        return null;
+      }
+    }
+
+    private boolean maySend(
+        RatisGroup group, RequestVoteRequestProto request, RequestVoteReplyProto reply)
+        throws IOException {
       int candidate = RatisGroup.sender(request.getServerRequest());
       if (request.getPreVote()) {
         return !reply.getServerReply().getSuccess()
@@ -215,12 +230,7 @@ final class RaftRpcInterceptor implements ServerInterceptor {
                             .compareTo(TermIndex.valueOf(reply.getLastEntry()))
                         > 0);
       }
-      try {
-        group.forceLogDirectory();
-      } catch (IOException e) {
-        group.reportLogFailure(e);
-        return false;
-      }
+      group.forceLogDirectory();
       group
           .election()
           .onVote(candidate, request.getCandidateTerm(), reply.getServerReply().getSuccess());

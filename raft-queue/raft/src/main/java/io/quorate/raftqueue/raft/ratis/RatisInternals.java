@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -99,7 +100,17 @@ final class RatisInternals {
     call(division, "startAsPeer", RaftPeerRole.class, RaftPeerRole.FOLLOWER);
   }
 
-  /** Gives a running listener its vote back. The caller holds the division's lock. */
+  /** Follows in a later term, and writes the vote for it. The caller holds the division's lock. */
+  static void voteInNewTerm(RaftServer.Division division, RaftPeerId candidate, long term)
+      throws IOException {
+    Class<?>[] parameters = {long.class, boolean.class, Object.class};
+    invoke(division, "changeToFollowerAndPersistMetadata", parameters, term, false, candidate);
+    Object state = read(division, "state", Object.class);
+    call(state, "grantVote", RaftPeerId.class, candidate);
+    invoke(state, "persistMetadata", new Class<?>[0]);
+  }
+
+  /** Makes a listener answer requests for votes. The caller holds the division's lock. */
   static void makeFollower(RaftServer.Division division) throws IOException {
     Object role = read(division, "role", Object.class);
     call(role, "transitionRole", RaftPeerRole.class, RaftPeerRole.FOLLOWER);
@@ -173,8 +184,13 @@ final class RatisInternals {
 
   private static void call(Object owner, String name, Class<?> parameter, Object argument)
       throws IOException {
+    invoke(owner, name, new Class<?>[] {parameter}, argument);
+  }
+
+  private static void invoke(Object owner, String name, Class<?>[] parameters, Object... arguments)
+      throws IOException {
     try {
-      method(owner, name, parameter).invoke(owner, argument);
+      method(owner, name, parameters).invoke(owner, arguments);
     } catch (InvocationTargetException e) {
       throw new IOException("Ratis has failed in " + name + ": " + e.getCause(), e);
     } catch (ReflectiveOperationException e) {

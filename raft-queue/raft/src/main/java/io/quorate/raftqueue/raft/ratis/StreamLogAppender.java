@@ -23,6 +23,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -53,6 +54,9 @@ final class StreamLogAppender extends LogAppenderBase
 
   private static final int STREAM_CHECK_MS = 500;
   private static final int IDLE_CHECK_MS = 4_000;
+
+  /** The replies of other followers do not wake an appender that {@link #waitsForVoters}. */
+  private static final int VOTERS_CHECK_MS = 10;
 
   /** Maximum number of unacknowledged appends with entries. */
   private static final int MAX_APPENDS_IN_FLIGHT = 4;
@@ -367,10 +371,33 @@ final class StreamLogAppender extends LogAppenderBase
     if (previous == null && next > 0 && next != getFollower().getSnapshotIndex() + 1) {
       return null; // purged meanwhile
     }
-    List<LogEntryProto> entries = reader.read(next, () -> getHeartbeatWaitTimeMs() > waitMs / 2);
+    List<LogEntryProto> entries =
+        sendable(reader.read(next, () -> getHeartbeatWaitTimeMs() > waitMs / 2));
     return entries.isEmpty()
         ? null
         : getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, call);
+  }
+
+  /** See {@link Followers#lastSendable}. Ratis logs new members a moment before it uses them. */
+  private List<LogEntryProto> sendable(List<LogEntryProto> entries) {
+    RaftConfiguration members = getServer().getRaftConf();
+    long last = lastSendable(members);
+    for (int i = 0; i < entries.size(); i++) {
+      LogEntryProto entry = entries.get(i);
+      if (entry.getIndex() > last
+          || (entry.hasConfigurationEntry() && entry.getIndex() > members.getLogEntryIndex())) {
+        return entries.subList(0, i);
+      }
+    }
+    return entries;
+  }
+
+  private long lastSendable(RaftConfiguration members) {
+    return group.followers().lastSendable(getFollowerId(), members, getRaftLog());
+  }
+
+  private boolean waitsForVoters() {
+    return getFollower().getNextIndex() > lastSendable(getServer().getRaftConf());
   }
 
   private boolean isLevel() {
@@ -470,6 +497,7 @@ final class StreamLogAppender extends LogAppenderBase
                 && hasAppendEntries()
                 && !isFull()
                 && isNextInLog()
+                && !waitsForVoters()
                 && !gate.isHolding()));
   }
 
@@ -521,6 +549,9 @@ final class StreamLogAppender extends LogAppenderBase
     }
     long holdNanos = holdNanos();
     long holdMs = holdNanos > 0 ? TimeUnit.NANOSECONDS.toMillis(holdNanos) + 1 : Long.MAX_VALUE;
+    if (waitsForVoters()) {
+      holdMs = VOTERS_CHECK_MS;
+    }
     return shouldSendNow() ? 0 : Math.max(1, Math.min(holdMs, getHeartbeatWaitTimeMs()));
   }
 

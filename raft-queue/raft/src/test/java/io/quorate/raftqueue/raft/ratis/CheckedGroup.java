@@ -135,6 +135,16 @@ final class CheckedGroup implements AutoCloseable {
         node -> replica(node).changeMembers(replica(node).members().all(), members, listeners));
   }
 
+  /** For a change that another leader might not be able to make, because it loses its vote. */
+  void changeMembersAt(int leader, List<Integer> members, List<Integer> listeners) {
+    RatisGroup replica = replica(leader);
+    until(
+        () -> {
+          lead(leader);
+          return succeeds(replica.changeMembers(replica.members().all(), members, listeners));
+        });
+  }
+
   private void atLeader(IntFunction<CompletableFuture<Void>> step) {
     until(
         () -> {

@@ -370,6 +370,43 @@ class ScriptedLeaderTest {
     cluster.awaitSizeEverywhere(6);
   }
 
+  @Test
+  void anUnknownCandidateNeedsALaterLogAndAnUnusedVote() throws Exception {
+    assertThat(grants(4, vote(1, 4))).as("a shorter log").isFalse();
+    assertThat(grants(4, vote(1, 5))).as("the same log").isFalse();
+    assertThat(grants(5, vote(1, 6).toBuilder().setPreVote(true).build())).isTrue();
+    assertThat(replica.currentTerm()).isEqualTo(1);
+    assertThat(grants(4, vote(1, 6))).isTrue();
+
+    restart();
+
+    assertThat(grants(4, vote(1, 6))).as("a repeated request").isTrue();
+    assertThat(grants(5, vote(1, 7))).as("an unknown rival").isFalse();
+    assertThat(grants(2, vote(1, 7))).as("a known rival").isFalse();
+    assertThat(grants(2, vote(2, 7))).as("the next term").isTrue();
+    assertThat(grants(4, vote(2, 8))).as("after a vote for a member").isFalse();
+    assertThat(grants(4, vote(1, 6))).as("an earlier term").isFalse();
+  }
+
+  @Test
+  void anUnknownCandidateMustBeAheadOfTheSnapshot() throws Exception {
+    restartWithSnapshot(1, 9);
+
+    assertThat(grants(4, vote(1, 8))).isFalse();
+    assertThat(grants(4, vote(1, 10))).isTrue();
+  }
+
+  private boolean grants(int candidate, RequestVoteRequestProto vote) throws IOException {
+    RequestVoteRequestProto request =
+        vote.toBuilder()
+            .setServerRequest(replica.header(PeerIds.peerId(candidate), PeerIds.peerId(self)))
+            .build();
+    return UnknownCandidates.reconsider(
+            replica, request, replica.machine().division().getRaftServer().requestVote(request))
+        .getServerReply()
+        .getSuccess();
+  }
+
   private void assertVotesAfterRestart(LogEntryProto joint) throws Exception {
     append(1, 1, joint);
 

@@ -99,6 +99,40 @@ class SeededFaultsTest {
     }
   }
 
+  /** Three of four nodes vote, and the fourth listens. */
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aGroupElectsALeaderAlthoughAVoterHasMissedAChange(long seed) throws Exception {
+    Random random = new Random(seed);
+    group = new CheckedGroup(directory);
+    group.found();
+    group.start(4);
+    int listener = 4;
+    group.changeMembers(CheckedGroup.FOUNDERS, List.of(listener));
+    for (int round = 0; round < 2; round++) {
+      group.check();
+      List<Integer> all = group.running();
+      List<Integer> voters = new ArrayList<>(all);
+      voters.remove((Integer) listener);
+      Collections.shuffle(voters, random);
+      int leaving = voters.remove(0);
+      voters.add(listener);
+      int failing = voters.get(0);
+      int absent = voters.get(1 + random.nextInt(2));
+      System.out.printf("voters %s: node %d misses that, node %d fails%n", voters, absent, failing);
+      group.stop(absent);
+      group.changeMembers(all);
+      group.changeMembersAt(failing, voters, List.of(leaving));
+      group.confirm();
+      group.stop(failing);
+      group.start(absent);
+      group.check();
+      group.start(failing);
+      listener = leaving;
+    }
+    group.check();
+  }
+
   /** Restarts the leader and some others once a node has one of the two entries of a change. */
   private void interruptChange(List<Integer> voters, List<Integer> listeners, Random random)
       throws Exception {

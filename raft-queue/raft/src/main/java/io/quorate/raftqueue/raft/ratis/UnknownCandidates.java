@@ -1,0 +1,69 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import java.io.IOException;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+
+/**
+ * Votes for a candidate whose addition this replica has missed. Ratis refuses such a candidate,
+ * although it may be the only one with all committed entries. Raft's safety does not need that
+ * refusal: the candidate counts the votes by its own members.
+ */
+final class UnknownCandidates {
+  private UnknownCandidates() {}
+
+  /**
+   * Returns the answer to a request for a vote or pre-vote that Ratis has answered already.
+   *
+   * @throws IOException if the vote cannot be written
+   */
+  static RequestVoteReplyProto reconsider(
+      RatisGroup group, RequestVoteRequestProto request, RequestVoteReplyProto reply)
+      throws IOException {
+    RaftServer.Division division = group.machine().division();
+    RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
+    if (reply.getServerReply().getSuccess()
+        || CutLogGuard.isSurvey(request.getServerRequest())
+        || division.getRaftConf().getCurrentPeers().stream()
+            .anyMatch(peer -> peer.getId().equals(candidate))) {
+      return reply;
+    }
+    synchronized (division) {
+      if (!isBehind(group, TermIndex.valueOf(request.getCandidateLastEntry()))
+          || !(request.getPreVote() || vote(division, candidate, request.getCandidateTerm()))) {
+        return reply;
+      }
+      RequestVoteReplyProto.Builder granted = reply.toBuilder();
+      granted.setTerm(division.getInfo().getCurrentTerm()).getServerReplyBuilder().setSuccess(true);
+      return granted.build();
+    }
+  }
+
+  /** Only a later log can have an addition that this replica lacks. */
+  private static boolean isBehind(RatisGroup group, TermIndex ofCandidate) {
+    RaftServer.Division division = group.machine().division();
+    DivisionInfo info = division.getInfo();
+    TermIndex ofLog = division.getRaftLog().getLastEntryTermIndex();
+    TermIndex ofSnapshot = group.installer().lastEntry();
+    return info.getLifeCycleState().isRunning()
+        && !info.isLeader()
+        && group.members().areKnown()
+        && (ofLog == null || ofCandidate.compareTo(ofLog) > 0)
+        && ofCandidate.compareTo(ofSnapshot) > 0;
+  }
+
+  /** A candidate repeats its request if the answer was withheld or lost. */
+  private static boolean vote(RaftServer.Division division, RaftPeerId candidate, long term)
+      throws IOException {
+    if (term > division.getInfo().getCurrentTerm()) {
+      RatisInternals.voteInNewTerm(division, candidate, term);
+    }
+    RaftStorageMetadata stored = division.getRaftLog().loadMetadata();
+    return stored.getTerm() == term && candidate.equals(stored.getVotedFor());
+  }
+}

@@ -1,0 +1,105 @@
+package io.quorate.raftqueue.raft.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The leader, node 1, fails when only some replicas know of a change of the members. */
+@Tag("replication")
+class InterruptedChangeTest {
+  private static final List<Integer> FOUR = List.of(1, 2, 3, 4);
+
+  @TempDir Path directory;
+  private CheckedGroup group;
+
+  @BeforeEach
+  void found() throws IOException {
+    group = new CheckedGroup(directory);
+    group.cluster.ownLimits.put(1, TestCluster.STEADY);
+    for (int node = 2; node <= 4; node++) {
+      group.cluster.ownLimits.put(node, TestCluster.NEVER_A_CANDIDATE);
+    }
+    group.found();
+  }
+
+  @AfterEach
+  void stop() {
+    group.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theOthersElectALeaderIfOnlyTheLeavingNodeWasReached(boolean listens) throws Exception {
+    group.start(4);
+    group.changeMembers(FOUR);
+    group.check();
+    List.of(2, 3).forEach(node -> group.cluster.running.get(node).node.refuse(Set.of(1)));
+
+    group.replica(1).changeMembers(FOUR, List.of(1, 2, 3), listens ? List.of(4) : List.of());
+    Thread.sleep(500); // time for node 4 to get ahead
+
+    goOnWith(2, 3, 4);
+  }
+
+  /** A crash would take the entry from the leader, which could not get the other vote again. */
+  @Test
+  void theLeavingNodeOfTwoGetsNoEntryThatTheLeaderHasNotForced() throws Exception {
+    group.changeMembers(List.of(1, 2));
+    group.stop(3);
+    group.check();
+    CountDownLatch works = new CountDownLatch(1);
+
+    try (FaultyDisk unused =
+        new FaultyDisk(group.files(1), () -> works.await(20, TimeUnit.SECONDS))) {
+      group.replica(1).changeMembers(List.of(1, 2), List.of(1));
+      group.assertNever(() -> !group.replica(2).members().includeSelf());
+    } finally {
+      works.countDown();
+    }
+
+    group.changeMembers(List.of(1));
+    assertThat(group.replica(1).members().all()).containsExactly(1);
+  }
+
+  @Test
+  void aMemberVotesForANodeWhoseAdditionItHasMissed() throws Exception {
+    group.stop(3);
+    group.start(4);
+    group.changeMembers(FOUR);
+    group.changeMembers(List.of(1, 3, 4));
+    group.confirm();
+
+    goOnWith(3, 4);
+  }
+
+  @Test
+  void aListenerVotesAlthoughItHasMissedItsPromotion() throws Exception {
+    group.changeMembers(List.of(1, 2), List.of(3));
+    group.check();
+    group.stop(3);
+    group.changeMembers(CheckedGroup.FOUNDERS);
+    group.confirm();
+
+    goOnWith(2, 3);
+  }
+
+  /** Only these nodes run from now on, and each of them may stand. */
+  private void goOnWith(int... nodes) throws IOException {
+    group.running().forEach(group::stop);
+    group.cluster.ownLimits.clear();
+    group.start(nodes);
+    group.check();
+  }
+}
