@@ -265,12 +265,15 @@ final class GroupStateMachine extends BaseStateMachine {
   void onAppend(AppendEntriesRequestProto request) throws IOException {
     // The commit index of the request itself ends at the entries that this replica has. A new
     // leader has not committed its last entries yet, and names them in its first request.
-    long index = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1;
+    long committed = -1;
     for (int i = 0; i < request.getCommitInfosCount(); i++) {
-      index = Math.max(index, request.getCommitInfos(i).getCommitIndex());
+      committed = Math.max(committed, request.getCommitInfos(i).getCommitIndex());
     }
+    long index =
+        Math.max(committed, request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1);
     if (request.getInitializing()) {
       catchUp.onAppendToNewMember();
+      Objects.requireNonNull(lostLog).onAppendToNewMember(committed);
       if (request.getEntriesList().stream().anyMatch(this::namesOnlySelf)) {
         // This node was once the only voter, and must not take that for the present.
         Objects.requireNonNull(lostLog).require(index);

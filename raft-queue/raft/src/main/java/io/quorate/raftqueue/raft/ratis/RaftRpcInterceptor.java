@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A vote is durable, with its directory entry, before its reply is sent.
  *   <li>Votes are sent only if the {@code VoteGuard} of the group permits it. A replica that joins
  *       does not vote before it has a part of the log: its node may have lost its disk.
+ *   <li>{@link UnknownCandidates} can grant a vote that Ratis has refused.
  *   <li>Ratis's client and admin services are disabled, because Quorate does not use them.
  * </ul>
  */

@@ -182,6 +182,7 @@ final class ReplicaFiles {
             .setConfigurationEntry(
                 RaftConfigurationProto.newBuilder().addPeers(self.getRaftPeerProto()))
             .build();
+    VoteFiles.skipTerms(log); // so that no replica of the former group has a later log
     VoteFiles.writeMembers(log, entry);
   }
 

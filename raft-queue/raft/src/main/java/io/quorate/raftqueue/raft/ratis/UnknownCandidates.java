@@ -11,8 +11,8 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 
 /**
  * Votes for a candidate whose addition this replica has missed. Ratis refuses such a candidate,
- * although it may be the only one with all committed entries. Raft's safety does not need that
- * refusal: the candidate counts the votes by its own members.
+ * although it may be the only one with all committed entries. The candidate counts the votes by its
+ * own members, which is safe as long as no voter has lost entries: see {@link LostLogGuard}.
  */
 final class UnknownCandidates {
   private UnknownCandidates() {}
@@ -52,9 +52,17 @@ final class UnknownCandidates {
     TermIndex ofSnapshot = group.installer().lastEntry();
     return info.getLifeCycleState().isRunning()
         && !info.isLeader()
-        && group.members().areKnown()
+        && mayHaveMissedAnAddition(group.members())
         && (ofLog == null || ofCandidate.compareTo(ofLog) > 0)
         && ofCandidate.compareTo(ofSnapshot) > 0;
+  }
+
+  /**
+   * An only voter makes each change itself. A replica that is not in the group is still getting its
+   * copy, so even a removed member can have a later log.
+   */
+  private static boolean mayHaveMissedAnAddition(GroupMembers members) {
+    return members.includeSelf() ? members.all().size() > 1 : members.listens();
   }
 
   /** A candidate repeats its request if the answer was withheld or lost. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredReplica;
 import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,7 +114,11 @@ class LostMajorityTest {
     try (TestCluster cluster = TestCluster.steady(directory)) {
       List<String> expected = propose(cluster, 5);
       cluster.awaitSizeEverywhere(5);
+      List<Path> ofLost = List.of(cluster.directory(2), cluster.directory(3));
       cluster.close();
+      for (Path files : ofLost) {
+        VoteFiles.skipTerms(files.resolve("current")); // or their terms alone would stop them
+      }
       try (RatisNode node = RatisNode.create(cluster.config(1), List.of(), Map.of())) {
         node.continueAlone(TestCluster.GROUP);
       }

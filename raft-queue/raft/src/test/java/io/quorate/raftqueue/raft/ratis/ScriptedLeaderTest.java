@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -394,6 +395,38 @@ class ScriptedLeaderTest {
 
     assertThat(grants(4, vote(1, 8))).isFalse();
     assertThat(grants(4, vote(1, 10))).isTrue();
+  }
+
+  @Test
+  void aReplicaOutsideTheGroupRefusesAnUnknownCandidate() throws Exception {
+    append(1, 1, members(1, 6, List.of(2, 3)));
+
+    assertThat(grants(4, vote(1, 7))).isFalse();
+  }
+
+  @Test
+  void aReplicaThatIsBeingAddedRefusesACandidateWithoutTheCommittedEntries() throws Exception {
+    AppendEntriesRequestProto.Builder heartbeat = AppendEntriesRequestProto.newBuilder();
+    heartbeat.setInitializing(true).addCommitInfosBuilder().setCommitIndex(200);
+
+    replica.machine().onAppend(heartbeat.build());
+
+    assertThat(replica.machine().admitElection(vote(1, 199))).isFalse();
+    assertThat(replica.machine().admitElection(vote(1, 200))).isTrue();
+  }
+
+  /** The others may have had many elections without it. */
+  @Test
+  void aReplicaThatHasContinuedAloneHasALaterLogThanItsFormerGroup() throws Exception {
+    cluster.stop(1);
+    try (RatisNode node = RatisNode.create(cluster.config(1), List.of(), Map.of())) {
+      node.continueAlone(TestCluster.GROUP);
+    }
+    start();
+    await(() -> cluster.tryPropose("alone"));
+
+    assertThat(replica.machine().division().getRaftLog().getLastEntryTermIndex())
+        .isGreaterThan(TermIndex.valueOf(10_000, 500));
   }
 
   private boolean grants(int candidate, RequestVoteRequestProto vote) throws IOException {

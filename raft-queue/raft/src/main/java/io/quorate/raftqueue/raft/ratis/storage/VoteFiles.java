@@ -21,6 +21,8 @@ public final class VoteFiles {
   public static final String VOTE = "raft-meta";
   public static final String MEMBERS = "raft-meta.conf";
 
+  private static final long SKIPPED_TERMS = 1_000_000;
+
   private final LastValidFile vote;
   private final LastValidFile members;
 
@@ -55,6 +57,18 @@ public final class VoteFiles {
         StandardCopyOption.ATOMIC_MOVE,
         StandardCopyOption.REPLACE_EXISTING);
     DurableFiles.forceDirectory(directory);
+  }
+
+  /** Raises the stored term beyond any that the other replicas have reached. Atomic and durable. */
+  public static void skipTerms(Path directory) throws IOException {
+    new VoteFiles(directory).restore();
+    Path file = directory.resolve(VOTE);
+    Properties stored = new Properties();
+    if (Files.exists(file)) {
+      stored.load(new ByteArrayInputStream(Files.readAllBytes(file)));
+    }
+    long term = Long.parseLong(stored.getProperty("term", "0")) + SKIPPED_TERMS;
+    DurableFiles.write(file, "term=" + term + "\nvotedFor=\n");
   }
 
   static boolean hasSeveralMembers(Path directory) throws IOException {
