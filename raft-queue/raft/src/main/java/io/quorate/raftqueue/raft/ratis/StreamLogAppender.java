@@ -786,8 +786,12 @@ final class StreamLogAppender extends LogAppenderBase
    */
   @Override
   public void notifyLogAppender() {
-    if (!group.proposer().isSubmitting() && (stream == null || shouldSendNow())) {
-      signal.signal();
+    try {
+      if (!group.proposer().isSubmitting() && (stream == null || shouldSendNow())) {
+        signal.signal();
+      }
+    } catch (IllegalStateException logIsClosed) {
+      signal.signal(); // the appender's thread deals with that, and not a proposer
     }
   }
 

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,7 +40,10 @@ import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.LeaderElectionManagementRequest;
 import org.apache.ratis.protocol.exceptions.RaftException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.util.ProtoUtils;
+import org.assertj.core.util.introspection.FieldSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -692,5 +696,40 @@ class RatisNodeTest {
         .handle((passed, failure) -> failure == null)
         .orTimeout(10, TimeUnit.SECONDS)
         .join();
+  }
+
+  /** Ratis closes the log of a leader whose disk has failed. */
+  @Test
+  void aProposalToAClosedLogFailsInItsResult() throws Exception {
+    try (TestCluster failing = TestCluster.steady(directory)) {
+      failing.propose("before", null);
+      RatisGroup leader = (RatisGroup) failing.leading().group();
+      RaftLog log = leader.machine().division().getRaftLog();
+      failing.awaitSizeEverywhere(1);
+      await(() -> leader.machine().updaterIndex() == log.getNextIndex() - 1);
+      RatisInternals.stopCacheEviction(leader.machine().division());
+      Object[] followers =
+          FieldSupport.extraction().fieldValue("followers", Object[].class, leader.followers());
+      StreamLogAppender appender =
+          FieldSupport.extraction().fieldValue("appender", StreamLogAppender.class, followers[0]);
+      // Closing takes a second, after which the appenders would have noticed it.
+      FutureTask<Void> closing =
+          new FutureTask<>(
+              () -> {
+                log.close();
+                return null;
+              });
+      new Thread(closing).start();
+      while (((RaftLogBase) log).isOpened()) {
+        Thread.yield();
+      }
+
+      appender.notifyLogAppender(); // as a proposer does that has just seen the log open
+      assertThat(leader.propose(new byte[60_000], null))
+          .failsWithin(20, TimeUnit.SECONDS)
+          .withThrowableThat()
+          .withCauseInstanceOf(NotProposedException.class);
+      closing.get(20, TimeUnit.SECONDS);
+    }
   }
 }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -480,6 +481,16 @@ class ScriptedLeaderTest {
     restart();
 
     assertThat(log.getLastEntryTermIndex()).isEqualTo(TermIndex.valueOf(1, 5));
+  }
+
+  /** A new term begins a segment, whose failure Ratis reports only with the entry behind it. */
+  @Test
+  void aFailedStartOfASegmentNamesTheErrorOfTheDisk() throws Exception {
+    try (FaultyDisk unused = FaultyDisk.failing(files)) {
+      assertThatThrownBy(() -> append(2, 1, entry(2, 2))).isInstanceOf(ExecutionException.class);
+    }
+
+    assertThat(state.events().toString()).contains(FaultyDisk.FAILURE);
   }
 
   @Test
