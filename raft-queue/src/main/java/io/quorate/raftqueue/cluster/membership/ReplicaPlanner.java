@@ -290,6 +290,7 @@ public record ReplicaPlanner(
                   Comparator.<Integer>comparingInt(node -> inZone(current, before, node))
                       .thenComparing(load.fewest()))
               .map(to -> replace(before, from, to))
+              .filter(this::areAllWell)
               .filter(after -> zoneCost(current, after) < zoneCost(current, before))
               .map(after -> current.with(shard, after))
               .orElse(null);
@@ -298,6 +299,14 @@ public record ReplicaPlanner(
       }
     }
     return null;
+  }
+
+  /**
+   * A move that only improves the balance waits while a replica that stays is down or has an alarm.
+   * For a moment the shard has one more voter, and its majority would need the new replica too.
+   */
+  private boolean areAllWell(List<Integer> replicas) {
+    return free.keySet().containsAll(replicas);
   }
 
   private static List<Integer> replace(List<Integer> replicas, int from, int to) {
@@ -319,6 +328,7 @@ public record ReplicaPlanner(
       if (before.contains(most)
           && !before.contains(fewest)
           && canReceive(fewest, shard)
+          && areAllWell(after)
           && zoneCost(current, after) <= zoneCost(current, before)) {
         return current.with(shard, after);
       }

@@ -137,6 +137,30 @@ class ReplicaPlannerTest {
   }
 
   @Test
+  void balancesNoShardThatKeepsAReplicaOnANodeThatIsDown() {
+    int moves = 0;
+    for (int seed = 0; seed < 30; seed++) {
+      Random random = new Random(seed);
+      int nodes = 3 + random.nextInt(6);
+      Membership before = cluster(nodes, 1 + random.nextInt(2 * nodes));
+      for (int id = 1; id <= nodes + 2; id++) {
+        before = before.with(node(id, seed % 2 == 0 ? "" : "zone" + random.nextInt(3)));
+      }
+      int down = 1 + random.nextInt(nodes);
+
+      Membership after = settle(before, Set.of(down));
+
+      for (int shard : after.shardsOf(down)) {
+        assertThat(after.shards().get(shard))
+            .as("seed %d", seed)
+            .containsExactlyInAnyOrderElementsOf(before.shards().get(shard));
+      }
+      moves += moved(before, after);
+    }
+    assertThat(moves).as("the other shards").isPositive();
+  }
+
+  @Test
   void movesOnlyWhatFits() {
     Membership cluster = cluster(3, 3).with(node(4, State.ACTIVE)).with(node(3, State.LEAVING));
     Map<Integer, Long> free = Map.of(1, 0L, 2, 0L, 3, 0L, 4, 25L);
