@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
@@ -41,15 +42,21 @@ final class AppendReader {
   /**
    * Returns the entries for one append. They end before the first that cannot be read.
    *
+   * @param last see {@link Followers#lastSendable}
+   * @param members those for which {@code last} holds. The entries end before later members, which
+   *     Ratis logs a moment before it uses them
    * @param hasTime whether a further entry may be read
    */
-  List<LogEntryProto> read(long first, BooleanSupplier hasTime) {
+  List<LogEntryProto> read(
+      long first, long last, RaftConfiguration members, BooleanSupplier hasTime) {
     List<LogEntryProto> entries = new ArrayList<>();
     long end = Math.min(log.getNextIndex(), first + RatisProperties.MAX_ENTRIES_PER_APPEND);
     long bytes = 0;
-    for (long index = first; index < end && hasTime.getAsBoolean(); index++) {
+    for (long index = first; index < end && index <= last && hasTime.getAsBoolean(); index++) {
       LogEntryProto entry = readEntry(index);
-      if (entry == null || (index > first && bytes + entry.getSerializedSize() > MAX_BYTES)) {
+      if (entry == null
+          || (entry.hasConfigurationEntry() && index > members.getLogEntryIndex())
+          || (index > first && bytes + entry.getSerializedSize() > MAX_BYTES)) {
         break;
       }
       entries.add(entry);

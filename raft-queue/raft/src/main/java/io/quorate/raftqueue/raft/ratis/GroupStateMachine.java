@@ -55,6 +55,7 @@ final class GroupStateMachine extends BaseStateMachine {
 
   private volatile RaftServer.@Nullable Division division;
   private volatile @Nullable LostLogGuard lostLog;
+  private volatile @Nullable NewReplicaGuard newReplica;
   private volatile @Nullable LogCache logCache;
   private volatile boolean closing;
   private volatile @Nullable Throwable startFailure;
@@ -82,6 +83,7 @@ final class GroupStateMachine extends BaseStateMachine {
 
   private void load(RaftStorage storage) throws IOException {
     try {
+      newReplica = new NewReplicaGuard(storage.getStorageDir().getRoot().toPath());
       lostLog = new LostLogGuard(storage.getStorageDir().getRoot().toPath(), this::lastStoredIndex);
       group.cutLog().load(storage.getStorageDir().getRoot().toPath());
       RatisInternals.wrapVoteFile(storage, file -> new VoteWriter(file, division()));
@@ -270,17 +272,14 @@ final class GroupStateMachine extends BaseStateMachine {
     for (int i = 0; i < request.getCommitInfosCount(); i++) {
       committed = Math.max(committed, request.getCommitInfos(i).getCommitIndex());
     }
-    long index =
-        Math.max(committed, request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1);
+    newReplica().endIf(this::isOnDisk);
     if (request.getInitializing()) {
       catchUp.onAppendToNewMember();
-      Objects.requireNonNull(lostLog).onAppendToNewMember(committed);
-      if (request.getEntriesList().stream().anyMatch(this::namesOnlySelf)) {
-        // This node was once the only voter, and must not take that for the present.
-        Objects.requireNonNull(lostLog).require(index);
-      }
+      newReplica().onAppendToNewMember(request.getLeaderTerm(), committed);
       return;
     }
+    long index =
+        Math.max(committed, request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1);
     catchUp.onAppend(request.getLeaderTerm(), index, updaterIndex(), System.nanoTime());
     LostLogGuard guard = lostLog;
     if (guard != null) {
@@ -288,15 +287,17 @@ final class GroupStateMachine extends BaseStateMachine {
     }
   }
 
-  private boolean namesOnlySelf(LogEntryProto entry) {
-    RaftConfigurationProto members = entry.getConfigurationEntry();
-    return members.getPeersCount() == 1
-        && members.getPeers(0).getId().equals(getId().toByteString());
+  private NewReplicaGuard newReplica() {
+    return Objects.requireNonNull(newReplica, "the group has started");
   }
 
-  /** See {@link LostLogGuard}. */
+  private boolean isOnDisk(TermIndex committed) {
+    return lastStoredIndex() >= committed.getIndex() && group.lastEntry().compareTo(committed) >= 0;
+  }
+
+  /** See {@link LostLogGuard} and {@link NewReplicaGuard}. */
   boolean lacksLog() {
-    return Objects.requireNonNull(lostLog).lacksLog();
+    return Objects.requireNonNull(lostLog).lacksLog() || !newReplica().admits(group.lastEntry());
   }
 
   /** Ratis has accepted a chunk of a snapshot. */
@@ -337,6 +338,7 @@ final class GroupStateMachine extends BaseStateMachine {
             last.getTerm() > 0 ? last.getIndex() : -1,
             request.getPreVote(),
             group.voting()::hasVoted)
+        && newReplica().admits(TermIndex.valueOf(last))
         && group.cutLog().admits(TermIndex.valueOf(last))
         && !lacksInstalledSnapshot(request);
   }

@@ -29,7 +29,6 @@ final class LostLogGuard {
   private final LongSupplier lastIndex;
   private long term = -1;
   private long target;
-  private long committed = NONE;
 
   /** Whether a majority was as empty as this replica: the group is new, and nothing is lost. */
   private boolean isFounder;
@@ -78,22 +77,6 @@ final class LostLogGuard {
     }
   }
 
-  /**
-   * A leader is adding this replica, which may have been a member before. Until it has its copy, it
-   * could elect a removed member whose log is older than the leader's, and yet longer than its own.
-   */
-  synchronized void onAppendToNewMember(long commitIndex) {
-    committed = Math.max(committed, commitIndex);
-  }
-
-  /** Keeps the replica out of elections until it has a committed entry. */
-  synchronized void require(long index) throws IOException {
-    if (index > target) {
-      DurableFiles.write(file, Long.toString(index));
-      target = index;
-    }
-  }
-
   synchronized boolean lacksLog() {
     return lastIndex.getAsLong() < target;
   }
@@ -115,9 +98,6 @@ final class LostLogGuard {
         mayHaveLostLog() && candidateIndex > (hasVoted.getAsBoolean() ? FIRST_ENTRY : NONE);
     // Also against an empty candidate: two emptied members would found the group anew.
     if (lacksLog() || (mayHaveLostLog() && hasSeenLog)) {
-      return false;
-    }
-    if (Math.max(candidateIndex, lastIndex.getAsLong()) < committed) {
       return false;
     }
     // An empty candidate gets past the pre-vote only if a majority is empty.

@@ -288,10 +288,15 @@ final class RatisGroup implements RaftGroup {
 
   @Override
   public Checksums.Position lastLogged() {
+    TermIndex last = lastEntry();
+    return new Checksums.Position(last.getTerm(), last.getIndex());
+  }
+
+  /** Returns the end of the log, or that of the snapshot if it is later. */
+  TermIndex lastEntry() {
     TermIndex logged = machine.division().getRaftLog().getLastEntryTermIndex();
     TermIndex snapshot = installer.lastEntry();
-    TermIndex last = logged == null || logged.compareTo(snapshot) < 0 ? snapshot : logged;
-    return new Checksums.Position(last.getTerm(), last.getIndex());
+    return logged == null || logged.compareTo(snapshot) < 0 ? snapshot : logged;
   }
 
   AppendTurns appendTurns() {

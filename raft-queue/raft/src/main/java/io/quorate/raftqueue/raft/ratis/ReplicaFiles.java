@@ -95,6 +95,7 @@ final class ReplicaFiles {
   /** Lets the replica vote with whatever it has, because the members that had more are gone. */
   void acceptLoss() throws IOException {
     Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
+    Files.deleteIfExists(directory.resolve(NewReplicaGuard.FILE));
     Files.deleteIfExists(directory.resolve(CutMark.FILE));
   }
 

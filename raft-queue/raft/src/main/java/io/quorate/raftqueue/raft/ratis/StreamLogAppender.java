@@ -239,6 +239,9 @@ final class StreamLogAppender extends LogAppenderBase
         }
         sendAppend(current, isFull() || !isNextInLog());
       } else if (gate.admits(current, snapshot.getIndex())) {
+        if (!hasReplied) {
+          sendAppend(current, true); // a snapshot lacks what the NewReplicaGuard needs
+        }
         sendSnapshot(current, snapshot);
       } else {
         needsLog = true;
@@ -371,25 +374,13 @@ final class StreamLogAppender extends LogAppenderBase
     if (previous == null && next > 0 && next != getFollower().getSnapshotIndex() + 1) {
       return null; // purged meanwhile
     }
+    RaftConfiguration members = getServer().getRaftConf();
     List<LogEntryProto> entries =
-        sendable(reader.read(next, () -> getHeartbeatWaitTimeMs() > waitMs / 2));
+        reader.read(
+            next, lastSendable(members), members, () -> getHeartbeatWaitTimeMs() > waitMs / 2);
     return entries.isEmpty()
         ? null
         : getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, call);
-  }
-
-  /** See {@link Followers#lastSendable}. Ratis logs new members a moment before it uses them. */
-  private List<LogEntryProto> sendable(List<LogEntryProto> entries) {
-    RaftConfiguration members = getServer().getRaftConf();
-    long last = lastSendable(members);
-    for (int i = 0; i < entries.size(); i++) {
-      LogEntryProto entry = entries.get(i);
-      if (entry.getIndex() > last
-          || (entry.hasConfigurationEntry() && entry.getIndex() > members.getLogEntryIndex())) {
-        return entries.subList(0, i);
-      }
-    }
-    return entries;
   }
 
   private long lastSendable(RaftConfiguration members) {

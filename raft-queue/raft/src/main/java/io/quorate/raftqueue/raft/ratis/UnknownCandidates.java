@@ -12,7 +12,8 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 /**
  * Votes for a candidate whose addition this replica has missed. Ratis refuses such a candidate,
  * although it may be the only one with all committed entries. The candidate counts the votes by its
- * own members, which is safe as long as no voter has lost entries: see {@link LostLogGuard}.
+ * own members, which is safe as long as no voter has lost entries: see {@link LostLogGuard} and
+ * {@link NewReplicaGuard}.
  */
 final class UnknownCandidates {
   private UnknownCandidates() {}
@@ -46,15 +47,11 @@ final class UnknownCandidates {
 
   /** Only a later log can have an addition that this replica lacks. */
   private static boolean isBehind(RatisGroup group, TermIndex ofCandidate) {
-    RaftServer.Division division = group.machine().division();
-    DivisionInfo info = division.getInfo();
-    TermIndex ofLog = division.getRaftLog().getLastEntryTermIndex();
-    TermIndex ofSnapshot = group.installer().lastEntry();
+    DivisionInfo info = group.machine().division().getInfo();
     return info.getLifeCycleState().isRunning()
         && !info.isLeader()
         && mayHaveMissedAnAddition(group.members())
-        && (ofLog == null || ofCandidate.compareTo(ofLog) > 0)
-        && ofCandidate.compareTo(ofSnapshot) > 0;
+        && ofCandidate.compareTo(group.lastEntry()) > 0;
   }
 
   /**

@@ -2,12 +2,16 @@ package io.quorate.raftqueue.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("replication")
 class InterruptedChangeTest {
   private static final List<Integer> FOUR = List.of(1, 2, 3, 4);
+  private static final String APPEND = "RaftServerImpl.appendEntries";
+  private static final String INSTALL = "RaftServerImpl.installSnapshot";
 
   @TempDir Path directory;
   private CheckedGroup group;
@@ -36,6 +42,8 @@ class InterruptedChangeTest {
 
   @AfterEach
   void stop() {
+    CodeInjectionForTesting.remove(APPEND);
+    CodeInjectionForTesting.remove(INSTALL);
     group.close();
   }
 
@@ -93,6 +101,63 @@ class InterruptedChangeTest {
     group.confirm();
 
     goOnWith(2, 3);
+  }
+
+  /** The part of the log that node 2 has got still names node 3, whose log is longer. */
+  @Test
+  void aReplicaThatRestartsDuringItsCopyElectsNoRemovedMember() throws Exception {
+    for (int i = 0; i < RatisProperties.MAX_ENTRIES_PER_APPEND; i++) {
+      group.propose(1);
+    }
+    group.check();
+    group.stop(3);
+    group.changeMembers(List.of(1, 2));
+    group.changeMembers(List.of(1));
+    group.confirm();
+    group.stop(2);
+    LogDamage.EMPTY_DISK.apply(group.files(2));
+    group.cluster.start(2, List.of());
+    RaftLog copy = group.log(2);
+    CodeInjectionForTesting.put(
+        APPEND,
+        (local, remote, arguments) -> {
+          if (copy.getNextIndex() > 0) {
+            throw new IllegalStateException("the copy ends after its first append");
+          }
+          return true;
+        });
+    group.replica(1).changeMembers(List.of(1), List.of(1, 2), List.of());
+    group.until(() -> copy.getFlushIndex() == RatisProperties.MAX_ENTRIES_PER_APPEND - 1);
+    group.stop(1, 2);
+    CodeInjectionForTesting.remove(APPEND);
+    group.cluster.ownLimits.remove(3);
+
+    group.cluster.start(2, List.of());
+    group.start(3);
+
+    group.assertNever(() -> group.leader() != 0);
+    group.stop(3);
+    group.start(1);
+    group.changeMembers(List.of(1, 2));
+    group.check();
+  }
+
+  /** A snapshot can name removed members too, and does not tell what has been committed since. */
+  @Test
+  void aNewReplicaLearnsWhatIsCommittedBeforeItGetsASnapshot() throws Exception {
+    group.snapshot(1);
+    group.start(4);
+    CompletableFuture<String> first = new CompletableFuture<>();
+    for (String point : List.of(APPEND, INSTALL)) {
+      CodeInjectionForTesting.put(
+          point,
+          (local, remote, arguments) -> PeerIds.peerId(4).equals(local) && first.complete(point));
+    }
+
+    group.changeMembers(FOUR);
+
+    assertThat(first).isCompletedWithValue(APPEND);
+    group.check();
   }
 
   /** Only these nodes run from now on, and each of them may stand. */

@@ -67,10 +67,12 @@ class LostMajorityTest {
       try (RatisNode node = RatisNode.create(cluster.config(last), List.of(), Map.of())) {
         before = node.readStored(TestCluster.GROUP);
         Files.writeString(guard, "9 9");
+        Path ofCopy = Files.writeString(guard.resolveSibling(NewReplicaGuard.FILE), "9 9");
         node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
         assertThat(guard).as("the lost node is no member of this group").exists();
         node.acceptLoss(TestCluster.GROUP, before, lost);
         assertThat(guard).doesNotExist();
+        assertThat(ofCopy).doesNotExist();
         Files.writeString(guard, "9 9 4");
         node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
         assertThat(guard).as("it was a voter before the cut").doesNotExist();

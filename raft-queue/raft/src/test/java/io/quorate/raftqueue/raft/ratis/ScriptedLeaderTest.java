@@ -405,15 +405,48 @@ class ScriptedLeaderTest {
     assertThat(grants(4, vote(1, 7))).isFalse();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplicaThatIsBeingAddedRefusesACandidateWithoutTheCommittedEntries(boolean restarts)
+      throws Exception {
+    onHeartbeatToNewMember(2, 200);
+    if (restarts) {
+      restart();
+    }
+
+    assertThat(replica.machine().admitElection(vote(2, 199))).isFalse();
+    assertThat(replica.machine().admitElection(vote(1, 900))).as("a deposed leader").isFalse();
+    assertThat(replica.machine().admitElection(vote(2, 200))).isTrue();
+  }
+
   @Test
-  void aReplicaThatIsBeingAddedRefusesACandidateWithoutTheCommittedEntries() throws Exception {
+  void aReplicaThatIsBeingAddedGoesByTheLatestLeader() throws Exception {
+    onHeartbeatToNewMember(2, 200);
+    onHeartbeatToNewMember(4, 300);
+    onHeartbeatToNewMember(3, 250);
+
+    assertThat(replica.machine().admitElection(vote(4, 299))).isFalse();
+    assertThat(replica.machine().admitElection(vote(4, 300))).isTrue();
+  }
+
+  /** Otherwise later damage to the log of an only voter would keep it from standing for ever. */
+  @Test
+  void aReplicaThatHasItsCopyForgetsWhatItNeeded() throws Exception {
+    onHeartbeatToNewMember(1, 6);
+    assertThat(files.resolve(NewReplicaGuard.FILE)).hasContent("1 6");
+
+    append(1, 1, entry(1, 6));
+    await(() -> replica.machine().lastStoredIndex() == 6);
+    onHeartbeatToNewMember(1, 7);
+
+    assertThat(files.resolve(NewReplicaGuard.FILE)).doesNotExist();
+  }
+
+  private void onHeartbeatToNewMember(long term, long committed) throws IOException {
     AppendEntriesRequestProto.Builder heartbeat = AppendEntriesRequestProto.newBuilder();
-    heartbeat.setInitializing(true).addCommitInfosBuilder().setCommitIndex(200);
-
+    heartbeat.setInitializing(true).setLeaderTerm(term);
+    heartbeat.addCommitInfosBuilder().setCommitIndex(committed);
     replica.machine().onAppend(heartbeat.build());
-
-    assertThat(replica.machine().admitElection(vote(1, 199))).isFalse();
-    assertThat(replica.machine().admitElection(vote(1, 200))).isTrue();
   }
 
   /** The others may have had many elections without it. */
