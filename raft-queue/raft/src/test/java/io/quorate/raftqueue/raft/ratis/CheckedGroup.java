@@ -18,9 +18,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
@@ -29,6 +32,8 @@ import org.awaitility.core.ConditionTimeoutException;
  */
 final class CheckedGroup implements AutoCloseable {
   static final List<Integer> FOUNDERS = List.of(1, 2, 3);
+  static final String APPEND = "RaftServerImpl.appendEntries";
+  static final String INSTALL = "RaftServerImpl.installSnapshot";
   private static final RatisConfig.Limits LIMITS =
       new RatisConfig.Limits(200, 400, 8 << 20, 1 << 30, 64 << 10);
   private static final Duration LIMIT = Duration.ofSeconds(40);
@@ -143,6 +148,48 @@ final class CheckedGroup implements AutoCloseable {
           lead(leader);
           return succeeds(replica.changeMembers(replica.members().all(), members, listeners));
         });
+  }
+
+  /**
+   * Node 1, the only member, adds node 2 with an empty replica. Both stop when that replica has got
+   * a number of appends with entries and chunks of a snapshot. Then only node 2 starts again.
+   */
+  void interruptCopy(int requests) throws IOException {
+    stop(2);
+    LogDamage.EMPTY_DISK.apply(files(2));
+    cluster.start(2, List.of());
+    AtomicInteger left = new AtomicInteger(requests);
+    CodeInjectionForTesting.Code count =
+        (local, remote, arguments) -> {
+          boolean isHeartbeat =
+              arguments[arguments.length - 1] instanceof AppendEntriesRequestProto append
+                  && append.getEntriesCount() == 0;
+          if (!isHeartbeat && left.decrementAndGet() < 0) {
+            throw new IllegalStateException("the copy is interrupted");
+          }
+          return true;
+        };
+    List.of(APPEND, INSTALL).forEach(point -> CodeInjectionForTesting.put(point, count));
+    try {
+      CompletableFuture<Void> added =
+          replica(1).changeMembers(List.of(1), List.of(1, 2), List.of());
+      until(() -> left.get() < 0 || added.isDone());
+      until(() -> log(2).getFlushIndex() >= log(2).getNextIndex() - 1);
+      stop(1, 2);
+    } finally {
+      List.of(APPEND, INSTALL).forEach(CodeInjectionForTesting::remove);
+    }
+    cluster.start(2, List.of());
+  }
+
+  /** Node 3 was removed without knowing it, and now reaches only node 2. */
+  void checkReturnOfRemovedMember() throws IOException, InterruptedException {
+    start(3);
+    assertNever(() -> leader() != 0);
+    stop(3);
+    start(1);
+    changeMembers(List.of(1, 2));
+    check();
   }
 
   private void atLeader(IntFunction<CompletableFuture<Void>> step) {

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import static io.quorate.raftqueue.raft.ratis.CheckedGroup.APPEND;
+import static io.quorate.raftqueue.raft.ratis.CheckedGroup.INSTALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
@@ -10,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,8 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("replication")
 class InterruptedChangeTest {
   private static final List<Integer> FOUR = List.of(1, 2, 3, 4);
-  private static final String APPEND = "RaftServerImpl.appendEntries";
-  private static final String INSTALL = "RaftServerImpl.installSnapshot";
 
   @TempDir Path directory;
   private CheckedGroup group;
@@ -114,32 +113,11 @@ class InterruptedChangeTest {
     group.changeMembers(List.of(1, 2));
     group.changeMembers(List.of(1));
     group.confirm();
-    group.stop(2);
-    LogDamage.EMPTY_DISK.apply(group.files(2));
-    group.cluster.start(2, List.of());
-    RaftLog copy = group.log(2);
-    CodeInjectionForTesting.put(
-        APPEND,
-        (local, remote, arguments) -> {
-          if (copy.getNextIndex() > 0) {
-            throw new IllegalStateException("the copy ends after its first append");
-          }
-          return true;
-        });
-    group.replica(1).changeMembers(List.of(1), List.of(1, 2), List.of());
-    group.until(() -> copy.getFlushIndex() == RatisProperties.MAX_ENTRIES_PER_APPEND - 1);
-    group.stop(1, 2);
-    CodeInjectionForTesting.remove(APPEND);
+    group.interruptCopy(1);
+    assertThat(group.replica(2).members().all()).isEqualTo(CheckedGroup.FOUNDERS);
     group.cluster.ownLimits.remove(3);
 
-    group.cluster.start(2, List.of());
-    group.start(3);
-
-    group.assertNever(() -> group.leader() != 0);
-    group.stop(3);
-    group.start(1);
-    group.changeMembers(List.of(1, 2));
-    group.check();
+    group.checkReturnOfRemovedMember();
   }
 
   /** A snapshot can name removed members too, and does not tell what has been committed since. */

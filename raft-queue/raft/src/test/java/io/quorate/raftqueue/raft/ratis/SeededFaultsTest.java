@@ -133,6 +133,37 @@ class SeededFaultsTest {
     group.check();
   }
 
+  /** Node 3 may have led, so that its log is longer than what the others have committed. */
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aReplicaThatGetsItsCopyElectsNoRemovedMember(long seed) throws Exception {
+    Random random = new Random(seed);
+    group = new CheckedGroup(directory);
+    group.found();
+    int leader = 1 + random.nextInt(3);
+    group.lead(leader);
+    if (random.nextBoolean()) {
+      group.snapshot(1);
+    }
+    for (int entries = 100 + random.nextInt(200); entries > 0; entries--) {
+      group.propose(leader);
+    }
+    group.check();
+    group.isolate(3);
+    for (int uncommitted = random.nextInt(200); uncommitted > 0; uncommitted--) {
+      group.propose(3);
+    }
+    group.stop(3);
+    group.heal();
+    group.changeMembersAt(1, List.of(1, 2), List.of());
+    group.changeMembersAt(1, List.of(1), List.of());
+    group.confirm();
+
+    group.interruptCopy(1 + random.nextInt(4));
+
+    group.checkReturnOfRemovedMember();
+  }
+
   /** Restarts the leader and some others once a node has one of the two entries of a change. */
   private void interruptChange(List<Integer> voters, List<Integer> listeners, Random random)
       throws Exception {
