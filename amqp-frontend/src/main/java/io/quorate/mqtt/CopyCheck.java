@@ -5,6 +5,8 @@ import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.Topics;
+import io.quorate.raftqueue.api.PeekOptions;
+import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.HashMap;
 import java.util.List;
@@ -25,6 +27,7 @@ final class CopyCheck {
   /** Results of {@link RetainedIndex#positionOf}, by positions in the queue of the session. */
   private final Map<Long, CompletableFuture<Long>> answers = new HashMap<>(0);
 
+  private @Nullable QueueRef resumed;
   private long leftUpTo;
   private long passed;
 
@@ -34,13 +37,32 @@ final class CopyCheck {
   }
 
   /** An earlier connection has left the messages up to this position. */
-  void onResumed(long position) {
+  void onResumed(QueueRef queue, long position) {
+    resumed = queue;
     leftUpTo = position;
   }
 
   /** Whether messages that an earlier connection has left may still be to come. */
-  boolean hasLeftovers() {
+  private boolean hasLeftovers() {
     return passed < leftUpTo;
+  }
+
+  /**
+   * Only the queue knows that for sure: later messages overtake those that an unfinished commit of
+   * the earlier connection holds.
+   */
+  void ifNoLeftoverCanCome(Runnable then) {
+    if (resumed == null || leftUpTo == 0) {
+      then.run();
+    } else if (!hasLeftovers()) {
+      connection.await(
+          connection.context().broker().peek(resumed, new PeekOptions(leftUpTo, true, 1, 0)),
+          page -> {
+            if (page.messages().isEmpty()) {
+              then.run();
+            }
+          });
+    }
   }
 
   /** The position of the last of those messages; 0 if none is to come. */

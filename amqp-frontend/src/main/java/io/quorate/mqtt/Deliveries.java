@@ -127,9 +127,9 @@ final class Deliveries {
   }
 
   /** An earlier connection may have left copies of retained messages up to a position. */
-  void onLeftUpTo(long position) {
+  void onLeftUpTo(QueueRef queue, long position) {
     retainedOrder.close(retainedOrder.open(), position);
-    copyCheck.onResumed(position);
+    copyCheck.onResumed(queue, position);
   }
 
   RetainedOrder retainedOrder() {
@@ -408,8 +408,9 @@ final class Deliveries {
     if (delivered == null || delivered.qos() != 2) {
       if (handshakes.isReceived(packetId)) {
         writePubrel(packetId, ReasonCode.SUCCESS);
-      } else if (!copyCheck.hasLeftovers()) { // else its message may follow, and would seem new
-        writePubrel(packetId, ReasonCode.PACKET_IDENTIFIER_NOT_FOUND);
+      } else { // a message that followed its PUBREL would seem new
+        copyCheck.ifNoLeftoverCanCome(
+            () -> writePubrel(packetId, ReasonCode.PACKET_IDENTIFIER_NOT_FOUND));
       }
     } else if (ack.isRefusal()) {
       ack(packetId, delivered);

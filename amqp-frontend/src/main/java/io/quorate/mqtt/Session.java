@@ -213,7 +213,7 @@ final class Session {
           if (last < 0) {
             replace(earlier, then);
           } else {
-            deliveries.onLeftUpTo(last);
+            deliveries.onLeftUpTo(earlier.ref(), last);
             resume(earlier, then);
           }
         });

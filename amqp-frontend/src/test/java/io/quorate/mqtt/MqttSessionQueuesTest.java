@@ -312,6 +312,46 @@ class MqttSessionQueuesTest {
     }
   }
 
+  /** The commit of a node that has gone holds its acks for seconds, as the get does here. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_repeated_pubrec_releases_no_message_that_later_ones_have_overtaken(boolean isRequeued)
+      throws Exception {
+    try (Connection other = broker.connect();
+        RawMqttClient first = new RawMqttClient(broker.port(), true);
+        RawMqttClient next = new RawMqttClient(broker.port(), true)) {
+      first.connect(id, false, 0);
+      subscribe(first, id + "/+", 2);
+      publish(QOS_2, id + "/held");
+      int packetId = packetId(first.next());
+      publish(QOS_1, id + "/later");
+      assertThat(first.next()).contains("/later");
+      disconnect(first);
+      while (broker.queues().stats(session().ref()).get().ready() < 2) {
+        Thread.sleep(10);
+      }
+      Channel channel = other.createChannel();
+      long held = channel.basicGet(session().name(), false).getEnvelope().getDeliveryTag();
+      next.connect(id, false, 0);
+      int later = packetId(next.next());
+
+      next.send("4002 %04x 5002 %04x c000".formatted(later, packetId));
+
+      assertThat(next.next()).startsWith("PINGRESP");
+      if (isRequeued) {
+        channel.basicReject(held, true);
+        assertThat(next.next()).isEqualTo("PUBLISH 12 %s/held %d one", id, packetId);
+      } else {
+        channel.basicAck(held, false);
+        while (broker.queues().stats(session().ref()).get().messages() > 0) {
+          Thread.sleep(10);
+        }
+        next.send("5002 %04x".formatted(packetId));
+        assertThat(next.next()).startsWith("PUBREL %04x92".formatted(packetId));
+      }
+    }
+  }
+
   @Test
   void a_subscriber_with_qos_2_drains_a_virtual_host_far_beyond_its_quota() throws Exception {
     try (TestBroker own = TestBroker.withShards(1);
