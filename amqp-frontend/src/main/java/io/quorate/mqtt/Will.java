@@ -215,8 +215,10 @@ final class Will {
   /** Without this the client would wait for a delivery that never comes, and get no CONNACK. */
   private void onStored(Outcome outcome) {
     if (outcome != Outcome.ACCEPTED) {
+      String why = outcome == Outcome.REJECTED ? ": " + Outcome.WHY_REJECTED : "";
       stored.completeExceptionally(
-          new RefusedException(RefusedException.Reason.UNAVAILABLE, "the will was not stored"));
+          new RefusedException(
+              RefusedException.Reason.UNAVAILABLE, "the will was not stored" + why));
     }
   }
 

@@ -2,9 +2,14 @@ package io.quorate.mqtt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.quorate.frontend.core.ClientEndpoint;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.server.SharedBroker;
@@ -31,8 +36,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +48,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** The queues of a session when its CONNECT is slow or fails, and when others have touched them. */
 @ExtendWith(SharedBroker.class)
@@ -349,6 +357,34 @@ class MqttSessionQueuesTest {
         next.send("5002 %04x".formatted(packetId));
         assertThat(next.next()).startsWith("PUBREL %04x92".formatted(packetId));
       }
+    }
+  }
+
+  @Test
+  void the_log_names_the_quota_that_refuses_a_client_with_a_will() throws Exception {
+    Queue<String> lines = new ConcurrentLinkedQueue<>();
+    AppenderBase<ILoggingEvent> appender =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            lines.add(event.getFormattedMessage());
+          }
+        };
+    appender.start();
+    Logger log = (Logger) LoggerFactory.getLogger(ClientEndpoint.class);
+    log.setLevel(Level.WARN);
+    log.addAppender(appender);
+    try (TestBroker own = TestBroker.withShards(1);
+        Connection other = own.connect();
+        RawMqttClient client = new RawMqttClient(own.port(), true)) {
+      exceedQuotaByFar(own, other.createChannel());
+
+      assertThat(client.connectWithWill(id, "guest", id, false, 0)).isNull();
+
+      assertThat(lines).anyMatch(line -> line.contains(id) && line.contains("quota"));
+    } finally {
+      log.detachAppender(appender);
+      log.setLevel(null);
     }
   }
 
