@@ -216,6 +216,85 @@ class ShovelSourceTest extends ShovelFixture {
     assertThat(receive(target, to, 5)).containsExactlyInAnyOrderElementsOf(numbers(5));
   }
 
+  @Test
+  void aRemoteAutoDeleteQueueOutlastsTheFailureOfItsLastConsumer() throws Exception {
+    declareAutoDelete(Route.THROUGH);
+    String keys = queues() + ",'src-predeclared':true,'dest-predeclared':true";
+    put(Route.THROUGH, keys + ",'reconnect-delay':0");
+    leaveShovelAsLastConsumer();
+    String failing = channelOfLastConsumer();
+    target.queueDelete(to);
+    publish(0, 5);
+    awaitEndOfConsumer(failing);
+    pause();
+
+    target.queueDeclare(to, true, false, false, null);
+    put(Route.THROUGH, keys);
+    resume();
+
+    assertThat(receive(target, to, 5)).containsExactlyInAnyOrderElementsOf(numbers(5));
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    awaitNoQueue(Route.THROUGH, from);
+  }
+
+  @ParameterizedTest
+  @CsvSource({", true", "/queues/, false"})
+  void aRemoteAutoDeleteQueueOutlastsTheRestartOfItsLastConsumer(
+      String address, boolean mayConfigure) throws Exception {
+    declareAutoDelete(Route.PULL);
+    pull(address, mayConfigure);
+    leaveShovelAsLastConsumer();
+    String restarting = channelOfLastConsumer();
+    fill(api, to);
+    publish(0, 20);
+    awaitState("blocked", "full");
+
+    api.succeed("DELETE", "shovels/vhost/%2F/" + name + "/restart", "");
+
+    awaitEndOfConsumer(restarting);
+    api.succeed("DELETE", "policies/%2F/" + to, "");
+    assertThat(receive(target, to, 20)).isEqualTo(numbers(20));
+    await("only the shovel's consumer", () -> source.consumerCount(from) == 1);
+  }
+
+  /** The shovel gives its messages back after five seconds, in which it cannot read its socket. */
+  @Test
+  void aRemoteAutoDeleteQueueOutlastsRefusedMessagesThatFillTheMemory() throws Exception {
+    declareAutoDelete(Route.PULL);
+    pull(null, true);
+    leaveShovelAsLastConsumer();
+    String overfilled = channelOfLastConsumer();
+    fill(api, to);
+
+    for (int i = 0; i < 12; i++) {
+      source.basicPublish("", from, null, (" ".repeat(1 << 20) + i).getBytes(UTF_8));
+    }
+    source.waitForConfirmsOrDie(60_000);
+
+    awaitEndOfConsumer(overfilled);
+    api.succeed("DELETE", "policies/%2F/" + to, "");
+    assertThat(receive(target, to, 12)).containsExactlyInAnyOrderElementsOf(numbers(12));
+  }
+
+  private List<String> channelsOfConsumers() throws Exception {
+    JsonElement all = JsonParser.parseString(otherApi.succeed("GET", "consumers", ""));
+    return all.getAsJsonArray().asList().stream()
+        .map(JsonElement::getAsJsonObject)
+        .filter(one -> one.getAsJsonObject("queue").get("name").getAsString().equals(from))
+        .map(one -> one.getAsJsonObject("channel_details").get("name").getAsString())
+        .toList();
+  }
+
+  private String channelOfLastConsumer() throws Exception {
+    await("one consumer", () -> channelsOfConsumers().size() == 1);
+    return channelsOfConsumers().get(0);
+  }
+
+  private void awaitEndOfConsumer(String channel) throws Exception {
+    await("the end of its consumer", () -> !channelsOfConsumers().contains(channel));
+    assertThat(channelsOfConsumers()).as("the consumers that keep the queue").isNotEmpty();
+  }
+
   /** Makes a queue refuse all messages, until the policy of its name is deleted. */
   private static void fill(ApiCalls at, String queue) throws Exception {
     at.succeed(

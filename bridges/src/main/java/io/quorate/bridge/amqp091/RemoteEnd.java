@@ -126,17 +126,23 @@ abstract class RemoteEnd {
   }
 
   final CompletableFuture<Void> closeChannel() {
+    return closeChannelAfter(CompletableFuture.completedFuture(null));
+  }
+
+  /** The end counts as closed at once. */
+  final CompletableFuture<Void> closeChannelAfter(CompletableFuture<?> condition) {
     CompletableFuture<Void> closed = new CompletableFuture<>();
     SharedConnection used = shared;
     if (isClosed || used == null) {
       closed.complete(null);
     } else {
-      used.execute(
+      Runnable close =
           () -> {
             abort(channel);
             context.connections().release(used);
             closed.complete(null);
-          });
+          };
+      condition.thenRun(() -> used.execute(close));
     }
     isClosed = true;
     return closed;

@@ -24,6 +24,7 @@ import io.quorate.bridge.To;
 import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.amqp10.QueueAddress;
 import io.quorate.bridge.amqp10.QueueInquiry;
+import io.quorate.bridge.amqp10.StandIn;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.bridge.remote.Socket;
 import io.quorate.frontend.core.Purpose;
@@ -100,6 +101,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private final Prefetch prefetch;
   private final StreamPlace place;
   private final HeldMemory memory;
+  private final StandIn standIn;
   private final Content content = new Content();
 
   /** In the order of their tags. */
@@ -112,6 +114,9 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private @Nullable QueueInquiry inquiry;
 
   private boolean isSpared;
+
+  /** Whether it has a consumer of an auto-delete queue, or is starting one. */
+  private boolean hasJoined;
 
   /** The inquiry has failed. Polling deletes no queue, and needs no counts. */
   private boolean mayBeAutoDelete;
@@ -138,13 +143,15 @@ public final class RemoteSource extends RemoteEnd implements Source {
       Hooks hooks,
       Prefetch prefetch,
       StreamPlace place,
-      HeldMemory memory) {
+      HeldMemory memory,
+      StandIn standIn) {
     super(context, context.network().choose(spec.source().uris()), hooks);
     this.spec = spec;
     this.from = spec.source();
     this.prefetch = prefetch;
     this.place = place;
     this.memory = memory;
+    this.standIn = standIn;
   }
 
   @Override
@@ -451,7 +458,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     } else if (tag != null && !isWanted) {
       if (!isSpared || !hooks.takesBacklog()) {
         cancel(tag);
-      } else if (canCount()) {
+      } else if (canCount() && !standIn.mayBeCounted()) {
         countThen(this::canLeave, counts -> leave(tag, counts));
       }
     }
@@ -597,6 +604,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
    * between the two, since an auto-delete queue would end without one.
    */
   private void startConsumer(@Nullable String replaced) {
+    hasJoined = isSpared;
     consumerPrefetch = wantedPrefetch;
     keptBeforeConsumer = kept;
     int count = Math.min(MAX_PREFETCH, wantedPrefetch + Math.min(MAX_KEPT, kept));
@@ -606,14 +614,14 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
     change(
         channel -> {
-          String standIn = null;
+          String interim = null;
           if (replaced != null) {
-            standIn = consume(channel, replaced + "~", 1, arguments);
+            interim = consume(channel, replaced + "~", 1, arguments);
             channel.basicCancel(replaced);
           }
           String tag = consume(channel, from.consumerTag(), count, arguments);
-          if (standIn != null) {
-            channel.basicCancel(standIn);
+          if (interim != null) {
+            channel.basicCancel(interim);
           }
           return tag;
         });
@@ -664,6 +672,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
         tag -> {
           isChanging = false;
           consumerTag = tag.isEmpty() ? null : tag;
+          hasJoined &= consumerTag != null;
           listener().onConsumerChanged();
         });
   }
@@ -740,7 +749,11 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
     @Override
     public void handleCancel(String tag) {
-      context.post(() -> onLost("the broker has cancelled the consumer; the queue may be deleted"));
+      context.post(
+          () -> {
+            hasJoined = false;
+            onLost("the broker has cancelled the consumer; the queue may be deleted");
+          });
     }
   }
 
@@ -889,7 +902,12 @@ public final class RemoteSource extends RemoteEnd implements Source {
     content.largeBody = ByteString.EMPTY;
     // Until the channel has ended, the bodies that are still on their way are dropped unread.
     int number = channel().getChannelNumber();
-    return closeChannel()
-        .thenRun(() -> context.post(() -> was.socket.stopReading(number, content)));
+    // Without our consumer the queue may be a new one, and a first consumer would endanger that.
+    CompletableFuture<Void> closed =
+        hasJoined && channel().isOpen()
+            ? standIn.replace(
+                QueueAddress.ofAmqp091(address(), from.queue()), this::closeChannelAfter)
+            : closeChannel();
+    return closed.thenRun(() -> context.post(() -> was.socket.stopReading(number, content)));
   }
 }

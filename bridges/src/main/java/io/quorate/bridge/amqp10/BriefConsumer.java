@@ -53,13 +53,17 @@ public final class BriefConsumer {
   }
 
   private Receiver newLink(Session session) {
-    link =
-        session
-            .receiver("renewal-" + UUID.randomUUID())
-            .setSource(new Source().setAddress(address))
-            .setTarget(new Target())
-            .setProperties(LOWEST_PRIORITY);
+    link = newLink(session, "renewal-", address);
     return link;
+  }
+
+  /** A consumer that gets no delivery. */
+  static Receiver newLink(Session session, String namePrefix, String address) {
+    return session
+        .receiver(namePrefix + UUID.randomUUID())
+        .setSource(new Source().setAddress(address))
+        .setTarget(new Target())
+        .setProperties(LOWEST_PRIORITY);
   }
 
   private void detach() {

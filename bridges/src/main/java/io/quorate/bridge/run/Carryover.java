@@ -6,12 +6,21 @@ import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Returns;
 import io.quorate.bridge.StreamPlace;
 import io.quorate.bridge.amqp091.RemoteSource;
+import io.quorate.bridge.amqp10.StandIn;
 
 /** What a bridge keeps through pauses and restarts on one node, while its ends stay the same. */
 record Carryover(
-    Returns returns, StreamPlace place, HeldMemory memory, RemoteSource.Prefetch prefetch) {
-  static Carryover of(Context context, BridgeSpec spec, HeldMemory memory) {
+    Returns returns,
+    StreamPlace place,
+    HeldMemory memory,
+    RemoteSource.Prefetch prefetch,
+    StandIn standIn) {
+  static Carryover of(Context context, BridgeSpec spec, HeldMemory memory, StandIn standIn) {
     return new Carryover(
-        new Returns(), new StreamPlace(context, spec), memory, new RemoteSource.Prefetch());
+        new Returns(),
+        new StreamPlace(context, spec),
+        memory,
+        new RemoteSource.Prefetch(),
+        standIn);
   }
 }

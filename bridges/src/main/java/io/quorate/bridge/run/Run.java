@@ -132,7 +132,13 @@ final class Run {
     return next.source().isLocal()
         ? new LocalSource(context, next, hooks, carryover.memory())
         : new RemoteSource(
-            context, next, hooks, carryover.prefetch(), carryover.place(), carryover.memory());
+            context,
+            next,
+            hooks,
+            carryover.prefetch(),
+            carryover.place(),
+            carryover.memory(),
+            carryover.standIn());
   }
 
   /** Only AMQP 0-9-1 can fetch without a consumer. */

@@ -13,6 +13,7 @@ import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Note;
 import io.quorate.bridge.Transfer;
+import io.quorate.bridge.amqp10.StandIn;
 import io.quorate.bridge.net.Network;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.bridge.shovel.Shovels;
@@ -272,7 +273,8 @@ final class Runner implements AutoCloseable {
               : Carryover.of(
                   context,
                   spec,
-                  new HeldMemory(largeMessages, () -> context.post(() -> wake(key))));
+                  new HeldMemory(largeMessages, () -> context.post(() -> wake(key))),
+                  standInFor(spec, before));
       run = new Run(context, spec, carryover, () -> restartHere(key));
       runs.put(key, run);
       running = runs.size();
@@ -281,6 +283,18 @@ final class Runner implements AutoCloseable {
       before.carryover.memory().close();
     }
     return Optional.ofNullable(run);
+  }
+
+  /** It also outlasts a change of the destination: two of them would count each other and leave. */
+  private StandIn standInFor(BridgeSpec spec, @Nullable Run before) {
+    return before != null && before.spec.source().isSameQueue(spec.source())
+        ? before.carryover.standIn()
+        : new StandIn(context, spec.key(), () -> isSourcePlanned(spec));
+  }
+
+  private boolean isSourcePlanned(BridgeSpec spec) {
+    BridgeSpec planned = specs.get(spec.key());
+    return !isClosed && planned != null && planned.source().isSameQueue(spec.source());
   }
 
   /** A predecessor first forwards or gives back its messages, so that they stay in order. */

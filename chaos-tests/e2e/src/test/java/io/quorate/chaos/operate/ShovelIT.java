@@ -216,6 +216,37 @@ class ShovelIT {
     }
   }
 
+  /** The shovel gets the backlog only when what has kept the queue is no longer active there. */
+  @Test
+  void anAutoDeleteSourceOutlastsAChangeOfItsLastConsumer() throws Exception {
+    String name = "auto" + ++count;
+    try (Channel from = theirs.connection.createChannel();
+        Channel to = ours.connection.createChannel()) {
+      from.queueDeclare(name, true, false, true, Map.of("x-single-active-consumer", true));
+      to.queueDeclare(name, true, false, false, null);
+      to.queueDeclare(
+          name + "-full",
+          true,
+          false,
+          false,
+          Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+      String client = from.basicConsume(name, (tag, one) -> {}, tag -> {});
+      String keys =
+          sourceInRabbitMq("amqp091", name)
+              + "'src-predeclared':true,'dest-uri':'amqp://','dest-exchange':'','dest-exchange-key':";
+      ours.api.put(name, keys + "'%s-full'".formatted(name));
+      Await.until("its consumer", Duration.ofSeconds(60), () -> from.consumerCount(name) == 2);
+      from.basicCancel(client);
+      from.basicPublish("", name, null, new byte[] {1});
+      ours.api.awaitStatus(name, "refused");
+
+      ours.api.put(name, keys + "'%s'".formatted(name));
+
+      assertNext(to, name, 1);
+      ours.api.delete(name);
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({"amqp091,local", "amqp091,amqp091", "amqp091,amqp10", "amqp10,amqp10"})
   void aMessageArrivesAfterItsProducersFloorAndEpochHavePassedIt(String in, String out)
