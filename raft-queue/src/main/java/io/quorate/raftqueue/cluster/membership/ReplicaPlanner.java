@@ -314,23 +314,28 @@ public record ReplicaPlanner(
   }
 
   /**
-   * Moves a replica from the node with most of them to the one with fewest, if they differ by 2.
+   * Moves a replica to the node with fewest of them, from the fullest node that has 2 more and can
+   * give one.
    */
   private @Nullable Membership even(Membership current, List<Integer> usable, Load load) {
     Integer fewest = usable.stream().filter(free::containsKey).min(load.fewest()).orElse(null);
-    Integer most = usable.stream().max(load.fewest()).orElse(null);
-    if (fewest == null || most == null || difference(load.replicas, most, fewest) < 2) {
+    if (fewest == null) {
       return null;
     }
-    for (int shard : changeable(current)) {
-      List<Integer> before = replicas(current, shard);
-      List<Integer> after = replace(before, most, fewest);
-      if (before.contains(most)
-          && !before.contains(fewest)
-          && canReceive(fewest, shard)
-          && areAllWell(after)
-          && zoneCost(current, after) <= zoneCost(current, before)) {
-        return current.with(shard, after);
+    for (int from : usable.stream().sorted(load.fewest().reversed()).toList()) {
+      if (difference(load.replicas, from, fewest) < 2) {
+        break;
+      }
+      for (int shard : changeable(current)) {
+        List<Integer> before = replicas(current, shard);
+        List<Integer> after = replace(before, from, fewest);
+        if (before.contains(from)
+            && !before.contains(fewest)
+            && canReceive(fewest, shard)
+            && areAllWell(after)
+            && zoneCost(current, after) <= zoneCost(current, before)) {
+          return current.with(shard, after);
+        }
       }
     }
     return null;

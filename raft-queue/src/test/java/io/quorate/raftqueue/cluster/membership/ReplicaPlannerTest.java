@@ -161,6 +161,13 @@ class ReplicaPlannerTest {
   }
 
   @Test
+  void aNewNodeRelievesANodeWithAnAlarm() {
+    Membership settled = settle(cluster(3, 3).with(node(4, State.ACTIVE)), Set.of(1));
+
+    assertThat(settled.shardsOf(4)).isNotEmpty().doesNotContainAnyElementsOf(settled.shardsOf(1));
+  }
+
+  @Test
   void movesOnlyWhatFits() {
     Membership cluster = cluster(3, 3).with(node(4, State.ACTIVE)).with(node(3, State.LEAVING));
     Map<Integer, Long> free = Map.of(1, 0L, 2, 0L, 3, 0L, 4, 25L);
