@@ -20,6 +20,7 @@ import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.apache.ratis.util.AwaitForSignal;
@@ -149,6 +150,17 @@ final class RatisInternals {
       if (members.getPreviousPeers().isEmpty()) {
         call(leader, "updateSenders", members.getClass(), members);
       }
+    }
+  }
+
+  /** Makes a leader follow in a later term. */
+  static void stepDown(LeaderState leader, long term) {
+    Class<?>[] parameters = {long.class, LeaderState.StepDownReason.class};
+    try {
+      invoke(
+          leader, "submitStepDownEvent", parameters, term, LeaderState.StepDownReason.HIGHER_TERM);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -137,7 +137,7 @@ final class SnapshotTransfer {
         return false;
       }
       case NOT_LEADER -> {
-        appender.getLeaderState().onFollowerTerm(follower, reply.getTerm());
+        appender.stepDownIfLater(reply.getTerm());
         return false;
       }
       case SNAPSHOT_UNAVAILABLE -> {

@@ -581,7 +581,7 @@ final class StreamLogAppender extends LogAppenderBase
       promises.onReply(reply);
     }
     if (reply.getResult() == AppendResult.NOT_LEADER) {
-      onFollowerTerm(reply.getTerm());
+      stepDownIfLater(reply.getTerm());
     }
   }
 
@@ -665,13 +665,25 @@ final class StreamLogAppender extends LogAppenderBase
       }
       case INCONSISTENCY -> decreaseNextIndex(from, reply, request);
       case NOT_LEADER -> {
-        if (getLeaderState().onFollowerTerm(getFollower(), reply.getTerm())) {
+        if (stepDownIfLater(reply.getTerm())) {
           return false;
         }
       }
       case UNRECOGNIZED -> LOG.warn("{}: unknown result in a reply", this);
     }
     return true;
+  }
+
+  /**
+   * Returns whether a follower's term ends this leadership. Ratis ignores the term of a node that
+   * is being added, which would then refuse each append for ever.
+   */
+  boolean stepDownIfLater(long term) {
+    boolean isLater = term > getServer().getInfo().getCurrentTerm();
+    if (isLater) {
+      RatisInternals.stepDown(getLeaderState(), term);
+    }
+    return isLater;
   }
 
   /**

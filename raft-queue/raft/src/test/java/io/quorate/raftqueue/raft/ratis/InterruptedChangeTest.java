@@ -5,7 +5,9 @@ import static io.quorate.raftqueue.raft.ratis.CheckedGroup.INSTALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
+import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -135,6 +137,17 @@ class InterruptedChangeTest {
     group.changeMembers(FOUR);
 
     assertThat(first).isCompletedWithValue(APPEND);
+    group.check();
+  }
+
+  /** The vote of a deleted replica stays, and its group can be founded anew. */
+  @Test
+  void aGroupAddsANodeThatRemembersALaterTerm() throws Exception {
+    VoteFiles.skipTerms(Files.createDirectories(group.files(4).resolve("current")));
+    group.start(4);
+
+    group.changeMembers(FOUR);
+
     group.check();
   }
 
