@@ -53,7 +53,7 @@ final class NodeStart {
   /** Starts when the groups that have lost their majority are recovered. */
   private void recover(RaftGroup catalogGroup) {
     try {
-      member.lost.recover(member.raft, member.links, member.rpc);
+      member.lost.recover(member.raft, member.links, member.rpc, member.members.current());
       member.localGroups.startGroups(catalogGroup);
       startServing();
     } catch (InterruptedException e) {

@@ -13,7 +13,9 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.RemovedException;
+import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.raft.ratis.GroupFounder;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,6 +122,114 @@ class LostNodesTest {
       cluster.stop(1);
       publish(cluster, 4, queue, sent);
       assertDelivers(cluster, 5, queue, sent);
+    }
+  }
+
+  /** The copy of node 1 has reached only entries from the time when that node was alone. */
+  @Test
+  void aPartialCopyOfAFormerOnlyVoterLosesToACompleteReplica() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).encrypted().replication(5)) {
+      cluster.startAll();
+      List<QueueRef> queues = declareInEachShard(cluster);
+      saveReplicas(cluster);
+      for (int node = 2; node <= 4; node++) {
+        cluster.join();
+      }
+      TestCluster.await(
+          LIMIT,
+          () -> membership(cluster, 1).shards().values().stream().allMatch(all -> all.size() == 4));
+      MembershipTest.awaitRest(cluster, 1);
+
+      assertNode2KeepsAllMessages(cluster, queues, 3, 4);
+    }
+  }
+
+  @Test
+  void aPartialCopyVotesForTheOtherRemainingMember() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.startAll();
+      List<QueueRef> queues = declareInEachShard(cluster);
+      saveReplicas(cluster);
+
+      assertNode2KeepsAllMessages(cluster, queues, 3);
+    }
+  }
+
+  @Test
+  void aNodeThatWasWaitingForItsCopyFoundsTheShardAnew() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.startAll();
+      QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
+      MembershipTest.awaitRest(cluster, 1);
+      List.of(1, 2, 3).forEach(cluster::stop);
+      DurableFiles.delete(replicaOfNode1(cluster, 0));
+      Files.writeString(
+          Files.createDirectories(replicaOfNode1(cluster, 0)).resolve("new-replica"), "9 277");
+
+      cluster.lose(2, 3);
+      cluster.start(1);
+      cluster.awaitReady();
+
+      List<String> sent = new ArrayList<>();
+      publish(cluster, 1, queue, sent);
+      assertDelivers(cluster, 1, queue, sent);
+    }
+  }
+
+  private static List<QueueRef> declareInEachShard(TestCluster cluster) throws Exception {
+    return List.of(
+        ClusterMemberTest.declare(cluster.broker(1), "q0", 0),
+        ClusterMemberTest.declare(cluster.broker(1), "q1", 1));
+  }
+
+  private static Path replicaOfNode1(TestCluster cluster, int shard) {
+    return cluster.directory(1).resolve("raft").resolve(GroupFounder.directoryName("test", shard));
+  }
+
+  /**
+   * Keeps the shards of node 1 as they are now, each with one of the two marks of a partial copy.
+   */
+  private void saveReplicas(TestCluster cluster) throws IOException {
+    cluster.stop(1);
+    for (int shard = 0; shard < 2; shard++) {
+      Path replica = replicaOfNode1(cluster, shard);
+      try (Stream<Path> files = Files.walk(replica)) {
+        for (Path file : files.toList()) {
+          Files.copy(
+              file,
+              directory.resolve("saved" + shard).resolve(replica.relativize(file)).normalize());
+        }
+      }
+    }
+    Files.writeString(directory.resolve("saved0/new-replica"), "1000 1000");
+    Files.writeString(directory.resolve("saved1/lost-log"), "1000");
+    cluster.start(1);
+    cluster.awaitReady();
+  }
+
+  /** Nodes 1 and 2 remain, and node 1 has only the saved beginning of each shard. */
+  private void assertNode2KeepsAllMessages(
+      TestCluster cluster, List<QueueRef> queues, Integer... lost) throws Exception {
+    List<List<String>> sent = List.of(new ArrayList<>(), new ArrayList<>());
+    for (QueueRef queue : queues) {
+      List<String> texts = sent.get(queue.shard());
+      publish(cluster, 2, queue, texts);
+      TestCluster.await(
+          () -> cluster.member(2).replicas.get(queue.shard()).stats().messages() == texts.size());
+    }
+    List.of(1, 2, 3, 4).forEach(cluster::stop);
+    for (int shard = 0; shard < 2; shard++) {
+      DurableFiles.delete(replicaOfNode1(cluster, shard));
+      Files.move(directory.resolve("saved" + shard), replicaOfNode1(cluster, shard));
+    }
+
+    cluster.lose(lost);
+    cluster.start(1);
+    cluster.start(2);
+    cluster.awaitReady();
+
+    for (QueueRef queue : queues) {
+      assertDelivers(cluster, 1, queue, sent.get(queue.shard()));
     }
   }
 

@@ -23,10 +23,22 @@ public interface RaftNode extends AutoCloseable {
   StoredReplica readStored(int id) throws IOException;
 
   /**
-   * Lets a replica that is not started vote although its log is incomplete, unless all its other
-   * members remain.
+   * Lets a replica that is not started vote although its log was cut, unless all its other members
+   * remain. Not for a partial replica.
    */
   void acceptLoss(int id, StoredReplica replica, Set<Integer> lost) throws IOException;
+
+  /**
+   * Lets a partial replica that is not started vote for each candidate whose log reaches an entry,
+   * the last that the remaining nodes have.
+   */
+  void acceptLossAfter(int id, long term, long index) throws IOException;
+
+  /**
+   * Makes a replica that is not {@link #isStored stored} forget which entries it was to get. Its
+   * group may be founded anew, and never have them.
+   */
+  void forgetCopy(int id) throws IOException;
 
   /**
    * Makes this node the only member of a group whose majority is gone for good. All entries of its

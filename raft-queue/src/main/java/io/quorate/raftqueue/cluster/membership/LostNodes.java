@@ -119,13 +119,16 @@ public final class LostNodes {
    *
    * @param raft its port is open, and its groups have not started
    * @param links connected to all nodes that this one knows, also to the lost ones if they run
+   * @param known the last membership that this node knew
    */
-  public void recover(RaftNode raft, NodeLinks links, NodeRpc rpc)
+  public void recover(RaftNode raft, NodeLinks links, NodeRpc rpc, Membership known)
       throws IOException, InterruptedException {
     Map<Integer, StoredReplica> found = new TreeMap<>();
     for (int group = RaftGroup.CATALOG; group < ClusterSettings.MAX_SHARDS; group++) {
       if (raft.isStored(group)) {
         found.put(group, raft.readStored(group));
+      } else {
+        raft.forgetCopy(group);
       }
     }
     if (!nodes.containsAll(named)) {
@@ -138,12 +141,19 @@ public final class LostNodes {
     raft.refuse(nodes);
     nodes.forEach(links::removePeer);
     for (Map.Entry<Integer, StoredReplica> group : found.entrySet()) {
-      raft.acceptLoss(group.getKey(), group.getValue(), nodes);
+      if (!group.getValue().isPartial()) {
+        raft.acceptLoss(group.getKey(), group.getValue(), nodes);
+      }
     }
     stored = found;
 
     Map<Integer, StoredReplica> affected = new TreeMap<>(found);
-    affected.values().removeIf(replica -> replica.hasMajorityWithout(nodes));
+    // A partial replica cannot tell whether its group has a majority. But a copy that began after
+    // the recovery must not compete with replicas that are running.
+    affected
+        .values()
+        .removeIf(
+            replica -> replica.hasMajorityWithout(nodes) && !(replica.isPartial() && areIn(known)));
     if (!affected.isEmpty()) {
       Map<Integer, RecoveryReply> replies = awaitOthers(found.values(), links, rpc);
       for (Map.Entry<Integer, StoredReplica> group : affected.entrySet()) {
@@ -229,8 +239,8 @@ public final class LostNodes {
   private void recover(
       int group, StoredReplica own, Map<Integer, RecoveryReply> replies, RaftNode raft)
       throws IOException {
-    int last = findLast(group, own, replies);
-    if (last == self) {
+    Map.Entry<Integer, RecoveryReply.Replica> last = findLast(group, own, replies);
+    if (last.getKey() == self) {
       continued.add(group);
       raft.continueAlone(group);
       LOG.warn(
@@ -240,12 +250,15 @@ public final class LostNodes {
           own.isInEveryMajority(nodes)
               ? "It has all confirmed operations"
               : "Confirmed operations that it had not received are missing");
+    } else if (own.hasMajorityWithout(nodes) && !own.namesOnly(self)) {
+      // The replica is partial, and the others may need its vote.
+      raft.acceptLossAfter(group, last.getValue().getTerm(), last.getValue().getIndex());
     } else {
       LOG.warn(
           "{}: node {} has the last entry. The replica of this node is replaced; its files are in"
               + " {}",
           Members.groupName(group),
-          last,
+          last.getKey(),
           raft.setAside(group));
     }
   }
@@ -254,7 +267,8 @@ public final class LostNodes {
    * Returns the node whose replica has the last entry, and so everything that others have. A node
    * that did not know this one may have continued already, and then stays the only one.
    */
-  private int findLast(int group, StoredReplica own, Map<Integer, RecoveryReply> replies) {
+  private Map.Entry<Integer, RecoveryReply.Replica> findLast(
+      int group, StoredReplica own, Map<Integer, RecoveryReply> replies) {
     Map<Integer, RecoveryReply.Replica> replicas = new TreeMap<>();
     replicas.put(self, encode(group, own));
     replies.forEach(
@@ -270,8 +284,7 @@ public final class LostNodes {
                 .thenComparingLong(replica -> replica.getValue().getIndex())
                 .thenComparing(
                     Map.Entry.<Integer, RecoveryReply.Replica>comparingByKey().reversed()))
-        .orElseThrow()
-        .getKey();
+        .orElseThrow();
   }
 
   private RecoveryReply.Replica encode(int group, StoredReplica replica) {
@@ -280,7 +293,7 @@ public final class LostNodes {
         .setTerm(replica.term())
         .setIndex(replica.index())
         .addAllMembers(replica.holders())
-        .setIsAlone(continued.contains(group) || replica.members().equals(List.of(Set.of(self))))
+        .setIsAlone(continued.contains(group) || (replica.namesOnly(self) && !replica.isPartial()))
         .build();
   }
 

@@ -230,10 +230,13 @@ public final class MembershipTask {
             (shard, replicas) -> {
               boolean isMember = replicas.contains(config.nodeId());
               boolean isWanted = isMember || standbysOf(current).contains(config.nodeId());
+              boolean founds = isMember && current.founding().contains(shard);
+              if (founds && replicas.size() == 1) {
+                localGroups.stopWaitingForOthers(shard);
+              }
               boolean exists = groups.containsKey(shard);
               boolean isUnused = unused.remove(shard);
               if (isWanted && !exists) {
-                boolean founds = isMember && current.founding().contains(shard);
                 localGroups.startShard(shard, founds ? replicas : List.of());
               } else if (!isWanted && isUnused) {
                 localGroups.removeShard(shard);

@@ -18,6 +18,7 @@ import io.quorate.raftqueue.shard.ShardSettings;
 import io.quorate.raftqueue.shard.UnreplicatedGroup;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,12 @@ public final class LocalGroups {
   private final Consumer<Throwable> onFailure;
   private final LedgerMetrics ledgers = new LedgerMetrics();
   private final DifferingReplicas differing;
+
+  /**
+   * The shards whose replica waits for a copy, or for further founders, when it starts. Guarded by
+   * this.
+   */
+  private final Set<Integer> needOthers = new HashSet<>();
 
   /**
    * @param groups gets the groups by number. Only this class changes the map
@@ -131,8 +138,25 @@ public final class LocalGroups {
       return; // the caller has looked in the middle of a rebuild
     }
     LOG.info("shard {}: this node gets a replica", shard);
+    if (!founders.equals(List.of(config.nodeId()))) {
+      needOthers.add(shard);
+    }
     try {
       raft.startGroup(addShard(shard), founders);
+    } catch (IOException e) {
+      onFailure.accept(e);
+    }
+  }
+
+  /**
+   * This node is to found a shard alone, because all its replicas are lost. An empty replica that
+   * waits for other nodes would wait for ever.
+   */
+  public synchronized void stopWaitingForOthers(int shard) {
+    try {
+      if (needOthers.contains(shard) && !raft.isStored(shard)) {
+        removeShard(shard);
+      }
     } catch (IOException e) {
       onFailure.accept(e);
     }
@@ -152,6 +176,7 @@ public final class LocalGroups {
   /** Closes a replica and deletes its files, unless it differs from the majority. */
   public synchronized void removeShard(int shard) {
     RaftGroup removed = groups.remove(shard);
+    needOthers.remove(shard);
     if (removed != null) {
       LOG.info("shard {}: the replica of this node is deleted", shard);
       try {

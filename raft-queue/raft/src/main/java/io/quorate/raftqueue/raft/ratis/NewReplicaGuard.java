@@ -43,6 +43,10 @@ final class NewReplicaGuard {
     }
   }
 
+  static void write(Path file, TermIndex needed) throws IOException {
+    DurableFiles.write(file, needed.getTerm() + " " + needed.getIndex());
+  }
+
   /**
    * A leader is adding this replica. Called before its entries are written. The committed entry has
    * the leader's term, because a leader changes no members before it has committed an own entry.
@@ -50,8 +54,9 @@ final class NewReplicaGuard {
   synchronized void onAppendToNewMember(long leaderTerm, long commitIndex) throws IOException {
     TermIndex earlier = needed;
     if (commitIndex >= 0 && (earlier == null || leaderTerm > earlier.getTerm())) {
-      DurableFiles.write(file, leaderTerm + " " + commitIndex);
-      needed = TermIndex.valueOf(leaderTerm, commitIndex);
+      TermIndex committed = TermIndex.valueOf(leaderTerm, commitIndex);
+      write(file, committed);
+      needed = committed;
       isStored = true;
     }
   }

@@ -37,6 +37,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -304,9 +305,20 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
+  public void acceptLossAfter(int id, long term, long index) throws IOException {
+    files(id).acceptLossAfter(TermIndex.valueOf(term, index));
+  }
+
+  @Override
+  public void forgetCopy(int id) throws IOException {
+    files(id).acceptLoss();
+  }
+
+  @Override
   public void continueAlone(int id) throws IOException {
     ReplicaFiles files = files(id);
     files.setOnlyMember(files.read(), addresses.members(List.of(config.node())).get(0));
+    files.acceptLoss();
   }
 
   @Override

@@ -94,8 +94,18 @@ final class ReplicaFiles {
 
   /** Lets the replica vote with whatever it has, because the members that had more are gone. */
   void acceptLoss() throws IOException {
-    Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
     Files.deleteIfExists(directory.resolve(NewReplicaGuard.FILE));
+    endOtherDoubts();
+  }
+
+  /** Lets the replica vote for each candidate that has an entry. */
+  void acceptLossAfter(TermIndex needed) throws IOException {
+    NewReplicaGuard.write(directory.resolve(NewReplicaGuard.FILE), needed);
+    endOtherDoubts();
+  }
+
+  private void endOtherDoubts() throws IOException {
+    Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
     Files.deleteIfExists(directory.resolve(CutMark.FILE));
   }
 
@@ -142,7 +152,9 @@ final class ReplicaFiles {
             .map(PeerIds::nodes)
             .toList(),
         PeerIds.nodes(current.getListenersList()),
-        writtenMs);
+        writtenMs,
+        new LostLogGuard(directory, last::getIndex).lacksLog()
+            || !new NewReplicaGuard(directory).admits(last));
   }
 
   /** Returns the last entry of each snapshot. */

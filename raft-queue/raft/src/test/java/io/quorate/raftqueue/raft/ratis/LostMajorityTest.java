@@ -67,12 +67,10 @@ class LostMajorityTest {
       try (RatisNode node = RatisNode.create(cluster.config(last), List.of(), Map.of())) {
         before = node.readStored(TestCluster.GROUP);
         Files.writeString(guard, "9 9");
-        Path ofCopy = Files.writeString(guard.resolveSibling(NewReplicaGuard.FILE), "9 9");
         node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
         assertThat(guard).as("the lost node is no member of this group").exists();
         node.acceptLoss(TestCluster.GROUP, before, lost);
         assertThat(guard).doesNotExist();
-        assertThat(ofCopy).doesNotExist();
         Files.writeString(guard, "9 9 4");
         node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
         assertThat(guard).as("it was a voter before the cut").doesNotExist();
@@ -80,11 +78,15 @@ class LostMajorityTest {
         assertThat(before.hasMajorityWithout(lost)).isFalse();
         assertThat(before.isInEveryMajority(lost)).isFalse();
         assertThat(before.writtenMs()).isBetween(1L, System.currentTimeMillis());
+        assertThat(before.isPartial()).isFalse();
+        Files.writeString(guard.resolveSibling(NewReplicaGuard.FILE), "999 999");
+        assertThat(node.readStored(TestCluster.GROUP).isPartial()).isTrue();
         node.continueAlone(TestCluster.GROUP);
       } // and the process dies before the group starts
       try (RatisNode node = RatisNode.create(cluster.config(last), List.of(), Map.of())) {
         StoredReplica after = node.readStored(TestCluster.GROUP);
         assertThat(after.members()).containsExactly(Set.of(last));
+        assertThat(after.isPartial()).isFalse();
         assertThat(after.index()).isEqualTo(before.index());
         assertThat(after.hasMajorityWithout(lost)).isTrue();
         assertThat(after.writtenMs()).isEqualTo(before.writtenMs());
