@@ -231,7 +231,7 @@ public final class ClusterMember implements AutoCloseable {
       LoginBackends logins)
       throws IOException {
     this.level = StoredLevel.read(given.dataDir(), Release.THIS); // before anything is written
-    this.lost = new LostNodes(given, groups.keySet());
+    this.lost = new LostNodes(given, groups);
     // After a loss, another node has what this one misses.
     this.config =
         lost.exist() || Members.hasJoined(given) ? given.with(ClusterSettings.JOIN, "true") : given;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.link.v1.JoinRequest;
+import io.quorate.link.v1.RecoveryReply;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Outcome;
@@ -15,7 +16,10 @@ import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.RemovedException;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
+import io.quorate.raftqueue.raft.ratis.RatisConfig;
+import io.quorate.raftqueue.raft.ratis.RatisNode;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -23,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -140,7 +145,16 @@ class LostNodesTest {
           () -> membership(cluster, 1).shards().values().stream().allMatch(all -> all.size() == 4));
       MembershipTest.awaitRest(cluster, 1);
 
-      assertNode2KeepsAllMessages(cluster, queues, 3, 4);
+      List<List<String>> sent = stopWithPartialCopies(cluster, queues);
+      continueCatalogAlone(cluster); // as if node 1 had crashed in an earlier attempt
+
+      cluster.lose(3, 4);
+      cluster.start(1);
+      TestCluster.await(() -> Files.exists(cluster.directory(1).resolve("lost-nodes")));
+      Thread.sleep(1_000); // If this is too short, the test misses a defect but does not fail.
+      cluster.start(2);
+
+      assertDeliversAll(cluster, queues, sent);
     }
   }
 
@@ -150,8 +164,17 @@ class LostNodesTest {
       cluster.startAll();
       List<QueueRef> queues = declareInEachShard(cluster);
       saveReplicas(cluster);
+      List<List<String>> sent = stopWithPartialCopies(cluster, queues);
 
-      assertNode2KeepsAllMessages(cluster, queues, 3);
+      cluster.lose(3);
+      cluster.start(1);
+      cluster.start(2);
+
+      assertDeliversAll(cluster, queues, sent);
+      // A partial copy that restarts must not take its own progress for the last entry.
+      long before = toldIndex(cluster, 2, 0);
+      publish(cluster, 2, queues.get(0), new ArrayList<>());
+      TestCluster.await(() -> toldIndex(cluster, 2, 0) > before);
     }
   }
 
@@ -173,6 +196,33 @@ class LostNodesTest {
       List<String> sent = new ArrayList<>();
       publish(cluster, 1, queue, sent);
       assertDelivers(cluster, 1, queue, sent);
+      // After a further loss, the shard must not begin empty again.
+      TestCluster.await(() -> toldIndex(cluster, 1, 0) > 0);
+    }
+  }
+
+  /** Returns the end of a replica as its node tells it to a node that recovers; -1 for none. */
+  private static long toldIndex(TestCluster cluster, int node, int shard) {
+    return cluster.member(node).lost.reply(0).getReplicasList().stream()
+        .filter(replica -> replica.getGroup() == shard)
+        .mapToLong(RecoveryReply.Replica::getIndex)
+        .findAny()
+        .orElse(-1);
+  }
+
+  private static void continueCatalogAlone(TestCluster cluster) throws IOException {
+    RatisConfig config =
+        new RatisConfig(
+            "test",
+            () -> "",
+            1,
+            "",
+            List.of(new RatisConfig.Peer(1, "127.0.0.1", cluster.port(1))),
+            cluster.directory(1).resolve("raft"),
+            null,
+            new RatisConfig.Limits(300, 1_000, 8 << 20, 1 << 30));
+    try (RatisNode node = RatisNode.create(config, List.of(), Map.of())) {
+      node.continueAlone(RaftGroup.CATALOG);
     }
   }
 
@@ -207,9 +257,13 @@ class LostNodesTest {
     cluster.awaitReady();
   }
 
-  /** Nodes 1 and 2 remain, and node 1 has only the saved beginning of each shard. */
-  private void assertNode2KeepsAllMessages(
-      TestCluster cluster, List<QueueRef> queues, Integer... lost) throws Exception {
+  /**
+   * Fills the queues, stops all nodes, and leaves node 1 only the saved beginning of each shard.
+   *
+   * @return the messages of each shard, all of which node 2 has
+   */
+  private List<List<String>> stopWithPartialCopies(TestCluster cluster, List<QueueRef> queues)
+      throws Exception {
     List<List<String>> sent = List.of(new ArrayList<>(), new ArrayList<>());
     for (QueueRef queue : queues) {
       List<String> texts = sent.get(queue.shard());
@@ -222,12 +276,12 @@ class LostNodesTest {
       DurableFiles.delete(replicaOfNode1(cluster, shard));
       Files.move(directory.resolve("saved" + shard), replicaOfNode1(cluster, shard));
     }
+    return sent;
+  }
 
-    cluster.lose(lost);
-    cluster.start(1);
-    cluster.start(2);
+  private static void assertDeliversAll(
+      TestCluster cluster, List<QueueRef> queues, List<List<String>> sent) throws Exception {
     cluster.awaitReady();
-
     for (QueueRef queue : queues) {
       assertDelivers(cluster, 1, queue, sent.get(queue.shard()));
     }

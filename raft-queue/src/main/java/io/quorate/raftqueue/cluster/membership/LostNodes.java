@@ -9,6 +9,7 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.raft.Checksums;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
 import io.quorate.raftqueue.raft.StoredReplica;
@@ -54,6 +55,10 @@ public final class LostNodes {
   /** Time without a connection after which a lost node counts as stopped. */
   private static final long SILENCE_MS = 3_000;
 
+  private static final Comparator<RecoveryReply.Replica> BY_LAST_ENTRY =
+      Comparator.comparingLong(RecoveryReply.Replica::getTerm)
+          .thenComparingLong(RecoveryReply.Replica::getIndex);
+
   private final int self;
   private final Path file;
 
@@ -72,12 +77,12 @@ public final class LostNodes {
   private long nextReportNanos = System.nanoTime();
 
   /** The groups with a replica on this node. */
-  private final Set<Integer> groups;
+  private final Map<Integer, RaftGroup> groups;
 
   /**
    * @param groups the groups with a replica on this node, as they start and end
    */
-  public LostNodes(ClusterConfig config, Set<Integer> groups) throws IOException {
+  public LostNodes(ClusterConfig config, Map<Integer, RaftGroup> groups) throws IOException {
     this.self = config.nodeId();
     this.groups = groups;
     this.file = config.dataDir().resolve(FILE);
@@ -155,7 +160,7 @@ public final class LostNodes {
         .removeIf(
             replica -> replica.hasMajorityWithout(nodes) && !(replica.isPartial() && areIn(known)));
     if (!affected.isEmpty()) {
-      Map<Integer, RecoveryReply> replies = awaitOthers(found.values(), links, rpc);
+      Map<Integer, RecoveryReply> replies = awaitOthers(found.values(), known, links, rpc);
       for (Map.Entry<Integer, StoredReplica> group : affected.entrySet()) {
         recover(group.getKey(), group.getValue(), replies, raft);
       }
@@ -185,9 +190,17 @@ public final class LostNodes {
    * setting: so no process has deliveries or sessions from before.
    */
   private Map<Integer, RecoveryReply> awaitOthers(
-      Collection<StoredReplica> found, NodeLinks links, NodeRpc rpc) throws InterruptedException {
+      Collection<StoredReplica> found, Membership known, NodeLinks links, NodeRpc rpc)
+      throws InterruptedException {
     Set<Integer> members = new TreeSet<>();
-    found.forEach(replica -> members.addAll(replica.holders()));
+    // After a crash in the recovery, the replicas may no longer name the other nodes.
+    known.present().forEach(node -> members.add(node.id()));
+    for (StoredReplica replica : found) {
+      // A partial replica can name nodes that were removed long ago.
+      replica.holders().stream()
+          .filter(node -> !replica.isPartial() || !known.nodes().containsKey(node))
+          .forEach(members::add);
+    }
     Map<Integer, RecoveryReply> replies = new HashMap<>();
     while (true) {
       // Nodes that this one does not know yet as members may have connected.
@@ -199,10 +212,10 @@ public final class LostNodes {
       asked.forEach(node -> pending.put(node, rpc.storedReplicas(node)));
       pending.forEach(
           (node, reply) -> {
-            RecoveryReply known = reply.exceptionally(failure -> null).join();
-            if (known != null && known.getLostList().containsAll(named)) {
-              replies.put(node, known);
-              known.getReplicasList().forEach(replica -> members.addAll(replica.getMembersList()));
+            RecoveryReply told = reply.exceptionally(failure -> null).join();
+            if (told != null && told.getLostList().containsAll(named)) {
+              replies.put(node, told);
+              told.getReplicasList().forEach(replica -> members.addAll(replica.getMembersList()));
             }
           });
       members.removeAll(nodes);
@@ -280,8 +293,7 @@ public final class LostNodes {
         .max(
             Comparator.<Map.Entry<Integer, RecoveryReply.Replica>, Boolean>comparing(
                     replica -> replica.getValue().getIsAlone())
-                .thenComparingLong(replica -> replica.getValue().getTerm())
-                .thenComparingLong(replica -> replica.getValue().getIndex())
+                .thenComparing(Map.Entry::getValue, BY_LAST_ENTRY)
                 .thenComparing(
                     Map.Entry.<Integer, RecoveryReply.Replica>comparingByKey().reversed()))
         .orElseThrow();
@@ -292,7 +304,7 @@ public final class LostNodes {
         .setGroup(group)
         .setTerm(replica.term())
         .setIndex(replica.index())
-        .addAllMembers(replica.holders())
+        .addAllMembers(replica.isPartial() ? List.of() : replica.holders())
         .setIsAlone(continued.contains(group) || (replica.namesOnly(self) && !replica.isPartial()))
         .build();
   }
@@ -302,13 +314,36 @@ public final class LostNodes {
     RecoveryReply.Builder reply = RecoveryReply.newBuilder().setId(id);
     Map<Integer, StoredReplica> found = stored;
     if (found == null) {
-      groups.forEach(
-          group -> reply.addReplicas(RecoveryReply.Replica.newBuilder().setGroup(group)));
+      groups
+          .keySet()
+          .forEach(group -> reply.addReplicas(RecoveryReply.Replica.newBuilder().setGroup(group)));
     } else {
-      reply.addAllLost(nodes);
-      found.forEach((group, replica) -> reply.addReplicas(encode(group, replica)));
+      Map<Integer, RecoveryReply.Replica> replicas = new TreeMap<>();
+      found.forEach((group, replica) -> replicas.put(group, encode(group, replica)));
+      groups.forEach((group, replica) -> addProgress(replica, replicas));
+      reply.addAllLost(nodes).addAllReplicas(replicas.values());
     }
     return reply.build();
+  }
+
+  /** A running replica may have grown since the start of this node, or be new. */
+  private static void addProgress(RaftGroup running, Map<Integer, RecoveryReply.Replica> replicas) {
+    Checksums sums = running.checksums();
+    if (sums == null || sums.applied().index() < 0) {
+      return;
+    }
+    Checksums.Position applied = sums.applied();
+    RecoveryReply.Replica atStart =
+        replicas.getOrDefault(running.id(), RecoveryReply.Replica.getDefaultInstance());
+    RecoveryReply.Replica now =
+        atStart.toBuilder()
+            .setGroup(running.id())
+            .setTerm(applied.term())
+            .setIndex(applied.index())
+            .build();
+    if (BY_LAST_ENTRY.compare(now, atStart) > 0) {
+      replicas.put(running.id(), now);
+    }
   }
 
   // ---- membership
