@@ -12,6 +12,8 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.quorate.admin.v1.Health;
+import io.quorate.chaos.cluster.AdminApi;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Command;
 import io.quorate.chaos.cluster.Repository;
@@ -73,6 +75,7 @@ class RollingUpgradeIT {
       CompletableFuture<Integer> publisher = CompletableFuture.supplyAsync(this::publish);
       CompletableFuture<Void> consumer = CompletableFuture.runAsync(() -> consume(publisher));
 
+      awaitHealthAtEachNode();
       change(next, 1, 2);
       declareAfterRefusals("at the new release", 1);
       declareAfterRefusals("at the old release", 3);
@@ -214,6 +217,22 @@ class RollingUpgradeIT {
           channel.basicReject(message.getEnvelope().getDeliveryTag(), true);
         }
       }
+    }
+  }
+
+  /**
+   * An upgrade begins at a healthy cluster. Each node is asked, because the first admin call loads
+   * the classes of the API: without an AOT cache, on a busy machine, that takes longer than the
+   * command line waits for one node.
+   */
+  private void awaitHealthAtEachNode() {
+    for (int node = 1; node <= NODES; node++) {
+      AdminApi admin = new AdminApi("127.0.0.1:" + cluster.adminPort(node));
+      Await.until(
+          "node " + node + " reports the health ok",
+          Duration.ofMinutes(3),
+          () -> admin.status().getHealth() == Health.HEALTH_OK,
+          () -> admin.status().toString());
     }
   }
 
