@@ -94,6 +94,7 @@ final class AdminClient implements AutoCloseable {
     List<Endpoint> attempts = new ArrayList<>(endpoints);
     Collections.rotate(attempts, -endpoints.indexOf(preferred));
     Endpoint slow = null;
+    boolean hasTimedOut = false;
     String refusal = null;
     while (!attempts.isEmpty()) {
       long shareMs =
@@ -114,6 +115,7 @@ final class AdminClient implements AutoCloseable {
         } else {
           unreachable.put(endpoint, endpoint + " " + reason(e, shareMs));
           if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            hasTimedOut = true;
             slow = attempts.isEmpty() ? null : endpoint; // the last one had all the time left
           }
         }
@@ -129,7 +131,8 @@ final class AdminClient implements AutoCloseable {
     throw AdminException.unreachable(
         "no node replied: "
             + String.join("; ", unreachable.values())
-            + "; set the addresses with --endpoint or QUORATE_ADMIN");
+            + "; set the addresses with --endpoint or QUORATE_ADMIN"
+            + (hasTimedOut ? ", or give busy nodes more time with --timeout" : ""));
   }
 
   /**

@@ -50,6 +50,14 @@ class AdminClientTest {
   }
 
   @Test
+  void aLongerTimeoutIsAdvisedOnlyIfANodeWasTooSlow() {
+    assertThatThrownBy(() -> call(DEADLINE_EXCEEDED, DEADLINE_EXCEEDED, DEADLINE_EXCEEDED))
+        .hasMessageContaining("--timeout");
+    assertThatThrownBy(() -> call(UNAVAILABLE, UNAVAILABLE, UNAVAILABLE))
+        .hasMessageNotContaining("--timeout");
+  }
+
+  @Test
   void theNextCallGoesRoundFromTheNodeThatReplied() {
     call(UNAVAILABLE, OK);
     call(UNAVAILABLE, UNAVAILABLE, OK);
