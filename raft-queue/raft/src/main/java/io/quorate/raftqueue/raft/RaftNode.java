@@ -42,7 +42,8 @@ public interface RaftNode extends AutoCloseable {
 
   /**
    * Makes this node the only member of a group whose majority is gone for good. All entries of its
-   * replica count as committed then. Before {@link #startGroup}; atomic.
+   * replica count as committed then. Before {@link #startGroup}. The members change atomically, and
+   * the call can be repeated after a crash.
    */
   void continueAlone(int id) throws IOException;
 
