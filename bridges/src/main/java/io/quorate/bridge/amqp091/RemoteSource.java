@@ -26,6 +26,7 @@ import io.quorate.bridge.amqp10.QueueAddress;
 import io.quorate.bridge.amqp10.QueueInquiry;
 import io.quorate.bridge.amqp10.StandIn;
 import io.quorate.bridge.remote.Connections;
+import io.quorate.bridge.remote.Declarations;
 import io.quorate.bridge.remote.Socket;
 import io.quorate.frontend.core.Purpose;
 import io.quorate.frontend.core.StreamOptions;
@@ -45,8 +46,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,8 +68,6 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private static final int CHECK_SHARE = 10;
 
   private static final String FROM_VERSION_4 = "[4-9]|\\d\\d";
-
-  private static final Pattern INEQUIVALENT = Pattern.compile("inequivalent arg '([^']+)'");
 
   private static final int MAX_PREFETCH = 65_535;
 
@@ -179,10 +176,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private void inquire() {
     QueueAddress queue = QueueAddress.ofAmqp091(address(), from.queue());
     inquiry = QueueInquiry.connect(context, queue, this::onInquiryLost);
-    inquiry.ask(answer -> onOpen(answer.isAutoDelete()));
+    inquiry.ask(answer -> onOpen(answer.isAutoDelete()), this::onInquiryLost);
   }
 
-  /** A user may be limited to one connection, or a proxy to AMQP 0-9-1. */
+  /** A user may be limited to one connection, a proxy to AMQP 0-9-1, or a broker by an alarm. */
   private void onInquiryLost(String reason) {
     if (isSpared) {
       onLost("cannot count the consumers of the auto-delete queue over AMQP 1.0: " + reason);
@@ -239,8 +236,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
         || !isRabbitMq(connection, "\\d+")) {
       return Sparing.NO;
     }
-    return switch (difference(connection, from.queue())) {
-      case "auto_delete" -> Sparing.YES;
+    return switch (Declarations.difference(connection, from.queue())) {
+      case Declarations.AUTO_DELETE -> Sparing.YES;
       case "" -> isRabbitMq(connection, FROM_VERSION_4) ? Sparing.INQUIRE : Sparing.NO;
       default -> Sparing.NO;
     };
@@ -290,35 +287,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     }
     String refusal = tryOffset(connection, queue);
     return refusal.endsWith("rabbit_quorum_queue")
-        || (refusal.endsWith("...") && difference(connection, queue).startsWith("x-"));
-  }
-
-  /**
-   * Returns the property that the refusal of a declaration names: {@code auto_delete} for such a
-   * queue, and an argument for any other; empty if the user may not declare. A broker names only
-   * the first difference, so a queue that is not durable needs a second declaration.
-   */
-  private static String difference(Connection connection, String queue) throws IOException {
-    String first = difference(connection, queue, true);
-    return first.equals("durable") ? difference(connection, queue, false) : first;
-  }
-
-  private static String difference(Connection connection, String queue, boolean isDurable)
-      throws IOException {
-    try {
-      // Brokers compare first and validate afterwards, so the invalid time creates no queue.
-      attempt(
-          connection,
-          own -> own.queueDeclare(queue, isDurable, false, false, Map.of("x-expires", 0)),
-          AMQP.ACCESS_REFUSED);
-      return "";
-    } catch (IOException e) {
-      if (Connections.replyCode(e) != AMQP.PRECONDITION_FAILED) {
-        throw e;
-      }
-      Matcher refusal = INEQUIVALENT.matcher(Connections.reason(e));
-      return refusal.find() ? refusal.group(1) : "";
-    }
+        || (refusal.endsWith("...") && Declarations.difference(connection, queue).startsWith("x-"));
   }
 
   /** Restarts the time of {@code x-expires}. Blocks. */
@@ -520,19 +489,23 @@ public final class RemoteSource extends RemoteEnd implements Source {
       Predicate<QueueInquiry.Answer> condition, Consumer<QueueInquiry.Answer> change) {
     long begunNanos = System.nanoTime();
     isChanging = true;
+    Runnable countLater =
+        () -> {
+          isChanging = false;
+          countAtNanos =
+              begunNanos + Math.max(COUNT_NANOS, CHECK_SHARE * (System.nanoTime() - begunNanos));
+          listener().onConsumerChanged();
+        };
     Consumer<QueueInquiry.Answer> onCounted =
         counts -> {
           if (condition.test(counts)) {
             change.accept(counts);
           } else {
-            isChanging = false;
-            countAtNanos =
-                begunNanos + Math.max(COUNT_NANOS, CHECK_SHARE * (System.nanoTime() - begunNanos));
-            listener().onConsumerChanged();
+            countLater.run();
           }
         };
     if (inquiry != null) {
-      inquiry.ask(onCounted);
+      inquiry.ask(onCounted, reason -> countLater.run());
     } else {
       request(
           channel -> {

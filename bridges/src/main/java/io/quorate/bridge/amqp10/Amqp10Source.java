@@ -122,7 +122,7 @@ public final class Amqp10Source implements Source {
       attach(session);
       return;
     }
-    QueueInquiry inquiry = new QueueInquiry(peer, queue.name());
+    QueueInquiry inquiry = new QueueInquiry(context, peer, queue);
     inquiry.attach(session);
     inquiry.ask(
         answer -> {
@@ -132,7 +132,8 @@ public final class Amqp10Source implements Source {
           } else {
             attach(session);
           }
-        });
+        },
+        reason -> peer.lose(null, "cannot ask whether the queue is auto-delete: " + reason));
   }
 
   private void attach(Session session) {

@@ -1,9 +1,14 @@
 package io.quorate.bridge.amqp10;
 
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Connection;
 import io.quorate.bridge.Context;
+import io.quorate.bridge.remote.Declarations;
 import io.quorate.frontend.message.Addresses;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.qpid.protonj2.buffer.ProtonBuffer;
 import org.apache.qpid.protonj2.buffer.ProtonBufferAllocator;
@@ -26,22 +31,39 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks RabbitMQ 4 or Quorate about a queue, at their address {@code /management}. Unlike a
- * declaration, that needs no configure permission. A failure ends the connection. For the loop.
+ * declaration, that needs no configure permission. A broker with an alarm takes no message, and so
+ * no question: then declarations have to do. A question without an answer leaves the connection
+ * open, since that may have the last consumer of the queue. For the loop.
  */
 public final class QueueInquiry {
   private static final String ADDRESS = "/management";
 
+  /** So long a question waits until the broker takes it. */
+  private static final long SEND_MS = 2_000;
+
   /** A missing queue is not auto-delete, and has nothing. */
   public record Answer(boolean isAutoDelete, long ready, long consumers) {}
 
+  private static final class Question {
+    final Consumer<Answer> onAnswer;
+    final Consumer<String> onFailed;
+    boolean isDue = true;
+
+    Question(Consumer<Answer> onAnswer, Consumer<String> onFailed) {
+      this.onAnswer = onAnswer;
+      this.onFailed = onFailed;
+    }
+  }
+
+  private final Context context;
   private final Peer peer;
-  private final String queue;
+  private final QueueAddress queue;
   private @Nullable Sender requests;
   private @Nullable Receiver replies;
-  private @Nullable Consumer<Answer> asker;
-  private boolean isDue;
+  private @Nullable Question question;
 
-  QueueInquiry(Peer peer, String queue) {
+  QueueInquiry(Context context, Peer peer, QueueAddress queue) {
+    this.context = context;
     this.peer = peer;
     this.queue = queue;
   }
@@ -49,7 +71,7 @@ public final class QueueInquiry {
   /** Over a connection of its own. */
   public static QueueInquiry connect(Context context, QueueAddress queue, Consumer<String> onLost) {
     Peer peer = new Peer(context, queue.amqp10(), (condition, reason) -> onLost.accept(reason));
-    QueueInquiry inquiry = new QueueInquiry(peer, queue.name());
+    QueueInquiry inquiry = new QueueInquiry(context, peer, queue);
     peer.open(
         session -> {
           inquiry.attach(session);
@@ -81,23 +103,56 @@ public final class QueueInquiry {
     return peer.watch(link).open();
   }
 
-  /** One question at a time. */
-  public void ask(Consumer<Answer> then) {
-    asker = then;
-    isDue = true;
+  /** One question at a time. Neither is called when the connection has ended. */
+  public void ask(Consumer<Answer> onAnswer, Consumer<String> onFailed) {
+    Question asked = new Question(onAnswer, onFailed);
+    question = asked;
     peer.attempt(this::sendIfDue);
+    declareLater(asked);
+  }
+
+  /** A slow connection is no alarm, so the time counts from when the links are attached. */
+  private void declareLater(Question asked) {
+    if (asked.isDue) {
+      boolean isAttached = requests != null && requests.isRemotelyOpen();
+      Runnable next = isAttached ? () -> declareIfDue(asked) : () -> declareLater(asked);
+      context.loop().schedule(() -> peer.attempt(next), SEND_MS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void declareIfDue(Question asked) {
+    if (asked.isDue) {
+      asked.isDue = false;
+      String text = "the broker takes no question, as during an alarm, and a declaration fails: ";
+      context.then(
+          context.connections().call(queue.amqp091(), this::declare),
+          answer -> peer.attempt(() -> asked.onAnswer.accept(answer)),
+          reason -> peer.attempt(() -> asked.onFailed.accept(text + reason)));
+    }
+  }
+
+  private Answer declare(Connection connection) throws IOException {
+    AMQP.Queue.DeclareOk counts = Declarations.count(connection, queue.name());
+    String difference = Declarations.difference(connection, queue.name());
+    if (difference.isEmpty()) {
+      throw new IOException("the user may not declare the queue");
+    }
+    return new Answer(
+        difference.equals(Declarations.AUTO_DELETE),
+        counts.getMessageCount(),
+        counts.getConsumerCount());
   }
 
   private void sendIfDue() {
-    if (!isDue || requests == null || !requests.isSendable()) {
+    if (question == null || !question.isDue || requests == null || !requests.isSendable()) {
       return;
     }
-    isDue = false;
+    question.isDue = false;
     Properties properties =
         new Properties()
             .setMessageId("queue")
             .setSubject("GET")
-            .setTo(Addresses.ofQueue(queue))
+            .setTo(Addresses.ofQueue(queue.name()))
             .setReplyTo("$me");
     Encoder encoder = CodecFactory.getDefaultEncoder();
     ProtonBuffer request = ProtonBufferAllocator.defaultAllocator().allocate();
@@ -111,14 +166,14 @@ public final class QueueInquiry {
     if (!delivery.isPartial()) {
       peer.attempt(
           () -> {
-            Answer answer = read(delivery.readAll());
+            ProtonBuffer reply = delivery.readAll();
             delivery.settle();
-            Objects.requireNonNull(asker).accept(answer);
+            answer(Objects.requireNonNull(question), reply);
           });
     }
   }
 
-  private static Answer read(ProtonBuffer reply) {
+  private static void answer(Question asked, ProtonBuffer reply) {
     Decoder decoder = CodecFactory.getDefaultDecoder();
     String status = "";
     Object body = null;
@@ -131,15 +186,16 @@ public final class QueueInquiry {
       }
     }
     if (status.equals("404")) {
-      return new Answer(false, 0, 0);
+      asked.onAnswer.accept(new Answer(false, 0, 0));
     } else if (body instanceof Map<?, ?> fields
         && fields.get("auto_delete") instanceof Boolean isAutoDelete
         && fields.get("message_count") instanceof Number ready
         && fields.get("consumer_count") instanceof Number consumers) {
-      return new Answer(isAutoDelete, ready.longValue(), consumers.longValue());
+      asked.onAnswer.accept(new Answer(isAutoDelete, ready.longValue(), consumers.longValue()));
+    } else {
+      asked.onFailed.accept(
+          "expected a description of the queue, got %s: %s".formatted(status, body));
     }
-    throw new IllegalStateException(
-        "expected a description of the queue, got %s: %s".formatted(status, body));
   }
 
   public void close() {

@@ -88,7 +88,7 @@ public final class StandIn {
     Attachment(QueueAddress queue) {
       this.address = Addresses.ofQueue(queue.name());
       this.peer = new Peer(context, queue.amqp10(), (condition, reason) -> onLost(reason));
-      this.inquiry = new QueueInquiry(peer, queue.name());
+      this.inquiry = new QueueInquiry(context, peer, queue);
     }
 
     void open() {
@@ -114,14 +114,14 @@ public final class StandIn {
       }
       if (tried.isDone() && !isCounting) {
         isCounting = true;
-        inquiry.ask(this::onCounted);
+        inquiry.ask(counts -> onCounted(counts.consumers() > 1), reason -> onCounted(false));
       }
       tickLater();
     }
 
-    private void onCounted(QueueInquiry.Answer counts) {
+    private void onCounted(boolean hasOther) {
       isCounting = false;
-      sightings = replacing == 0 && counts.consumers() > 1 ? sightings + 1 : 0;
+      sightings = replacing == 0 && hasOther ? sightings + 1 : 0;
       if (sightings >= SIGHTINGS) {
         close();
       }

@@ -247,6 +247,46 @@ class ShovelIT {
     }
   }
 
+  /** During an alarm RabbitMQ takes no question at its address /management. */
+  @ParameterizedTest
+  @CsvSource({"amqp10,guest", "amqp091,reader"})
+  void aShovelEmptiesItsSourceDuringAnAlarm(String protocol, String user) throws Exception {
+    String name = "alarm" + ++count;
+    rabbitMq.evaluate(
+        """
+        catch rabbit_auth_backend_internal:add_user(<<"reader">>, <<"guest">>, <<"test">>),
+        rabbit_auth_backend_internal:set_permissions(
+            <<"reader">>, <<"/">>, <<"^$">>, <<"^$">>, <<".*">>, <<"test">>).
+        """);
+    try (Channel from = theirs.connection.createChannel();
+        Channel to = ours.connection.createChannel()) {
+      from.confirmSelect();
+      from.queueDeclare(name, true, false, false, null);
+      to.queueDeclare(name, true, false, false, null);
+      from.basicPublish("", name, null, new byte[] {1});
+      from.waitForConfirmsOrDie(60_000);
+
+      setAlarm(true);
+      try {
+        ours.api.put(
+            name,
+            sourceInRabbitMq(protocol, name).replace("//guest:", "//" + user + ":")
+                + "'dest-uri':'amqp://','dest-queue':'%s'".formatted(name));
+        assertNext(to, name, 1);
+      } finally {
+        setAlarm(false);
+      }
+      ours.api.delete(name);
+    }
+  }
+
+  private static void setAlarm(boolean isOn) throws Exception {
+    rabbitMq.evaluate(
+        isOn
+            ? "rabbit_alarm:set_alarm({{resource_limit, memory, node()}, []}), rabbit_alarm:get_alarms()."
+            : "rabbit_alarm:clear_alarm({resource_limit, memory, node()}), rabbit_alarm:get_alarms().");
+  }
+
   @ParameterizedTest
   @CsvSource({"amqp091,local", "amqp091,amqp091", "amqp091,amqp10", "amqp10,amqp10"})
   void aMessageArrivesAfterItsProducersFloorAndEpochHavePassedIt(String in, String out)
