@@ -88,6 +88,9 @@ public interface Source {
   /** Precedes {@link #demand}, for a source that cannot follow the room. It never falls. */
   default void setPrefetch(int messages) {}
 
+  /** Precedes {@link #demand} once the bridge ends: {@link #close} will follow within seconds. */
+  default void onEnding() {}
+
   /** Whether its deliveries fill its window, so that the next comes only when one has ended. */
   default boolean isSaturated() {
     return false;

@@ -171,6 +171,9 @@ public final class Transfer implements Work {
     Input from = input;
     if (from != null && from.isOpen) {
       from.source.setPrefetch(prefetch());
+      if (end != null) {
+        from.source.onEnding();
+      }
       from.source.demand(end == null && !isLeaving && !hasEnough() && hooks.isWanted(), room());
       recountIfIdle(from, now);
       yieldMemory(from, now);

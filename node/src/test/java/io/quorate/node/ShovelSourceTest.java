@@ -257,6 +257,26 @@ class ShovelSourceTest extends ShovelFixture {
     await("only the shovel's consumer", () -> source.consumerCount(from) == 1);
   }
 
+  /** Without its queue, the publishers of an exchange would get confirms for nothing. */
+  @ParameterizedTest
+  @CsvSource({", true", "/queues/, false"})
+  void anEmptyAutoDeleteQueueKeepsItsBindingsWhenItsLastConsumerRestarts(
+      String address, boolean mayConfigure) throws Exception {
+    declareAutoDelete(Route.PULL);
+    source.queueBind(from, "amq.direct", from);
+    pull(address, mayConfigure);
+    leaveShovelAsLastConsumer();
+    String restarting = channelOfLastConsumer();
+
+    api.succeed("DELETE", "shovels/vhost/%2F/" + name + "/restart", "");
+
+    awaitEndOfConsumer(restarting);
+    source.basicPublish("amq.direct", from, null, "0".getBytes(UTF_8));
+    assertThat(receive(target, to, 1)).isEqualTo(numbers(1));
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    awaitNoQueue(Route.PULL, from);
+  }
+
   /** The shovel gives its messages back after five seconds, in which it cannot read its socket. */
   @Test
   void aRemoteAutoDeleteQueueOutlastsRefusedMessagesThatFillTheMemory() throws Exception {

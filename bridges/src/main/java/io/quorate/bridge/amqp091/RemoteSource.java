@@ -119,6 +119,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private boolean mayBeAutoDelete;
 
   private @Nullable String consumerTag;
+  private boolean isEnding;
   private boolean isChanging;
   private boolean isChecking;
   private boolean isPollPaused;
@@ -402,6 +403,11 @@ public final class RemoteSource extends RemoteEnd implements Source {
   }
 
   @Override
+  public void onEnding() {
+    isEnding = true;
+  }
+
+  @Override
   public void demand(boolean isWanted, long room) {
     followCatalog();
     content.reserve();
@@ -443,6 +449,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
    * thread, so one request counts again and cancels.
    */
   private void leave(String tag, QueueInquiry.Answer counts) {
+    if (isEnding && counts.consumers() <= 1) {
+      listener().onInterrupted(); // only close() keeps the queue and its bindings for a successor
+      return;
+    }
     if (inquiry != null || counts.consumers() <= 1) {
       cancel(tag);
       return;
