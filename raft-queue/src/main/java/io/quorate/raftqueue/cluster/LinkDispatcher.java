@@ -84,11 +84,14 @@ final class LinkDispatcher implements LinkListener {
       case BLOCKS_QUERY -> member.streams.onRequest(link, message.getBlocksQuery());
       case COPY -> member.streams.onRequest(link, message.getCopy());
       case USAGE_QUERY -> link.send(member.usage.reply(message.getUsageQuery()));
-      case RECOVERY_QUERY ->
+      case RECOVERY_QUERY -> {
+        if (member.lost.canReply()) { // else the other node asks again
           link.send(
               FromNode.newBuilder()
                   .setRecovery(member.lost.reply(message.getRecoveryQuery().getId()))
                   .build());
+        }
+      }
       case REPLICA_QUERY,
           TRANSFER,
           MESSAGES_QUERY,

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.link.v1.Location;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
@@ -53,13 +54,21 @@ final class NodeStart {
   /** Starts when the groups that have lost their majority are recovered. */
   private void recover(RaftGroup catalogGroup) {
     try {
-      member.lost.recover(member.raft, member.links, member.rpc, member.members.current());
+      member.lost.recover(
+          member.raft, member.links, member.rpc, member.members.current(), this::callBack);
       member.localGroups.startGroups(catalogGroup);
       startServing();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // this node closes
     } catch (IOException | RuntimeException e) {
       member.fail(e);
+    }
+  }
+
+  private void callBack(int node) {
+    Location told = member.membership.toldLocation(node);
+    if (told != null) {
+      member.connect(node, told.getHost(), told.getRaftPort());
     }
   }
 

@@ -201,6 +201,71 @@ class LostNodesTest {
     }
   }
 
+  @Test
+  void aNodeThatWasAwayAsksTheNodeThatHasJoinedMeanwhile() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      joinWithoutNode2(cluster, 1);
+      ClusterMemberTest.declare(cluster.broker(4), "later", 0);
+      List.of(1, 3, 4).forEach(cluster::stop);
+
+      cluster.lose(1, 3);
+      cluster.start(4);
+      cluster.start(2);
+
+      cluster.awaitReady();
+      assertThat(membership(cluster, 2).members()).contains(2, 4);
+      assertThat(listReplaced(cluster, List.of(4))).isEmpty();
+    }
+  }
+
+  /** Only node 2 believes that the catalog has lost its majority. */
+  @Test
+  void aNodeThatWasAwayKeepsItsVoteInAGroupThatHasGrown() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      joinWithoutNode2(cluster, 2);
+      List.of(1, 3, 4, 5).forEach(cluster::stop);
+
+      cluster.lose(1, 3);
+      for (int node : List.of(4, 5, 2)) {
+        cluster.start(node);
+      }
+
+      cluster.awaitReady();
+      TestCluster.await(LIMIT, () -> membership(cluster, 2).members().equals(List.of(2, 4, 5)));
+    }
+  }
+
+  private static void joinWithoutNode2(TestCluster cluster, int count) throws IOException {
+    cluster.startAll();
+    MembershipTest.awaitRest(cluster, 1);
+    cluster.stop(2);
+    for (int i = 0; i < count; i++) {
+      RaftGroup catalog = cluster.member(cluster.join()).groups.get(RaftGroup.CATALOG);
+      int voters = 4 + i;
+      TestCluster.await(LIMIT, () -> catalog.status().members().size() == voters);
+    }
+    cluster.awaitReady();
+  }
+
+  /** The leader of the catalog would let a shard begin empty that no reply names. */
+  @Test
+  void aNodeTellsNoReplicasBeforeItHasReadThem() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.startAll();
+      cluster.stop(2);
+      TestCluster.await(() -> !cluster.member(1).links.isReachable(2));
+      cluster.lose(3);
+      cluster.start(2); // it waits for node 3 to stop
+      TestCluster.await(() -> cluster.member(1).links.isReachable(2));
+
+      assertThat(cluster.member(1).rpc.storedReplicas(2)).failsWithin(LIMIT);
+
+      cluster.stop(3);
+      cluster.awaitReady();
+      assertThat(cluster.member(1).rpc.storedReplicas(2).join().getReplicasList()).hasSize(3);
+    }
+  }
+
   /** Returns the end of a replica as its node tells it to a node that recovers; -1 for none. */
   private static long toldIndex(TestCluster cluster, int node, int shard) {
     return cluster.member(node).lost.reply(0).getReplicasList().stream()

@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -125,9 +126,12 @@ public final class LostNodes {
    * @param raft its port is open, and its groups have not started
    * @param links connected to all nodes that this one knows, also to the lost ones if they run
    * @param known the last membership that this node knew
+   * @param callBack connects to a node that has connected to this one, at the address that it tells
    */
-  public void recover(RaftNode raft, NodeLinks links, NodeRpc rpc, Membership known)
+  public void recover(
+      RaftNode raft, NodeLinks links, NodeRpc rpc, Membership known, IntConsumer callBack)
       throws IOException, InterruptedException {
+    long beginNanos = System.nanoTime();
     Map<Integer, StoredReplica> found = new TreeMap<>();
     for (int group = RaftGroup.CATALOG; group < ClusterSettings.MAX_SHARDS; group++) {
       if (raft.isStored(group)) {
@@ -160,7 +164,11 @@ public final class LostNodes {
         .removeIf(
             replica -> replica.hasMajorityWithout(nodes) && !(replica.isPartial() && areIn(known)));
     if (!affected.isEmpty()) {
-      Map<Integer, RecoveryReply> replies = awaitOthers(found.values(), known, links, rpc);
+      // Nodes that this one does not know need time to connect, also in a repeated recovery.
+      TimeUnit.NANOSECONDS.sleep(
+          beginNanos + TimeUnit.MILLISECONDS.toNanos(SILENCE_MS) - System.nanoTime());
+      Map<Integer, RecoveryReply> replies =
+          awaitOthers(found.values(), known, links, rpc, callBack);
       for (Map.Entry<Integer, StoredReplica> group : affected.entrySet()) {
         recover(group.getKey(), group.getValue(), replies, raft);
       }
@@ -190,7 +198,11 @@ public final class LostNodes {
    * setting: so no process has deliveries or sessions from before.
    */
   private Map<Integer, RecoveryReply> awaitOthers(
-      Collection<StoredReplica> found, Membership known, NodeLinks links, NodeRpc rpc)
+      Collection<StoredReplica> found,
+      Membership known,
+      NodeLinks links,
+      NodeRpc rpc,
+      IntConsumer callBack)
       throws InterruptedException {
     Set<Integer> members = new TreeSet<>();
     // After a crash in the recovery, the replicas may no longer name the other nodes.
@@ -203,9 +215,13 @@ public final class LostNodes {
     }
     Map<Integer, RecoveryReply> replies = new HashMap<>();
     while (true) {
-      // Nodes that this one does not know yet as members may have connected.
-      Set<Integer> asked = new TreeSet<>(links.connectedFrontends());
-      asked.addAll(members);
+      for (int node : links.connectedFrontends()) {
+        if (!known.nodes().containsKey(node)) { // it has joined while this node was away
+          members.add(node);
+          callBack.accept(node);
+        }
+      }
+      Set<Integer> asked = new TreeSet<>(members);
       asked.removeAll(nodes);
       asked.remove(self);
       Map<Integer, CompletableFuture<RecoveryReply>> pending = new HashMap<>();
@@ -263,9 +279,10 @@ public final class LostNodes {
           own.isInEveryMajority(nodes)
               ? "It has all confirmed operations"
               : "Confirmed operations that it had not received are missing");
-    } else if (own.hasMajorityWithout(nodes) && !own.namesOnly(self)) {
-      // The replica is partial, and the others may need its vote.
-      raft.acceptLossAfter(group, last.getValue().getTerm(), last.getValue().getIndex());
+    } else if (mayNeedVote(own, last.getValue())) {
+      if (own.isPartial()) {
+        raft.acceptLossAfter(group, last.getValue().getTerm(), last.getValue().getIndex());
+      }
     } else {
       LOG.warn(
           "{}: node {} has the last entry. The replica of this node is replaced; its files are in"
@@ -274,6 +291,16 @@ public final class LostNodes {
           last.getKey(),
           raft.setAside(group));
     }
+  }
+
+  /**
+   * Whether the group may go on with its members, of which this node is one. A replica that has
+   * missed changes cannot tell that by itself, and an empty one would not vote.
+   */
+  private boolean mayNeedVote(StoredReplica own, RecoveryReply.Replica last) {
+    return !own.namesOnly(self)
+        && (own.hasMajorityWithout(nodes)
+            || (last.getHasMajority() && last.getMembersList().contains(self)));
   }
 
   /**
@@ -306,7 +333,13 @@ public final class LostNodes {
         .setIndex(replica.index())
         .addAllMembers(replica.isPartial() ? List.of() : replica.holders())
         .setIsAlone(continued.contains(group) || (replica.namesOnly(self) && !replica.isPartial()))
+        .setHasMajority(!replica.isPartial() && replica.hasMajorityWithout(nodes))
         .build();
+  }
+
+  /** False until a recovery has read the replicas. Others would take them for lost. */
+  public boolean canReply() {
+    return !areNamed() || stored != null;
   }
 
   /** What this node tells another one that recovers. */

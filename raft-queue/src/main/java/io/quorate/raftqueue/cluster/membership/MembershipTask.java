@@ -212,6 +212,11 @@ public final class MembershipTask {
     locations.put(node, location);
   }
 
+  /** Where another node says that it is; null if it has not connected yet. */
+  public @Nullable Location toldLocation(int node) {
+    return locations.get(node);
+  }
+
   // ---- as a node
 
   private void followAsNode(Membership current) {
