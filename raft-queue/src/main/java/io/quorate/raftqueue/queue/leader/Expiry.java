@@ -139,6 +139,11 @@ final class Expiry {
     }
   }
 
+  /** The time may have ended while a consumer had the message, which {@link #takeDue} left out. */
+  void onRetryDelayed(QueueMessages messages, long position) {
+    watch(messages, position);
+  }
+
   void onReady(QueueMessages messages, long position) {
     released.remove(position);
     if (position >= fresh) {
@@ -200,8 +205,12 @@ final class Expiry {
 
   private List<Long> takeDue(QueueMessages messages, QueueSettings settings, int max) {
     long now = queue.clusterTimeMs();
+    MessageView view = queue.messages();
+    boolean reachesRetries = queue.level() >= Release.LEVEL_3;
     LongPredicate canExpire =
-        position -> queue.messages().isReady(position) && !isOwed(messages.deliveryCount(position));
+        position ->
+            (view.isReady(position) || (reachesRetries && view.awaitsRetry(messages, position)))
+                && !isOwed(messages.deliveryCount(position));
     List<Long> ended = expiring.take(messages, now, canExpire, max);
     long firstAging = endedBelow();
     List<Long> aged =

@@ -495,6 +495,8 @@ final class FifoLeader extends ScheduledQueue
     boolean isByClient = states.unacked().isGivenBack(position);
     if (states.onReturned(messages, position, readyAtMs)) {
       rules.onReady(messages, position, isByClient);
+    } else {
+      rules.onRetryDelayed(messages, position);
     }
     touch();
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   deliver    READY                             --> UNACKED
  *   handOver   READY, DELAYED, UNACKED           --> UNACKED
- *   drop       READY                             --> LEAVING
+ *   drop       READY, DELAYED (for a retry)      --> LEAVING
  *   withdraw   READY, DELAYED, LETTER            --> LEAVING
  *   reclaim    UNACKED                           --> READY
  *   release    DELAYED                           --> READY
@@ -144,7 +144,8 @@ final class MessageStates implements MessageView {
 
   /** A rule of the queue removes a message. */
   void drop(QueueMessages messages, long position) {
-    require(isReady(position), "drop", position);
+    require(isReady(position) || awaitsRetry(messages, position), "drop", position);
+    delayed.onHandedOver(messages, position);
     leave(messages, position);
   }
 
@@ -293,6 +294,11 @@ final class MessageStates implements MessageView {
     // One that an operator is taking is not counted as delayed any more.
     State state = of(messages, position);
     return state != State.READY && state != State.UNACKED;
+  }
+
+  @Override
+  public boolean awaitsRetry(QueueMessages messages, long position) {
+    return of(position) == State.DELAYED && messages.deliveryCount(position) > 0;
   }
 
   @Override

@@ -17,6 +17,9 @@ interface MessageView {
   /** Whether a message was published with a delay, and has not become ready. */
   boolean awaitsFirstDelay(QueueMessages messages, long position);
 
+  /** Whether a message was requeued, and its retry delay has not passed. */
+  boolean awaitsRetry(QueueMessages messages, long position);
+
   long readyCount();
 
   long readyBytes();

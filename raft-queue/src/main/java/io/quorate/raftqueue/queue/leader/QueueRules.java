@@ -251,6 +251,10 @@ final class QueueRules {
     twins.onChanged();
   }
 
+  void onRetryDelayed(QueueMessages messages, long position) {
+    expiry.onRetryDelayed(messages, position);
+  }
+
   /** Whether a message must not be delivered any more, by settings that may be out of date. */
   boolean isUnfit(QueueMessages messages, long position, QueueSettings settings) {
     return removalOf(messages, position, messages.deliveryCount(position), settings) != null;
@@ -267,7 +271,9 @@ final class QueueRules {
       return true;
     }
     boolean mayReturn = queue.states.mayReturn(position);
-    if (!mayReturn && !queue.states.isReady(position)) {
+    if (!mayReturn
+        && !queue.states.isReady(position)
+        && !queue.states.awaitsRetry(messages, position)) {
       return false;
     }
     int deliveryCount = messages.deliveryCount(position) + (mayReturn ? 1 : 0);
