@@ -109,8 +109,8 @@ final class FeatureChecker {
         sim.check(
             // a new leader has no settings of a queue that is being deleted
             sim.isDeleted(message.queue)
-                || mayEndKey(sim.queueSettings(message.queue), other)
-                || former.stream().anyMatch(rules -> mayEndKey(rules, other)),
+                || mayEndKey(sim.queueSettings(message.queue), other, own)
+                || former.stream().anyMatch(rules -> mayEndKey(rules, other, own)),
             message.tag(),
             "stored although %s has its key",
             other.payload);
@@ -120,12 +120,12 @@ final class FeatureChecker {
     }
   }
 
-  private boolean mayEndKey(QueueSettings rules, TrackedMessage twin) {
+  private boolean mayEndKey(QueueSettings rules, TrackedMessage twin, Published copy) {
     if (rules.deduplicationHeader() == null) {
       return true;
     }
     if (rules.cacheSize() == 0 && rules.cacheTtl() == 0) {
-      return twin.removed || mayBeDoomed(twin);
+      return twin.removed || mayBeDoomed(twin) || wasAckHeld(twin, copy);
     }
     List<TrackedMessage> all = stored.getOrDefault(twin.queue, List.of());
     long ageMs = sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS - published.get(twin.payload).atMs();
@@ -139,6 +139,11 @@ final class FeatureChecker {
         && twin.expiresAtMs != 0
         && sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS >= twin.expiresAtMs
         && twin.unacked.stream().noneMatch(delivery -> sim.oracle().isHeld(twin, delivery));
+  }
+
+  /** From level 3 on, a key does not count while another shard decides its message's ack. */
+  private boolean wasAckHeld(TrackedMessage twin, Published copy) {
+    return sim.features().level() >= Release.LEVEL_3 && copy.atMs() <= twin.heldUntilMs;
   }
 
   void onDuplicate(long queue, String payload) {

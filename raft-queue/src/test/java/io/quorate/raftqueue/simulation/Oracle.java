@@ -2,6 +2,7 @@ package io.quorate.raftqueue.simulation;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Run;
@@ -9,6 +10,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.ApplyListener;
+import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
@@ -47,6 +49,7 @@ final class Oracle implements ApplyListener, QueueListener {
   private boolean fromClient;
 
   private final Set<Long> purged = new HashSet<>();
+  private final Set<TrackedMessage> held = new HashSet<>();
   private boolean closesIfEmpty;
   private Operation applied = Operation.getDefaultInstance();
 
@@ -125,8 +128,26 @@ final class Oracle implements ApplyListener, QueueListener {
         Operation alone =
             FeatureChecker.lowerLimit(operation, features.cancelled() - cancelledBefore);
         state.apply(empty.toBuilder().addRuns(one.clone().addOperations(alone)).build(), this);
+        if (operation.hasHold() || operation.hasEndHold()) {
+          followHolds();
+        }
       }
     }
+  }
+
+  private void followHolds() {
+    held.forEach(message -> message.heldUntilMs = sim.timeMs());
+    held.clear();
+    for (Hold hold : state.holds().all()) {
+      Holds.forEach(
+          hold,
+          (queue, positions) ->
+              positions.stream()
+                  .map(position -> messages.find(queue, position))
+                  .filter(Objects::nonNull)
+                  .forEach(held::add));
+    }
+    held.forEach(message -> message.heldUntilMs = Long.MAX_VALUE);
   }
 
   @Override

@@ -233,7 +233,7 @@ final class ShardScript {
       case "requeue" -> reject(receiver(first), words.subList(1, words.size()), true);
       case "reject" -> reject(receiver(first), words.subList(1, words.size()), false);
       case "commit-transaction" -> commit(receiver(first), words);
-      case "hold" -> hold(receiver(first), number(words, "id", 1), words.get(1));
+      case "hold" -> hold(receiver(first), words);
       case "hold-number" ->
           frontend(first)
               .client
@@ -466,12 +466,17 @@ final class ShardScript {
     receiver.frontend.client.commit(transaction.build(), 1, outcome("commit"));
   }
 
-  private void hold(Receiver receiver, long id, String body) {
+  private void hold(Receiver receiver, List<String> words) {
+    String body = words.get(1);
+    Operation ack = ackOf(receiver, body);
     receiver.frontend.client.hold(
         Hold.newBuilder()
-            .setId(transaction(id))
+            .setId(transaction(number(words, "id", 1)))
             .setHome(1)
-            .addOperations(ackOf(receiver, body))
+            .addOperations(
+                words.contains("requeue")
+                    ? Operation.newBuilder().setRequeue(ack.getAck()).build()
+                    : ack)
             .build(),
         outcome("hold " + body));
   }

@@ -28,6 +28,9 @@ final class TrackedMessage {
   /** Whether a transaction has acked it. */
   boolean committed;
 
+  /** When its ack was last held for another shard; the maximum while it is, and -1 if never. */
+  long heldUntilMs = -1;
+
   /** 0 if it is not delayed. */
   long readyAtMs;
 

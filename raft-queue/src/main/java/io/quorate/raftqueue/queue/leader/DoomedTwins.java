@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a message from being the duplicate of a twin that is about to be dropped. A drop is decided
- * when its cause has been applied, so it can follow the copy in the log.
+ * when its cause has been applied, so it can follow the copy in the log. So can a held ack, whose
+ * transaction has committed in another shard and may even have caused the copy.
  *
  * <p>Invariant: a twin counts only if it stays whatever becomes of the operations before the copy.
  * A copy that {@link #isInDoubt} waits for their outcome if it can, and is stored otherwise.
@@ -102,7 +103,9 @@ final class DoomedTwins {
     QueueMessages messages = queue.stored();
     return twin != 0
         && messages != null
-        && (mayBeUnfit.test(twin) || before.mayRemoveStored(key, messages, twin));
+        && (queue.states.unacked().isAckHeld(twin)
+            || mayBeUnfit.test(twin)
+            || before.mayRemoveStored(key, messages, twin));
   }
 
   private Displacement displacement(QueueSettings settings) {

@@ -200,13 +200,17 @@ final class FifoReleases implements QueueLeader.Releases {
   }
 
   @Override
-  public void onHeld(List<Long> positions) {
+  public void onHeld(List<Long> positions, boolean isRemoval) {
     QueueState state = queue.state();
     for (long position : positions) {
       queue.withdrawals.onApplied(position);
       if (state != null && state.messages().has(position)) {
         queue.states.onHeld(state.messages(), position);
       }
+    }
+    if (isRemoval && state != null && state.keys() != null) {
+      UnackedMessages unacked = queue.states.unacked();
+      unacked.onAcking(positions.stream().filter(unacked::isHeld).toList());
     }
   }
 }

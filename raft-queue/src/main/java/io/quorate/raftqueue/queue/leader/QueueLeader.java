@@ -66,8 +66,12 @@ interface QueueLeader extends QueueListener {
       return false;
     }
 
-    /** A transaction of another shard holds these messages now. */
-    default void onHeld(List<Long> positions) {}
+    /**
+     * A transaction of another shard holds these messages now.
+     *
+     * @param isRemoval whether they leave the queue if it commits
+     */
+    default void onHeld(List<Long> positions, boolean isRemoval) {}
   }
 
   /** What becomes of the consumers of a frontend that attaches or goes away. */

@@ -184,14 +184,12 @@ final class Transactions {
   // ---- holds
 
   void onHeld(Hold hold) {
-    Holds.forEach(
-        hold,
-        (queueId, positions) -> {
-          QueueLeader queue = queues.find(queueId);
-          if (queue != null) {
-            queue.releases().onHeld(positions);
-          }
-        });
+    for (Operation release : hold.getOperationsList()) {
+      QueueLeader queue = queues.find(Holds.queueId(release));
+      if (queue != null) {
+        queue.releases().onHeld(Holds.positions(release), !release.hasRequeue());
+      }
+    }
     long left = hold.getUntilMs() - context.clusterTimeMs();
     int timeout = context.options().holdTimeoutMs(); // at most, whatever the clocks are
     cancelLater(hold, Math.max(1, Math.min(left, timeout)));

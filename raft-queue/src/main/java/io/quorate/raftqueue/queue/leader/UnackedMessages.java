@@ -58,7 +58,7 @@ final class UnackedMessages {
   /** See {@link #isGivenBack}. */
   private Set<Long> givenBack = Set.of();
 
-  /** The messages whose ack is in the log and not applied, in a queue that has keys. */
+  /** The messages whose ack is in the log and not applied, or held, in a queue that has keys. */
   private Set<Long> acking = Set.of();
 
   /** Ready messages whose removal is in the log and not applied: their bytes by position. */
@@ -250,6 +250,11 @@ final class UnackedMessages {
   boolean mayBeAcked(long position) {
     Unacked message = messages.get(position);
     return acking.contains(position) || message == null || message.autoAcked() != null;
+  }
+
+  /** Whether another shard may have committed the ack. Known only in a queue that has keys. */
+  boolean isAckHeld(long position) {
+    return isHeld(position) && acking.contains(position);
   }
 
   private void forgetAcking(long position) {
