@@ -14,6 +14,7 @@ import io.quorate.frontend.server.TestBroker;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -219,6 +220,53 @@ class TransactionsTest extends ChannelFixture {
 
   private static int shard(TestBroker broker, String queue) {
     return broker.queues().catalog().queue("/", queue).ref().shard();
+  }
+
+  @Test
+  void a_mandatory_message_is_not_lost_with_a_queue_that_is_deleted_as_empty() throws Exception {
+    try (TestBroker sharded = TestBroker.withShards(2);
+        Connection client = sharded.connect();
+        Connection deleter = sharded.connect()) {
+      Channel plain = client.createChannel();
+      plain.queueDeclare("source0", true, false, false, null);
+      plain.queueDeclare("source1", true, false, false, null);
+      assertThat(shard(sharded, "source0")).isNotEqualTo(shard(sharded, "source1"));
+      for (int round = 0; round < 100; round++) {
+        String source = "source" + round % 2;
+        plain.queueDeclare("target", true, false, false, null);
+        plain.basicPublish("", source, null, new byte[0]);
+        assertThat(plain.messageCount(source)).isPositive();
+        Channel worker = client.createChannel();
+        CompletableFuture<Object> returned = new CompletableFuture<>();
+        worker.addReturnListener(message -> returned.complete(message));
+        worker.txSelect();
+        worker.basicPublish("", "target", true, null, new byte[0]);
+        worker.basicAck(worker.basicGet(source, false).getEnvelope().getDeliveryTag(), false);
+        Channel deleting = deleter.createChannel();
+        CompletableFuture<Boolean> wasEmpty =
+            CompletableFuture.supplyAsync(
+                () -> succeeds(() -> deleting.queueDelete("target", false, true)));
+
+        boolean isCommitted = succeeds(worker::txCommit);
+
+        if (wasEmpty.get() && isCommitted) {
+          assertThat(returned).as("the return in round %d", round).isDone();
+        }
+        worker.abort();
+        deleting.abort();
+        plain.queueDelete("target");
+      }
+    }
+  }
+
+  private static boolean succeeds(Callable<?> method) {
+    try {
+      method.call();
+      return true;
+    } catch (Exception e) {
+      assertThat(e).hasCauseInstanceOf(ShutdownSignalException.class);
+      return false;
+    }
   }
 
   @Test

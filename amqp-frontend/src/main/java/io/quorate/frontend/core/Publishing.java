@@ -354,7 +354,9 @@ public final class Publishing {
         counts.onUnroutable(held.mandatory());
         onUnroutable.accept(held);
       } else {
-        routed.add(new Commit.Publish(arrivals.stamp(held.message()), held.options(), queues));
+        Message stamped = arrivals.stamp(held.message());
+        boolean needsQueue = held.mandatory() && isOneReplicated(queues);
+        routed.add(new Commit.Publish(stamped, held.options(), queues, false, false, needsQueue));
         bytes += held.sizeBytes();
       }
     }
@@ -383,5 +385,13 @@ public final class Publishing {
           }
         });
     return ofStreams.await(committed, events);
+  }
+
+  /**
+   * A commit cannot return a mandatory message whose queue is deleted meanwhile, so it fails. It
+   * must not fail because one subscriber of several has left, or a subscriber's node is away.
+   */
+  private static boolean isOneReplicated(List<QueueRef> queues) {
+    return queues.size() == 1 && queues.get(0).replicated();
   }
 }
