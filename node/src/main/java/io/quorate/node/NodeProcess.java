@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +36,8 @@ final class NodeProcess {
   /** Blocks until the node has stopped. */
   ExitCode run() {
     Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "stop"));
-    stop.thenAccept(code -> watchStop(code, configuration.get(NodeSettings.STOP_TIMEOUT)));
+    Thread main = Thread.currentThread();
+    stop.thenAccept(code -> watchStop(main, code, configuration.get(NodeSettings.STOP_TIMEOUT)));
     LOG.info(
         "quorate-node {} on Java {}, process {}",
         Release.THIS.version(),
@@ -70,12 +72,14 @@ final class NodeProcess {
     halt(result);
   }
 
-  private void watchStop(ExitCode cause, Duration timeout) {
+  private void watchStop(Thread main, ExitCode cause, Duration timeout) {
     DaemonThreads.of(
             () -> {
               try {
                 if (!ended.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                  LOG.error("the node did not stop within stop.timeout; the process exits");
+                  Throwable place = new TimeoutException("the stop was waiting here");
+                  place.setStackTrace(main.getStackTrace());
+                  LOG.error("the node did not stop within stop.timeout; the process exits", place);
                   // A disk that hangs also keeps the node from stopping.
                   halt(cause == ExitCode.DISK ? cause : ExitCode.STOP_TIMEOUT);
                 }

@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -73,6 +74,39 @@ class NodeProcessTest {
         .doesNotContain("\tat ")
         .doesNotContain("WARN")
         .doesNotContain("ERROR");
+  }
+
+  @Test
+  void aStopThatTakesTooLongShowsWhatItWaitsFor() throws Exception {
+    String amqpPort = freePort();
+    Process node =
+        start(
+            "--data-dir",
+            directory.toString(),
+            "--raft-port",
+            freePort(),
+            "--amqp-port",
+            amqpPort,
+            "--amqp-close-timeout",
+            "1m",
+            "--stop-timeout",
+            "5s");
+    BufferedReader reader = node.inputReader(StandardCharsets.UTF_8);
+    readUntil(reader, " is ready: ", new StringBuilder());
+    Channel channel = connect(amqpPort, "guest", "guest").createChannel();
+    CompletableFuture<Void> isStuck = new CompletableFuture<>();
+    channel.addReturnListener( // on the thread that would answer connection.close
+        returned -> {
+          isStuck.complete(null);
+          node.onExit().join();
+        });
+    channel.basicPublish("", "nowhere", true, null, new byte[0]);
+    isStuck.get();
+
+    node.toHandle().destroy();
+
+    assertThat(rest(reader)).contains("within stop.timeout", "FrontendServer.close");
+    assertThat(exitCode(node)).isEqualTo(ExitCode.STOP_TIMEOUT.number());
   }
 
   @Test
