@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.link.v1.JoinRequest;
 import io.quorate.link.v1.RecoveryReply;
+import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Outcome;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -204,6 +206,7 @@ class LostNodesTest {
   @Test
   void aNodeThatWasAwayAsksTheNodeThatHasJoinedMeanwhile() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.startAll();
       joinWithoutNode2(cluster, 1);
       ClusterMemberTest.declare(cluster.broker(4), "later", 0);
       List.of(1, 3, 4).forEach(cluster::stop);
@@ -222,6 +225,7 @@ class LostNodesTest {
   @Test
   void aNodeThatWasAwayKeepsItsVoteInAGroupThatHasGrown() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.startAll();
       joinWithoutNode2(cluster, 2);
       List.of(1, 3, 4, 5).forEach(cluster::stop);
 
@@ -235,8 +239,47 @@ class LostNodesTest {
     }
   }
 
+  /** Node 2 has the last replica of a shard, and counts on a node that has deleted its own. */
+  @Test
+  void aNodeThatWasAwayContinuesAShardThatItsOtherMemberHasLeft() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.startAll();
+      QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
+      List<String> sent = new ArrayList<>();
+      publish(cluster, 2, queue, sent);
+      TestCluster.await(() -> cluster.member(2).replicas.get(0).stats().messages() == sent.size());
+      joinWithoutNode2(cluster, 2);
+      TestCluster.await(
+          LIMIT,
+          () -> place(cluster, 0, List.of(3, 4, 5)) && !cluster.member(1).groups.containsKey(0));
+      List.of(1, 3, 4, 5).forEach(cluster::stop);
+
+      cluster.lose(3, 4, 5);
+      cluster.start(1);
+      cluster.start(2);
+
+      cluster.awaitReady();
+      publish(cluster, 1, queue, sent);
+      assertDelivers(cluster, 1, queue, sent);
+    }
+  }
+
+  /** Returns whether a shard is to be on these nodes, and otherwise asks for that. */
+  private static boolean place(TestCluster cluster, int shard, List<Integer> nodes) {
+    Membership current = membership(cluster, 1);
+    boolean isPlaced = Set.copyOf(current.shards().get(shard)).equals(Set.copyOf(nodes));
+    if (!isPlaced) {
+      cluster
+          .member(1)
+          .catalogReplica
+          .changeCatalog(new CatalogChange.PutMembership(current.with(shard, nodes)))
+          .exceptionally(outdated -> null)
+          .join();
+    }
+    return isPlaced;
+  }
+
   private static void joinWithoutNode2(TestCluster cluster, int count) throws IOException {
-    cluster.startAll();
     MembershipTest.awaitRest(cluster, 1);
     cluster.stop(2);
     for (int i = 0; i < count; i++) {

@@ -140,7 +140,8 @@ public final class LostNodes {
         raft.forgetCopy(group);
       }
     }
-    if (!nodes.containsAll(named)) {
+    boolean isFirstAttempt = !nodes.containsAll(named);
+    if (isFirstAttempt) {
       awaitSilence(links);
       Set<Integer> all = new TreeSet<>(nodes);
       all.addAll(named);
@@ -163,6 +164,11 @@ public final class LostNodes {
         .values()
         .removeIf(
             replica -> replica.hasMajorityWithout(nodes) && !(replica.isPartial() && areIn(known)));
+    if (isFirstAttempt || areIn(known)) {
+      Map<Integer, StoredReplica> others = new TreeMap<>(found);
+      others.keySet().removeAll(affected.keySet());
+      affected.putAll(findDeserted(others, known, links, rpc, callBack));
+    }
     if (!affected.isEmpty()) {
       // Nodes that this one does not know need time to connect, also in a repeated recovery.
       TimeUnit.NANOSECONDS.sleep(
@@ -194,6 +200,69 @@ public final class LostNodes {
   }
 
   /**
+   * Returns the replicas whose majority needs nodes that have deleted theirs. A replica that has
+   * missed this change of the members would wait for their votes for ever.
+   *
+   * @param replicas each has a majority without the lost nodes, as far as it knows
+   */
+  private Map<Integer, StoredReplica> findDeserted(
+      Map<Integer, StoredReplica> replicas,
+      Membership known,
+      NodeLinks links,
+      NodeRpc rpc,
+      IntConsumer callBack)
+      throws InterruptedException {
+    Map<Integer, StoredReplica> open = new TreeMap<>(replicas);
+    Map<Integer, StoredReplica> deserted = new TreeMap<>();
+    Set<Integer> asked = new TreeSet<>();
+    known.present().forEach(node -> asked.add(node.id()));
+    replicas.values().forEach(replica -> asked.addAll(replica.holders()));
+    while (!open.isEmpty()) {
+      asked.addAll(callBackUnknown(known, links, callBack));
+      asked.removeAll(nodes);
+      asked.remove(self);
+      Map<Integer, RecoveryReply> replies = NodeRpc.gather(asked, rpc::storedReplicas).join();
+      for (int group : List.copyOf(open.keySet())) {
+        StoredReplica own = open.get(group);
+        Set<Integer> without = new TreeSet<>(nodes);
+        replies.forEach(
+            (node, reply) -> {
+              if (reply.getReplicasList().stream().noneMatch(told -> told.getGroup() == group)) {
+                without.add(node);
+              }
+            });
+        Set<Integer> doubtful = new TreeSet<>(own.holders());
+        doubtful.remove(self);
+        doubtful.removeAll(replies.keySet());
+        doubtful.addAll(without);
+        if (own.isPartial()
+            || own.hasMajorityWithout(doubtful)
+            || findLast(group, own, replies).getKey() != self) {
+          open.remove(group);
+        } else if (!own.hasMajorityWithout(without)) {
+          deserted.put(group, open.remove(group));
+        } else {
+          doubtful.removeAll(without);
+          reportWaiting(doubtful.iterator().next());
+        }
+      }
+      if (!open.isEmpty()) {
+        Thread.sleep(POLL_MS);
+      }
+    }
+    return deserted;
+  }
+
+  /** Connects to the nodes that have joined while this node was away, and returns them. */
+  private static List<Integer> callBackUnknown(
+      Membership known, NodeLinks links, IntConsumer callBack) {
+    List<Integer> unknown = new ArrayList<>(links.connectedFrontends());
+    unknown.removeAll(known.nodes().keySet());
+    unknown.forEach(callBack::accept);
+    return unknown;
+  }
+
+  /**
    * Waits for the replies of all nodes that may have replicas. They have started with the same
    * setting: so no process has deliveries or sessions from before.
    */
@@ -215,12 +284,7 @@ public final class LostNodes {
     }
     Map<Integer, RecoveryReply> replies = new HashMap<>();
     while (true) {
-      for (int node : links.connectedFrontends()) {
-        if (!known.nodes().containsKey(node)) { // it has joined while this node was away
-          members.add(node);
-          callBack.accept(node);
-        }
-      }
+      members.addAll(callBackUnknown(known, links, callBack));
       Set<Integer> asked = new TreeSet<>(members);
       asked.removeAll(nodes);
       asked.remove(self);
@@ -242,16 +306,18 @@ public final class LostNodes {
       members.stream()
           .filter(node -> !replies.containsKey(node))
           .findFirst()
-          .ifPresent(
-              node ->
-                  report(
-                      "waiting for node "
-                          + node
-                          + ": start it with cluster.lost = "
-                          + text(named)
-                          + " too, or add it to the setting if it is gone for good"));
+          .ifPresent(this::reportWaiting);
       Thread.sleep(POLL_MS);
     }
+  }
+
+  private void reportWaiting(int node) {
+    report(
+        "waiting for node "
+            + node
+            + ": start it with cluster.lost = "
+            + text(named)
+            + " too, or add it to the setting if it is gone for good");
   }
 
   private void report(String problem) {
@@ -276,7 +342,8 @@ public final class LostNodes {
           "{}: continues with the replica of this node, written until {}. {}",
           Members.groupName(group),
           Instant.ofEpochMilli(own.writtenMs()),
-          own.isInEveryMajority(nodes)
+          // If the members that it knows have a majority, it has missed a change of them.
+          own.isInEveryMajority(nodes) && !own.hasMajorityWithout(nodes)
               ? "It has all confirmed operations"
               : "Confirmed operations that it had not received are missing");
     } else if (mayNeedVote(own, last.getValue())) {
