@@ -25,7 +25,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -465,10 +464,7 @@ public final class LostNodes {
     return current.present().stream().anyMatch(node -> contains(node.id()));
   }
 
-  /**
-   * Returns the membership without the lost nodes; null if another node has not replied. A shard
-   * without any replica gets a remaining node, which founds it anew.
-   */
+  /** Returns the membership without the lost nodes; null if another node has not replied. */
   CompletableFuture<@Nullable Membership> removeFrom(Membership current, NodeRpc rpc) {
     List<Integer> remaining =
         current.present().stream().map(Membership.Node::id).filter(id -> !contains(id)).toList();
@@ -485,55 +481,9 @@ public final class LostNodes {
                   report("waiting for node " + node + ", to remove nodes " + text(nodes));
                 }
               }
-              return replies.size() == remaining.size() ? without(current, replies) : null;
+              return replies.size() == remaining.size()
+                  ? LossPlanner.without(current, nodes, self, replies)
+                  : null;
             });
-  }
-
-  /**
-   * @param replies of all remaining nodes
-   */
-  private Membership without(Membership current, Map<Integer, RecoveryReply> replies) {
-    List<Integer> remaining = List.copyOf(replies.keySet());
-    SortedMap<Integer, Membership.Node> changed = new TreeMap<>(current.nodes());
-    changed.replaceAll((id, node) -> contains(id) ? node.withState(State.REMOVED) : node);
-    if (changed.values().stream().noneMatch(Membership.Node::isMember)) {
-      LOG.warn("no active node is left: the standby nodes take over");
-      changed.replaceAll(
-          (id, node) -> node.state() == State.STANDBY ? node.withState(State.ACTIVE) : node);
-    }
-    SortedMap<Integer, List<Integer>> shards = new TreeMap<>(current.shards());
-    Set<Integer> founding = new TreeSet<>(current.founding());
-    shards.replaceAll(
-        (shard, replicas) -> {
-          if (replicas.stream().noneMatch(this::contains)) {
-            return replicas;
-          }
-          List<Integer> holders =
-              replies.entrySet().stream()
-                  .filter(
-                      reply ->
-                          reply.getValue().getReplicasList().stream()
-                              .anyMatch(replica -> replica.getGroup() == shard))
-                  .map(Map.Entry::getKey)
-                  .toList();
-          List<Integer> kept = new ArrayList<>(replicas);
-          kept.removeIf(this::contains);
-          if (!holders.isEmpty()) {
-            return kept.isEmpty() ? holders : kept;
-          }
-          LOG.warn("shard {}: all its replicas are lost, so it begins empty", shard);
-          founding.add(shard);
-          // A node that waits for its first replica already would continue to wait.
-          List<Integer> others = new ArrayList<>(remaining);
-          others.removeAll(kept);
-          List<Integer> founders = others.isEmpty() ? remaining : others;
-          return List.of(founders.get(shard % founders.size()));
-        });
-    Membership left =
-        new Membership(
-            current.version(), current.level(), changed, shards, founding, current.clusterId());
-    // In the same change, since all voters may be lost.
-    List<Integer> voters = new VoterPlanner(self, replies.keySet(), Set.of()).choose(left);
-    return left.withVoters(voters);
   }
 }
