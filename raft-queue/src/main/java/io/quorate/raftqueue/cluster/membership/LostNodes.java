@@ -221,8 +221,9 @@ public final class LostNodes {
       asked.removeAll(nodes);
       asked.remove(self);
       Map<Integer, RecoveryReply> replies = NodeRpc.gather(asked, rpc::storedReplicas).join();
-      for (int group : List.copyOf(open.keySet())) {
-        StoredReplica own = open.get(group);
+      for (Map.Entry<Integer, StoredReplica> entry : Map.copyOf(open).entrySet()) {
+        int group = entry.getKey();
+        StoredReplica own = entry.getValue();
         Set<Integer> without = new TreeSet<>(nodes);
         replies.forEach(
             (node, reply) -> {
@@ -239,7 +240,8 @@ public final class LostNodes {
             || findLast(group, own, replies).getKey() != self) {
           open.remove(group);
         } else if (!own.hasMajorityWithout(without)) {
-          deserted.put(group, open.remove(group));
+          open.remove(group);
+          deserted.put(group, own);
         } else {
           doubtful.removeAll(without);
           reportWaiting(doubtful.iterator().next());
