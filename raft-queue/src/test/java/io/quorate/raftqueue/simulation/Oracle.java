@@ -139,13 +139,14 @@ final class Oracle implements ApplyListener, QueueListener {
     held.forEach(message -> message.heldUntilMs = sim.timeMs());
     held.clear();
     for (Hold hold : state.holds().all()) {
-      Holds.forEach(
-          hold,
-          (queue, positions) ->
-              positions.stream()
-                  .map(position -> messages.find(queue, position))
-                  .filter(Objects::nonNull)
-                  .forEach(held::add));
+      for (Operation release : hold.getOperationsList()) {
+        if (!release.hasRequeue()) { // a requeued message stays, and so does its key
+          Holds.positions(release).stream()
+              .map(position -> messages.find(Holds.queueId(release), position))
+              .filter(Objects::nonNull)
+              .forEach(held::add);
+        }
+      }
     }
     held.forEach(message -> message.heldUntilMs = Long.MAX_VALUE);
   }
