@@ -59,7 +59,12 @@ STEPS = {
         "images": "the images, with Docker Compose and Testcontainers",
         "service": "the systemd service",
     }),
-    "releases": Step("left", {"releases": "the data and backups that the nodes of earlier releases write"}),
+    "releases": Step("left", {
+        "data-0.1.0": "the data and the backup that nodes of this release write",
+        "data-0.2.0": "the same for this release",
+        "data-0.3.0": "the same for this release",
+        "low-levels": "nodes that wait beside a cluster of 0.2.0, or one that was held at its level",
+    }),
     "tools": Step("right", {
         "manual": "the examples of the manual",
         "access": "proxies, LDAP, tokens and rights",

@@ -72,7 +72,10 @@ run_step() {
       end_to_end_tests "$processes"
       ;;
     releases)
-      build_releases 0.1.0 0.2.0 0.3.0
+      ! has_part data-0.1.0 || build_releases 0.1.0
+      ! has_part data-0.2.0 || build_releases 0.2.0
+      ! has_part data-0.3.0 || build_releases 0.3.0
+      ! has_part low-levels || build_releases 0.2.0 0.3.0
       end_to_end_tests "$processes"
       ;;
     console | bridges | recovery) end_to_end_tests "$processes" ;;
