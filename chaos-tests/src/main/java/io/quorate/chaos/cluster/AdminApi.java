@@ -154,12 +154,18 @@ public record AdminApi(String address) {
 
   /** Sets a policy by which a queue refuses publishes when it has a number of messages. */
   public SetPolicyResponse limitQueue(String queue, int length) throws AdminException {
+    return limitQueue(queue, length, "reject-publish");
+  }
+
+  /** As {@link #limitQueue(String, int)}, with any mode of overflow. */
+  public SetPolicyResponse limitQueue(String queue, int length, String overflow)
+      throws AdminException {
     Policy policy =
         Policy.newBuilder()
             .setName(queue)
             .setPattern("^" + queue + "$")
             .addSettings(PolicySetting.newBuilder().setKey("max-length").setNumber(length))
-            .addSettings(PolicySetting.newBuilder().setKey("overflow").setText("reject-publish"))
+            .addSettings(PolicySetting.newBuilder().setKey("overflow").setText(overflow))
             .build();
     return call(
         channel ->

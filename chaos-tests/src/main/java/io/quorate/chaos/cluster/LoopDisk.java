@@ -89,6 +89,17 @@ public final class LoopDisk {
     }
   }
 
+  /** The bytes that the node can still write. */
+  public long freeBytes() {
+    return mount.toFile().getUsableSpace();
+  }
+
+  /** The bytes in use, without the space that was taken away. */
+  public synchronized long usedBytes() {
+    long taken = filler(1).toFile().length() + filler(2).toFile().length();
+    return mount.toFile().getTotalSpace() - mount.toFile().getFreeSpace() - taken;
+  }
+
   /** Takes space away until about so much is left. */
   public synchronized void fill(long leftBytes) {
     try {

@@ -13,11 +13,12 @@ public final class NodeSettings {
   public static final String UNLIMITED_PREFETCH = "amqp.unlimited-prefetch";
   public static final String LEADS = "node.leads";
   public static final String CLUSTER_RESTORE = "cluster.restore";
+  public static final String DISK_FREE_LIMIT = "disk.free-limit";
+  public static final String BALANCE_INTERVAL = "cluster.balance-interval";
 
   /** A variable of the start scripts, which is passed in the same way. */
   public static final String AOT_CACHE = "aot-cache";
 
-  static final String DISK_FREE_LIMIT = "disk.free-limit";
   static final String LOOPBACK_USERS = "amqp.loopback-users";
   static final String ADMIN_LOOPBACK_USERS = "admin.loopback-users";
   static final String DEFAULT_PASSWORD = "default.password";

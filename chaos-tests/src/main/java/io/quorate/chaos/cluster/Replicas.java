@@ -100,6 +100,18 @@ public record Replicas(Cluster cluster) {
         () -> shards().toString());
   }
 
+  /** Makes a node the leader of a shard, and asks again while the cluster refuses. */
+  public void makeLeader(int shard, int node, Duration limit) {
+    Await.until(
+        "node " + node + " leads shard " + shard,
+        limit,
+        () -> {
+          cluster.admin(node).transferLeader(shard, node);
+          return true;
+        },
+        () -> shards().toString());
+  }
+
   private List<Shard> shards() throws AdminException {
     return AdminApi.askAny(cluster, cluster.nodes(), AdminApi::shards);
   }

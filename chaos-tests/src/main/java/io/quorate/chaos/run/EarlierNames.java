@@ -11,7 +11,8 @@ final class EarlierNames {
       Map.of(
           "metadata", "catalog",
           "peek", "queue",
-          "distant", "backlog",
+          "distant", "slow-consumers",
+          "backlog", "slow-consumers",
           "snapshot-leader-killed", "snapshot-interrupted",
           "snapshot-node-killed", "snapshot-interrupted",
           "snapshot-partition", "snapshot-interrupted",

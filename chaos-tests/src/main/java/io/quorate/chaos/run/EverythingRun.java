@@ -1,8 +1,5 @@
 package io.quorate.chaos.run;
 
-import io.quorate.chaos.check.Checks;
-import io.quorate.chaos.check.Report;
-import io.quorate.chaos.check.Verdict;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Capability;
 import io.quorate.chaos.cluster.Cluster;
@@ -42,9 +39,6 @@ record EverythingRun(String faultList, Duration time, long seed) {
 
   static final Duration USUAL_TIME = Duration.ofMinutes(3);
 
-  /** What came of a run, and the reasons in words. */
-  record Result(Verdict verdict, String text) {}
-
   /** The runs of equal length that together take a time. */
   static List<EverythingRun> parts(String faultList, Duration time, long firstSeed) {
     if (Fault.named(faultList).stream().anyMatch(fault -> fault.group() == Fault.Group.CLOCK)) {
@@ -74,7 +68,7 @@ record EverythingRun(String faultList, Duration time, long seed) {
    * @param echo whether faults are printed as they happen
    * @throws IllegalArgumentException if this machine does not allow a fault
    */
-  Result run(Path folder, boolean echo) throws IOException {
+  RunResult run(Path folder, boolean echo) throws IOException {
     List<Fault> faults = Fault.named(faultList);
     Set<Capability> needs = EnumSet.noneOf(Capability.class);
     for (Fault fault : faults) {
@@ -111,16 +105,8 @@ record EverythingRun(String faultList, Duration time, long seed) {
   }
 
   /** Judges a run by its folder alone. */
-  static Result judge(Path folder) throws IOException {
+  static RunResult judge(Path folder) throws IOException {
     Findings findings = Findings.judge(folder);
-    Verdict verdict = findings.verdict();
-    StringBuilder text = new StringBuilder(findings.toString());
-    for (Report report : Checks.checkNodes(folder)) {
-      verdict = verdict.and(report.verdict());
-      if (report.verdict() != Verdict.VALID) {
-        text.append('\n').append(report);
-      }
-    }
-    return new Result(verdict, text + "\n" + verdict + ": " + folder);
+    return new RunResult(findings.verdict(), findings.toString()).withChecksOfNodes(folder);
   }
 }

@@ -71,7 +71,7 @@ final class LongSuite {
     }
     faults.add(change);
     switch (workload) {
-      case LARGE, BACKLOG -> faults.add(Fault.CORRUPT_PAGES);
+      case LARGE, SLOW_CONSUMERS -> faults.add(Fault.CORRUPT_PAGES);
       case STREAM, STREAM_PIPELINE -> faults.add(Fault.CORRUPT_SEGMENTS);
       default -> faults.add(0, damageOfRaft(turn));
     }

@@ -1,6 +1,8 @@
 package io.quorate.chaos.run;
 
+import io.quorate.chaos.backlog.judge.Evidence;
 import io.quorate.chaos.check.Verdict;
+import io.quorate.chaos.cluster.Capability;
 import io.quorate.chaos.cluster.Provider;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.everything.journal.Journal;
@@ -177,6 +179,11 @@ public final class Main implements Callable<Integer> {
     return CommandLine.populateCommand(new Main(), arguments).parts();
   }
 
+  /** As {@link #plans(String...)}, for the workload {@code backlog}. */
+  static Optional<BacklogRun> backlog(String... arguments) {
+    return CommandLine.populateCommand(new Main(), arguments).backlog();
+  }
+
   /** Runs it and ends this process. */
   public static void main(String[] arguments) {
     System.exit(execute(arguments));
@@ -209,6 +216,10 @@ public final class Main implements Callable<Integer> {
     if (workloads.equals(EverythingRun.NAME) && recheck == null) {
       return exitCode(runEverything());
     }
+    Optional<BacklogRun> backlog = backlog();
+    if (backlog.isPresent()) {
+      return exitCode(runBacklog(backlog.get()));
+    }
     if ("partial".equals(suite)) {
       return exitCode(runPartial());
     }
@@ -233,6 +244,7 @@ public final class Main implements Callable<Integer> {
       print(workload.text(), workload.description());
     }
     print(EverythingRun.NAME, EverythingRun.DESCRIPTION);
+    print(BacklogRun.NAME, BacklogRun.DESCRIPTION + notHere(Capability.DISK.obstacle()));
     Fault.Group group = null;
     for (Fault fault : Fault.values()) {
       if (fault.group() != group) {
@@ -330,8 +342,9 @@ public final class Main implements Callable<Integer> {
     return minutes == null ? usual : Duration.ofMillis((long) (minutes * 60_000));
   }
 
-  private List<EverythingRun> parts() {
-    if (suite != null
+  /** Whether an option is given that no workload with its own judge takes. */
+  private boolean hasOptionOfPlans() {
+    return suite != null
         || earlier != null
         || mutants != null
         || !mutant.isEmpty()
@@ -339,7 +352,30 @@ public final class Main implements Callable<Integer> {
         || injectsEach
         || continues
         || rate != RunPlan.USUAL_RATE
-        || Provider.named(provider) != Provider.PROCESSES) {
+        || Provider.named(provider) != Provider.PROCESSES;
+  }
+
+  /** With options that this workload does not take, its name is one of the {@link EarlierNames}. */
+  private Optional<BacklogRun> backlog() {
+    boolean hasOtherOption =
+        hasOptionOfPlans() || faults != null || hasDefaultSettings || from != 1 || recheck != null;
+    return workloads.equals(BacklogRun.NAME) && !hasOtherOption
+        ? Optional.of(BacklogRun.draw(firstSeed(), timeOr(BacklogRun.USUAL_TIME)))
+        : Optional.empty();
+  }
+
+  private Verdict runBacklog(BacklogRun run) throws IOException {
+    System.out.println(run.command());
+    try {
+      return print(run.run(directory().resolve(stamp() + "-backlog-" + run.seed())));
+    } catch (AssertionError e) {
+      System.err.println("this run has no verdict: " + e);
+      return Verdict.UNKNOWN;
+    }
+  }
+
+  private List<EverythingRun> parts() {
+    if (hasOptionOfPlans()) {
       throw new IllegalArgumentException(
           "the workload everything takes only --faults, --minutes, --seed, --from, --dist and --output");
     }
@@ -367,7 +403,7 @@ public final class Main implements Callable<Integer> {
     return worst;
   }
 
-  private static Verdict print(EverythingRun.Result result) {
+  private static Verdict print(RunResult result) {
     System.out.println(result.text());
     return result.verdict();
   }
@@ -446,6 +482,10 @@ public final class Main implements Callable<Integer> {
     for (Path run : runs) {
       if (Files.exists(run.resolve(Journal.FILE))) {
         worst = worst.and(print(EverythingRun.judge(run)));
+        continue;
+      }
+      if (Files.exists(run.resolve(Evidence.FILE))) {
+        worst = worst.and(print(BacklogRun.judge(run)));
         continue;
       }
       Runner.Result result = new Runner.Result(run, ReportWriter.write(run), 0);

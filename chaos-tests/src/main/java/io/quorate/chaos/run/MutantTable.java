@@ -20,7 +20,7 @@ final class MutantTable {
   private static final List<Line> LINES =
       List.of(
           new Line("flag-dropped", Workloads.QUEUE, "none", 12),
-          new Line("unsafe-flush", Workloads.BACKLOG, "power-all", 60),
+          new Line("unsafe-flush", Workloads.SLOW_CONSUMERS, "power-all", 60),
           new Line("vote-forgotten", Workloads.QUEUE, "kill-all", 60));
 
   private MutantTable() {}

@@ -162,7 +162,7 @@ public enum Workloads {
     }
   },
 
-  BACKLOG("queues that grow, slow consumers, and gets at every node", EnumSet.of(Kind.GET)) {
+  SLOW_CONSUMERS("queues that grow, slow consumers, and gets at every node", EnumSet.of(Kind.GET)) {
     @Override
     void addClients(Workload workload) throws IOException {
       List<String> queues = workload.declareQueues("backlog");

@@ -20,7 +20,7 @@ class EverythingIT {
             EverythingRun.USUAL_TIME,
             Long.getLong("quorate.chaos.seed", 7));
 
-    EverythingRun.Result result =
+    RunResult result =
         run.run(Repository.module().resolve("target/runs/everything-" + System.nanoTime()), false);
 
     assertThat(result.verdict())

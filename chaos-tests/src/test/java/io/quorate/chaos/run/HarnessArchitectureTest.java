@@ -73,6 +73,11 @@ class HarnessArchitectureTest {
           "run");
 
   @ArchTest
+  static final ArchRule BACKLOG_JUDGE =
+      mayNotKnow(
+          "backlog.judge", "it judges the evidence alone", "cluster", "fault", "workload", "run");
+
+  @ArchTest
   static final ArchRule NODES =
       noClasses()
           .should()

@@ -59,8 +59,25 @@ class MainTest {
                 + "snapshot-partition,snapshot-power-lost");
     assertThat(plans)
         .map(RunPlan::workload)
-        .containsExactly(Workloads.CATALOG, Workloads.QUEUE, Workloads.BACKLOG);
+        .containsExactly(Workloads.CATALOG, Workloads.QUEUE, Workloads.SLOW_CONSUMERS);
     assertThat(Fault.named(plans.get(0).faultList())).containsExactly(Fault.SNAPSHOT_INTERRUPTED);
+  }
+
+  @Test
+  void theCommandOfABacklogRunRepeatsIt() {
+    BacklogRun run = Main.backlog("--workload", "backlog", "--minutes", "2.5").orElseThrow();
+
+    assertThat(run.incidents()).hasSize(3);
+    assertThat(Main.backlog(run.command().replace("chaos-tests/run ", "").split(" ")))
+        .contains(run);
+  }
+
+  @Test
+  void backlogWithFaultsIsTheWorkloadThatEarlierReleasesCalledSo() {
+    String line = "--workload backlog --faults crash";
+
+    assertThat(Main.backlog(line.split(" "))).isEmpty();
+    assertThat(plans(line)).map(RunPlan::workload).containsExactly(Workloads.SLOW_CONSUMERS);
   }
 
   @Test

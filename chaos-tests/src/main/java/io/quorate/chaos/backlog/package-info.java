@@ -1,0 +1,7 @@
+/**
+ * The workload {@code backlog}: draws incidents with stopped consumers and small disks, and plays
+ * them on a cluster.
+ *
+ * <p>Uses {@code cluster} and {@code backlog.judge}.
+ */
+package io.quorate.chaos.backlog;
