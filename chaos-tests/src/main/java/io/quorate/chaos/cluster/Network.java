@@ -44,12 +44,18 @@ public final class Network {
     return subnet.host(node);
   }
 
-  private void run(int node, String script) {
-    run(Objects.requireNonNull(namespaces.get(node), "not in this cluster: node " + node), script);
+  private String run(int node, String script) {
+    return run(
+        Objects.requireNonNull(namespaces.get(node), "not in this cluster: node " + node), script);
   }
 
-  private static void run(Path namespace, String script) {
-    Command.of("nsenter", "--net=" + namespace, "sh", "-ec", script).runSuccessfully();
+  private static String run(Path namespace, String script) {
+    return Command.of("nsenter", "--net=" + namespace, "sh", "-ec", script).runSuccessfully().out();
+  }
+
+  /** All bytes that have reached the interface of a node, over all its restarts. */
+  public long receivedBytes(int node) {
+    return Long.parseLong(run(node, "grep eth0: /proc/net/dev").trim().split("[:\\s]+", -1)[1]);
   }
 
   /** Drops what one node sends to another. */

@@ -12,20 +12,15 @@ import io.quorate.chaos.cluster.ClusterExtension;
 import io.quorate.chaos.cluster.ClusterOptions;
 import io.quorate.chaos.cluster.NodeMetrics;
 import io.quorate.chaos.cluster.NodeSettings;
-import io.quorate.chaos.cluster.StoredVote;
 import io.quorate.chaos.load.Amqp;
 import io.quorate.chaos.load.Load;
 import io.quorate.chaos.load.LoadOptions;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -69,11 +64,12 @@ class CatchUpIT {
               + behind
               + " needs is gone",
           Duration.ofSeconds(120 + MESSAGES / 1000),
-          () -> load.confirmed() >= MESSAGES && firstLogIndex(cluster, leader) > missedFrom + 1,
+          () ->
+              load.confirmed() >= MESSAGES && LogFiles.firstIndex(cluster, leader) > missedFrom + 1,
           () ->
               load.confirmed()
                   + " confirmed, the log begins at "
-                  + firstLogIndex(cluster, leader)
+                  + LogFiles.firstIndex(cluster, leader)
                   + ", needed from "
                   + missedFrom);
       load.stopPublishing();
@@ -153,25 +149,5 @@ class CatchUpIT {
       }
       assertThat(channel.messageCount(KEPT_QUEUE)).isZero();
     }
-  }
-
-  /**
-   * The first index of the log that a node still has of the shard with the most entries, by the
-   * names of Ratis's files: the only place where it can be seen from outside.
-   */
-  private static long firstLogIndex(Cluster cluster, int node) throws IOException {
-    long highest = -1;
-    try (Stream<Path> groups = Files.list(cluster.data(node).resolve(StoredVote.GROUPS))) {
-      for (Path group : groups.toList()) {
-        long first =
-            NodeFiles.find(group, NodeFiles.LOG).stream()
-                .map(file -> file.getFileName().toString().replaceAll("\\D*(\\d+).*", "$1"))
-                .mapToLong(Long::parseLong)
-                .min()
-                .orElse(-1);
-        highest = Math.max(highest, first);
-      }
-    }
-    return highest;
   }
 }

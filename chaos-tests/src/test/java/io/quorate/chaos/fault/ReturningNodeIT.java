@@ -14,7 +14,6 @@ import io.quorate.chaos.cluster.Requirements;
 import io.quorate.chaos.load.Amqp;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
@@ -59,7 +58,7 @@ class ReturningNodeIT {
       int leader = cluster.leaderOf(QUEUE);
       int away = cluster.nodesExcept(leader).get(0);
       int other = cluster.nodesExcept(leader).get(1);
-      long before = receivedBytes(cluster, away);
+      long before = cluster.network().receivedBytes(away);
       cluster.kill(away);
 
       publish(cluster, leader, TRAFFIC_MB);
@@ -71,7 +70,7 @@ class ReturningNodeIT {
       cluster.awaitReady();
       awaitAgreement(cluster, shard);
 
-      long received = receivedBytes(cluster, away) - before;
+      long received = cluster.network().receivedBytes(away) - before;
       System.out.printf(
           "returning node: backlog %d MB, missed %d MB, received %d MB%n",
           BACKLOG_MB, TRAFFIC_MB, received / MB);
@@ -120,16 +119,5 @@ class ReturningNodeIT {
       }
       channel.waitForConfirmsOrDie(120_000);
     }
-  }
-
-  /** The network namespace of a node, with its counters, outlives the node's process. */
-  private static long receivedBytes(Cluster cluster, int node) throws IOException {
-    String counters =
-        Files.readAllLines(Path.of("/proc/" + cluster.pid(node) + "/net/dev")).stream()
-            .map(String::trim)
-            .filter(line -> line.startsWith("eth0:"))
-            .findFirst()
-            .orElseThrow();
-    return Long.parseLong(counters.split("[:\\s]+", -1)[1]);
   }
 }

@@ -25,12 +25,7 @@ record Footprint(
 
   static Footprint of(Cluster cluster, int node) throws IOException {
     Path process = Path.of("/proc/" + cluster.pid(node));
-    Path dump = cluster.log(node).resolveSibling("heap.hprof");
-    Path jcmd = Path.of(System.getProperty("java.home"), "bin/jcmd");
-    Files.deleteIfExists(dump);
-    Command.of(jcmd.toString(), "" + cluster.pid(node), "GC.heap_dump", dump.toString())
-        .runSuccessfully();
-
+    LiveHeap.Figures heap = measureHeap(cluster, node);
     Map<String, Long> logs = new HashMap<>();
     int files = 0;
     long bytes = 0;
@@ -46,12 +41,22 @@ record Footprint(
       }
     }
     return new Footprint(
-        LiveHeap.read(dump),
+        heap,
         count(process.resolve("task")),
         count(process.resolve("fd")),
         files,
         bytes,
         Collections.max(logs.values()));
+  }
+
+  static LiveHeap.Figures measureHeap(Cluster cluster, int node) throws IOException {
+    Path dump = cluster.log(node).resolveSibling("heap.hprof");
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin/jcmd");
+    Files.deleteIfExists(dump);
+    Command.of(jcmd.toString(), "" + cluster.pid(node), "GC.heap_dump", dump.toString())
+        .runSuccessfully();
+
+    return LiveHeap.read(dump);
   }
 
   private static int count(Path directory) throws IOException {
