@@ -68,9 +68,11 @@ final class Deliverer {
     return steps;
   }
 
-  /** Whether a ready message follows soon: from its page, or after a round trip for room. */
+  /**
+   * Whether a ready message follows soon: from its page, or after a round trip for room or drops.
+   */
   boolean isLoading() {
-    return loading || awaitsGrant();
+    return loading || awaitsGrant() || queue.states.hasTooManyLeaving();
   }
 
   private boolean awaitsGrant() {
@@ -180,7 +182,7 @@ final class Deliverer {
       steps++;
       if (queue.rules.isUnfit(messages, position, settings)) {
         CatalogProof current = queue.currentCatalog();
-        if (current == null) {
+        if (current == null || queue.states.hasTooManyLeaving()) {
           return true;
         }
         if (queue.rules.dropIfUnfit(messages, position, current)) {

@@ -8,11 +8,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
  * Finds the messages of a queue whose time in a {@link Column} has come, wherever they are in the
- * queue. It lists chunks, not messages: ten million messages take 2 MiB here.
+ * queue. It lists chunks, not messages: ten million messages take 5 MiB here.
+ *
+ * <p>Invariant: messages that are due together are taken in the order of their positions. So no
+ * message overtakes an earlier one whose time is not later.
  */
 final class DueMessages {
 
@@ -23,7 +27,13 @@ final class DueMessages {
   private final Column column;
   private final PriorityQueue<Due> heap = new PriorityQueue<>(Comparator.comparingLong(Due::atMs));
 
-  /** The valid entry of the heap for each chunk, by the chunk's first position. */
+  /** The chunks that have left the heap because they are due, and that are not searched yet. */
+  private final TreeSet<Long> overdue = new TreeSet<>();
+
+  /** No time in these chunks is earlier. */
+  private long overdueSinceMs = Long.MAX_VALUE;
+
+  /** The valid entry for each chunk, by the chunk's first position. */
   private final Map<Long, Due> current = new HashMap<>();
 
   /** At this size the entries of chunks that are gone are removed. */
@@ -62,20 +72,27 @@ final class DueMessages {
       if (heap.size() > maxSize) {
         current.keySet().removeIf(first -> !messages.hasChunk(first));
         heap.removeIf(entry -> current.get(entry.chunk()) != entry);
-        maxSize = Math.max(MIN_SIZE, 2 * heap.size());
+        maxSize = Math.max(MIN_SIZE, 2 * size());
       }
     }
   }
 
   /** How many entries it has in memory. */
   int size() {
-    return heap.size();
+    return heap.size() + overdue.size();
   }
 
   /** When the next message is due; it may be gone by now. {@code Long.MAX_VALUE} if none is. */
   long next() {
     Due next = heap.peek();
-    return next == null ? Long.MAX_VALUE : next.atMs();
+    return Math.min(overdueSinceMs, next == null ? Long.MAX_VALUE : next.atMs());
+  }
+
+  /**
+   * The position at which {@link #take} has stopped; {@code Long.MAX_VALUE} if it has taken all.
+   */
+  long stoppedAt() {
+    return overdue.isEmpty() ? Long.MAX_VALUE : overdue.first();
   }
 
   /** Whether {@link #take} has yet to search a chunk for this time. */
@@ -91,23 +108,31 @@ final class DueMessages {
    * @param max after which no further chunk is searched
    */
   List<Long> take(QueueMessages messages, long nowMs, LongPredicate ready, int max) {
-    List<Long> taken = new ArrayList<>();
-    while (next() <= nowMs && taken.size() < max) {
+    while (!heap.isEmpty() && heap.element().atMs() <= nowMs) {
       Due due = heap.remove();
-      if (current.get(due.chunk()) != due) {
-        continue; // replaced by an earlier one
+      if (current.get(due.chunk()) == due) { // else an earlier one has replaced it
+        overdue.add(due.chunk());
+        overdueSinceMs = Math.min(overdueSinceMs, due.atMs());
       }
-      current.remove(due.chunk());
+    }
+    List<Long> taken = new ArrayList<>();
+    while (!overdue.isEmpty() && taken.size() < max) {
+      long chunk = overdue.first();
+      overdue.remove(chunk);
+      current.remove(chunk);
       messages.forEachValue(
-          due.chunk(),
+          chunk,
           column,
           (position, atMs) -> {
             if (atMs > nowMs) {
-              add(messages, due.chunk(), atMs);
+              add(messages, chunk, atMs);
             } else if (ready.test(position)) {
               taken.add(position);
             }
           });
+    }
+    if (overdue.isEmpty()) {
+      overdueSinceMs = Long.MAX_VALUE;
     }
     return taken;
   }

@@ -220,6 +220,10 @@ final class Expiry {
     if (ended.isEmpty() || aged.isEmpty()) {
       return ended.isEmpty() ? aged : ended;
     }
-    return Stream.concat(ended.stream(), aged.stream()).sorted().distinct().toList();
+    // What one search has found beyond the end of the other would overtake the rest of the other.
+    long end = Math.min(expiring.stoppedAt(), aging.stoppedAt());
+    List<Long> due = Stream.concat(ended.stream(), aged.stream()).sorted().distinct().toList();
+    due.stream().filter(position -> position >= end).forEach(position -> watch(messages, position));
+    return due.stream().filter(position -> position < end).toList();
   }
 }

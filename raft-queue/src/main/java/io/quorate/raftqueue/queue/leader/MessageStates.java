@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
@@ -140,6 +141,14 @@ final class MessageStates implements MessageView {
       groups().onDelivered(messages, position, delivery.consumer());
     }
     ready.remove(position);
+  }
+
+  /**
+   * Whether further drops have to wait until those in the log are applied. Each takes memory until
+   * then, and a whole backlog can be due at once.
+   */
+  boolean hasTooManyLeaving() {
+    return unacked.notReady() - unacked.count() >= 2 * MessageSize.MAX_POSITIONS;
   }
 
   /** A rule of the queue removes a message. */

@@ -319,7 +319,10 @@ final class QueueRules {
     expiry.followSettings();
     QueueSettings known = queue.settings();
     length.shrinkSpared(known);
-    boolean keepsAll = waiting || (held > 0 && held == queue.states.readyCount());
+    boolean keepsAll =
+        waiting
+            || queue.states.hasTooManyLeaving()
+            || (held > 0 && held == queue.states.readyCount());
     boolean isAnyDue =
         lastValues.anyReplaced()
             || deliveryLimit.anyExceeded()
@@ -328,7 +331,8 @@ final class QueueRules {
     if (current != null) {
       dropDue(messages, keepsAll, held, current);
     }
-    long expiryMs = queue.awaitsCatalog() ? Long.MAX_VALUE : expiry.nextMs();
+    boolean isTouchedLater = queue.awaitsCatalog() || queue.states.hasTooManyLeaving();
+    long expiryMs = isTouchedLater ? Long.MAX_VALUE : expiry.nextMs();
     if (held > 0 && expiryMs <= queue.clusterTimeMs()) {
       expiryMs = queue.clusterTimeMs() + SHORTAGE_LOOK_MS;
     }
