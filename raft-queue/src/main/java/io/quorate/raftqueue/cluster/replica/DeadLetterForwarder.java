@@ -28,8 +28,10 @@ import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -51,6 +53,10 @@ public final class DeadLetterForwarder {
   private static final long OPTIONS_BYTES = 1_024;
 
   private final CostlyLetters costly = new CostlyLetters();
+
+  /** For each queue, the last of its letters that wait for the catalog. Later ones follow it. */
+  private final Map<Long, CompletableFuture<?>> lastWaiting = new ConcurrentHashMap<>();
+
   private final LongAdder lost = new LongAdder();
   private final AtomicLong lastLogged = new AtomicLong();
   private final LocalCatalog catalog;
@@ -69,18 +75,26 @@ public final class DeadLetterForwarder {
   /** As {@link io.quorate.raftqueue.shard.ReplicaServices#forward}. */
   void forward(DeadLetter letter, Consumer<Fate> done) {
     CompletableFuture<CurrentCatalog> awaited = CurrentCatalog.await(broker.get());
-    if (awaited.isDone() && !awaited.isCompletedExceptionally()) {
+    CompletableFuture<?> earlier = lastWaiting.get(letter.queueId());
+    if (earlier == null && awaited.isDone() && !awaited.isCompletedExceptionally()) {
       forward(letter, awaited.join(), done); // so that an exception reaches the leader
       return;
     }
-    awaited.whenComplete(
-        (current, failure) -> {
-          if (failure == null) {
-            forward(letter, current, done);
-          } else {
-            done.accept(Fate.UNSETTLED);
-          }
-        });
+    CompletableFuture<CurrentCatalog> turn =
+        earlier == null
+            ? awaited
+            : earlier.exceptionally(failure -> null).thenCompose(any -> awaited);
+    CompletableFuture<?> sent =
+        turn.whenComplete(
+            (current, failure) -> {
+              if (failure == null) {
+                forward(letter, current, done);
+              } else {
+                done.accept(Fate.UNSETTLED);
+              }
+            });
+    lastWaiting.put(letter.queueId(), sent);
+    sent.whenComplete((any, failure) -> lastWaiting.remove(letter.queueId(), sent));
   }
 
   private void forward(DeadLetter letter, CurrentCatalog current, Consumer<Fate> done) {
