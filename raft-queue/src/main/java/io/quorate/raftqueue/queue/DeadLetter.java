@@ -90,6 +90,11 @@ public record DeadLetter(
     return number << REASON_BITS | reason.getNumber();
   }
 
+  /** The value that is so many numbers higher. */
+  public static long advance(long value, long numbers) {
+    return value + (numbers << REASON_BITS);
+  }
+
   public static long number(long value) {
     return value >> REASON_BITS;
   }

@@ -430,8 +430,10 @@ final class MessageApplier {
     if (queue != null) {
       NavigableSet<Long> unacked = new TreeSet<>(purge.getExceptPositionsList());
       state.holds().addPositions(queue.id(), unacked);
-      for (long chunk : queue.messages().chunksWith(Column.HISTORY)) { // they were acked before
-        queue.messages().forEachValue(chunk, Column.HISTORY, (at, value) -> unacked.add(at));
+      if (!purge.getKeepsLetters()) { // else they stay with all other letters, and need no list
+        for (long chunk : queue.messages().chunksWith(Column.HISTORY)) { // they were acked before
+          queue.messages().forEachValue(chunk, Column.HISTORY, (at, value) -> unacked.add(at));
+        }
       }
       long purged =
           queue.messages().purge(purge.getUpToPosition(), unacked, purge.getKeepsLetters());

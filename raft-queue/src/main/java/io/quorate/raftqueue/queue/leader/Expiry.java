@@ -9,9 +9,7 @@ import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
@@ -32,7 +30,7 @@ final class Expiry {
   private long fresh = Long.MAX_VALUE;
 
   /** The same of messages whose delay has just passed. */
-  private final Set<Long> released = new HashSet<>();
+  private final PositionSet released = new PositionSet();
 
   /** The last message that has got a time to live from the queue; -1 if none has. */
   private long lastAging = -1;

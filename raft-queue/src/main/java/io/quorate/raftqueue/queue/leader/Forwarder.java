@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards the letters of a queue in the order of their numbers: its {@link DeadLetters}, or the
@@ -47,8 +48,8 @@ abstract class Forwarder {
   /** Maximum bytes of those in flight; a larger one goes alone. */
   private static final long MAX_BYTES_IN_FLIGHT = 1 << 20;
 
-  /** Maximum letters that are listed here; the queue has the others. */
-  private static final int MAX_LISTED = 100_000;
+  /** About so many letters are listed ahead of those that were sent; the queue has the others. */
+  private static final int MAX_WAITING = 1_024;
 
   /** Pause before letters are forwarded again that no queue has taken. */
   private static final long RETRY_MS = 1_000;
@@ -61,7 +62,10 @@ abstract class Forwarder {
    * Those with the lowest numbers that are not parked, by the value of their column: number and
    * reason.
    */
-  private TreeMap<Long, Letter> listed = new TreeMap<>();
+  private final TreeMap<Long, Letter> listed = new TreeMap<>();
+
+  /** Finds the letters that are not listed yet. Their numbers take the place of times. */
+  private final DueMessages later = new DueMessages(Column.DEAD_LETTER);
 
   /** The keys of {@link #listed} by position. */
   private final Map<Long, Long> keys = new HashMap<>();
@@ -155,13 +159,12 @@ abstract class Forwarder {
     return listed.isEmpty() ? context.nanoTime() : listed.firstEntry().getValue().sinceNanos();
   }
 
-  /** Lists the first letters again; at the beginning, after a purge, and when all are done. */
+  /** Counts the letters again, and lists the first ones; at the beginning and after a purge. */
   void list(QueueMessages messages) {
     count = 0;
     bytes = 0;
     parked.add(-parked.count());
-    long now = context.nanoTime();
-    TreeMap<Long, Letter> found = new TreeMap<>();
+    List.copyOf(keys.keySet()).stream().filter(at -> !messages.has(at)).forEach(this::unlist);
     for (long chunk : messages.chunksWith(Column.DEAD_LETTER)) {
       messages.forEachValue(
           chunk,
@@ -171,33 +174,29 @@ abstract class Forwarder {
             bytes += messages.payload(position);
             if (DeadLetter.isParked(key)) {
               parked.add(1);
-              return;
-            }
-            Letter known = listed.get(key);
-            Letter letter =
-                known == null
-                    ? new Letter(position, messages.payload(position), now, false)
-                    : known;
-            found.put(key, letter);
-            if (found.size() > MAX_LISTED) {
-              found.pollLastEntry();
             }
           });
     }
-    listed = found;
-    keys.clear();
-    found.forEach((key, letter) -> keys.put(letter.position(), key));
-    failed.keySet().retainAll(found.keySet());
-    inFlight.keySet().retainAll(found.keySet());
-    settled.retainAll(found.keySet());
-    unwanted.retainAll(found.keySet());
-    parking.retainAll(found.keySet());
-    setBytesInFlight(inFlight.values().stream().mapToLong(Flight::bytes).sum());
-    waiting.clear();
-    waiting.putAll(found);
-    waiting.keySet().removeAll(failed.keySet());
-    waiting.keySet().removeAll(inFlight.keySet());
-    waiting.keySet().removeAll(parking);
+    later.addAll(messages);
+    listMore(messages);
+  }
+
+  /** Lists the letters with the next numbers, unless a listed one waits. */
+  private void listMore(QueueMessages messages) {
+    while (waiting.isEmpty() && unlisted() > 0 && later.next() != Long.MAX_VALUE) {
+      long upTo = DeadLetter.advance(later.next(), MAX_WAITING);
+      for (long position :
+          later.take(messages, upTo, at -> !keys.containsKey(at), Integer.MAX_VALUE)) {
+        if (!DeadLetter.isParked(messages.value(Column.DEAD_LETTER, position))) {
+          listOne(messages, position, false);
+        }
+      }
+    }
+  }
+
+  private Map.@Nullable Entry<Long, Letter> firstWaiting(QueueMessages messages) {
+    listMore(messages);
+    return waiting.firstEntry();
   }
 
   /** Letters that are neither parked nor listed. */
@@ -214,14 +213,20 @@ abstract class Forwarder {
 
   /** Lists the letter with the highest number, if all before it are listed. */
   private void listLast(QueueMessages messages, long position, boolean wasParked) {
-    if (unlisted() == 0 && listed.size() < MAX_LISTED) {
-      long key = messages.value(Column.DEAD_LETTER, position);
-      Letter letter =
-          new Letter(position, messages.payload(position), context.burstNanos(), wasParked);
-      listed.put(key, letter);
-      keys.put(position, key);
-      waiting.put(key, letter);
+    if (unlisted() == 0 && waiting.size() < MAX_WAITING) {
+      listOne(messages, position, wasParked);
+    } else {
+      later.addMessage(messages, position);
     }
+  }
+
+  private void listOne(QueueMessages messages, long position, boolean wasParked) {
+    long key = messages.value(Column.DEAD_LETTER, position);
+    Letter letter =
+        new Letter(position, messages.payload(position), context.burstNanos(), wasParked);
+    listed.put(key, letter);
+    keys.put(position, key);
+    waiting.put(key, letter);
   }
 
   /** A letter is about to be removed. */
@@ -278,7 +283,7 @@ abstract class Forwarder {
 
   /** Whether no letter is about to leave the queue. */
   boolean isIdle() {
-    return waiting.isEmpty() && inFlight.isEmpty();
+    return waiting.isEmpty() && inFlight.isEmpty() && unlisted() == 0;
   }
 
   /**
@@ -287,16 +292,14 @@ abstract class Forwarder {
    * @param sender tells the fate of a letter later, on the leader's thread
    */
   void forward(QueueMessages messages, BiConsumer<DeadLetter, Consumer<Fate>> sender) {
-    if (waiting.isEmpty() && unlisted() > 0 && listed.size() <= MAX_LISTED / 2) {
-      list(messages);
-    }
+    listMore(messages);
     rotateParked(messages);
     int windows = waiting.isEmpty() ? 1 : windows();
     Map.Entry<Long, Letter> next;
     while (!loading
         && inFlight.size() < windows * MAX_IN_FLIGHT
         && bytesInFlight < windows * MAX_BYTES_IN_FLIGHT
-        && (next = waiting.firstEntry()) != null
+        && (next = firstWaiting(messages)) != null
         && maySend(!failed.isEmpty())) {
       if (DeadLetter.distance(listed.firstKey(), next.getKey()) >= context.bounds().letterSpan()) {
         parkUnwanted();

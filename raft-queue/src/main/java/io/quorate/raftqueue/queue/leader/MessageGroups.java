@@ -232,7 +232,7 @@ final class MessageGroups {
       }
       ready.remove(next);
       if (passed == MAX_PASSED) {
-        return waiting < 0 ? PAUSED : waiting;
+        return PAUSED; // the group of a waiting message may have an earlier one that was requeued
       }
       next = ready.first(messages, heldBack);
     }

@@ -24,8 +24,11 @@ final class ReadyMessages {
     long cursor;
   }
 
-  /** Maximum requeued messages that are listed. */
-  private static final int MAX_LISTED = 100_000;
+  /** So many requeued messages may be listed in a queue of any length. */
+  private static final int MIN_LISTED = 2_048;
+
+  /** A longer queue lists one of so many messages at most, which takes a byte for each message. */
+  private static final int MESSAGES_PER_LISTED = 64;
 
   /** The value of {@link Column#PRIORITY} for messages of the default priority. */
   private static final long DEFAULT = 0;
@@ -138,7 +141,8 @@ final class ReadyMessages {
     Level level = levels.getOrDefault(messages.value(Column.PRIORITY, position), defaultLevel);
     if (position < level.cursor) {
       level.requeued.add(position);
-      if (level.requeued.size() > MAX_LISTED) { // looking for them again takes no memory
+      long maxListed = Math.max(MIN_LISTED, messages.count() / MESSAGES_PER_LISTED) / levels.size();
+      if (level.requeued.size() > maxListed) { // looking for them again takes no memory
         level.cursor = level.requeued.first();
         level.requeued.clear();
       }

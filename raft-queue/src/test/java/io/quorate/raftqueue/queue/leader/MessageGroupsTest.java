@@ -196,4 +196,21 @@ class MessageGroupsTest {
   void aBinaryNameHasTheGroupOfItsBytes() {
     assertThat(PublishOptions.group(new byte[] {'a', 'b'})).isEqualTo(PublishOptions.group("ab"));
   }
+
+  @Test
+  void aRequeuedMessageBehindALongSearchGoesBeforeTheRestOfItsGroup() {
+    deliver(append(1), consumer(0));
+    Consumer leaving = consumer(0);
+    List<Long> returned = new ArrayList<>();
+    for (int i = 0; i < MessageGroups.MAX_PASSED + 10; i++) {
+      returned.add(append(1));
+    }
+    long earlier = append(2);
+    deliver(earlier, leaving);
+    append(2);
+    assertThat(List.of(first(), first())).containsExactly(MessageGroups.PAUSED, -1L);
+    returned.forEach(position -> ready.add(messages, position));
+    release(earlier, true);
+    assertThat(List.of(first(), first())).containsExactly(MessageGroups.PAUSED, earlier);
+  }
 }

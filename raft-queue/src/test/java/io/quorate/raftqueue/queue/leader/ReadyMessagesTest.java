@@ -7,8 +7,11 @@ import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -72,5 +75,22 @@ class ReadyMessagesTest {
                 .thenComparing(Map.Entry::getKey))
         .map(Map.Entry::getKey)
         .orElse(-1L);
+  }
+
+  @Property(tries = 5)
+  void keepsTheOrderIfMoreMessagesReturnThanItLists(@ForAll long seed) {
+    QueueMessages messages = new MessageStore(Pages.NONE).createQueue(1, 1);
+    ReadyMessages ready = new ReadyMessages();
+    List<Long> positions = new ArrayList<>();
+    for (int i = 0; i < 6_000; i++) {
+      positions.add(messages.append(MessageStore.content(Message.getDefaultInstance(), 1)));
+    }
+    assertThat(ready.first(messages, position -> true)).isEqualTo(-1);
+    Collections.shuffle(positions, new Random(seed));
+    positions.forEach(position -> ready.add(messages, position));
+    for (long next = 1; next <= positions.size(); next++) {
+      assertThat(ready.first(messages, position -> false)).isEqualTo(next);
+      ready.remove(next);
+    }
   }
 }
