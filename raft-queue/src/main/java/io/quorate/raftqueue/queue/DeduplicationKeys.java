@@ -325,6 +325,13 @@ public final class DeduplicationKeys {
     put(key);
   }
 
+  /** How many such keys a queue can take before each new one replaces another. */
+  public static long freePlaces(@Nullable DeduplicationKeys stored, KeyRule rule) {
+    long inQueue = KeyHeaders.MAX_KEYS - (stored == null ? 0L : stored.keys.size());
+    long inWindow = Math.max(1, rule.getWindowSize()) - (stored == null ? 0 : stored.windowSize);
+    return Math.max(0, rule.getUntilMs() == WHILE_QUEUED ? inQueue : Math.min(inQueue, inWindow));
+  }
+
   private KeyOrigin share(KeyOrigin origin) {
     if (sharedOrigins.size() == MAX_SHARED_ORIGINS) {
       sharedOrigins.clear();

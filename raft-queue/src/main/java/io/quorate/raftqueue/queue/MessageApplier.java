@@ -124,6 +124,9 @@ final class MessageApplier {
         if (enqueue.hasKeys()) {
           addKeys(queue, position, enqueue, placement);
         }
+        if (enqueue.hasKeys() || placement.getGroup() != 0) {
+          state.keyedMessages().onAdded(queue, position);
+        }
       }
       listener.of(queue).onEnqueued(queue, position);
     }
@@ -313,6 +316,7 @@ final class MessageApplier {
     if (queue.isDeadLetter(position)) {
       listener.of(queue).onLetterLeaving(queue, position);
     }
+    state.keyedMessages().onRemoving(queue, position);
     boolean removed = queue.messages().remove(position);
     queue.annotations().remove(position);
     queue.releaseKey(position);
@@ -439,6 +443,7 @@ final class MessageApplier {
           queue.messages().purge(purge.getUpToPosition(), unacked, purge.getKeepsLetters());
       queue.annotations().removeIf(position -> !queue.messages().has(position));
       queue.releasePurgedKeys();
+      state.keyedMessages().recount(queue);
       state.ledger().add(queue.id(), Item.PURGED, purged);
       queue.messages().endRemoval();
       if (purge.hasRequest()) {

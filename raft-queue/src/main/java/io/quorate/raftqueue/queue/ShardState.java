@@ -44,6 +44,7 @@ public final class ShardState {
   private final Map<Long, QueueState> queues = new HashMap<>();
   private final Annotations.Total annotated = new Annotations.Total();
   private final DeduplicationKeys.Total keys = new DeduplicationKeys.Total();
+  private final KeyedMessages keyed = new KeyedMessages();
   private final Holds holds = new Holds();
   private final Ledger ledger = new Ledger();
   private final Quarantines quarantines = new Quarantines();
@@ -128,6 +129,22 @@ public final class ShardState {
   /** Bytes of memory that messages and the keys of deduplication take. */
   public long residentBytes() {
     return store.residentBytes() + keys.bytes;
+  }
+
+  public KeyedMessages keyedMessages() {
+    return keyed;
+  }
+
+  /** Bytes of memory that the keys of all features take, in all queues. */
+  public long keyBytes() {
+    return keys.bytes + keyed.bytes();
+  }
+
+  /** The part of {@link #keyBytes} that one queue takes. */
+  public long keyBytesOf(long queueId) {
+    QueueState queue = queues.get(queueId);
+    DeduplicationKeys own = queue == null ? null : queue.keys();
+    return (own == null ? 0 : own.bytes()) + keyed.bytesOf(queueId);
   }
 
   /** How many messages the queues and streams have, without those in outboxes and copies. */
@@ -270,6 +287,7 @@ public final class ShardState {
         countStreamRecords(id, Item.QUEUE_DELETED, stream.records());
       }
       outboxes.remove(queue);
+      keyed.forget(id);
       index.remove(queue);
       queue.delete();
       store.deleteQueue(queue.messages());
@@ -282,6 +300,7 @@ public final class ShardState {
   void hide(long id) {
     QueueState queue = Objects.requireNonNull(queues.remove(id));
     index.remove(queue);
+    keyed.forget(id);
     moves.putCopy(queue);
   }
 
@@ -304,7 +323,9 @@ public final class ShardState {
     copy.delete();
     copy.messages().skipTo(record.getNextPosition());
     add(newQueue(record, copy.messages()));
-    return Objects.requireNonNull(reach(record.getQueueId()));
+    QueueState opened = Objects.requireNonNull(reach(record.getQueueId()));
+    keyed.recount(opened);
+    return opened;
   }
 
   // ---- snapshots
@@ -330,6 +351,7 @@ public final class ShardState {
     departedNodes = header.getDepartedNodes();
     header.getQuarantinesList().forEach(quarantines::restore);
     ledger.restore(header.getLedgerMap(), messageCount());
+    queues.values().forEach(keyed::recount);
   }
 
   public List<SessionRecord> captureSessions() {

@@ -203,6 +203,12 @@ final class LeadingReplica implements LeaderContext {
   }
 
   @Override
+  public boolean hasRoomForKeys(long queueId, long bytes) {
+    KeyBudget budget = services.keyBudget();
+    return budget == null || budget.hasRoom(shard, state, queueId, bytes);
+  }
+
+  @Override
   public void onUndelivered(int messages) {
     services.onUndelivered(messages);
   }

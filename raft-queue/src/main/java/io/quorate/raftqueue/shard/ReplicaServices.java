@@ -73,6 +73,11 @@ public interface ReplicaServices {
   /** The memory budget that the replicas of this node share. */
   PageBudget pageBudget();
 
+  /** The memory for keys that the replicas of this node share; null if it has no limit. */
+  default @Nullable KeyBudget keyBudget() {
+    return null;
+  }
+
   /** Runs the tasks that write snapshots. */
   Executor snapshotWriter();
 

@@ -177,6 +177,10 @@ public final class ShardReplica implements ReplicatedState {
     catalog.endBurst(leader != null && leader.leader().awaitsCatalog());
     mayHaveStuckQueues = leader != null && leader.leader().mayHaveStuckQueues();
     streams.endBurst();
+    KeyBudget keys = services.keyBudget();
+    if (keys != null) {
+      keys.count(shard, state);
+    }
     paging.endBurst(state.store());
     stats =
         ReplicaStats.of(

@@ -29,6 +29,7 @@ import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.EventLoop;
+import io.quorate.raftqueue.shard.KeyBudget;
 import io.quorate.raftqueue.shard.PageBudget;
 import io.quorate.raftqueue.shard.ReplicaServices;
 import io.quorate.raftqueue.shard.ShardReplica;
@@ -93,6 +94,8 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   Map<String, Object> queueArguments = Map.of();
 
   boolean hasLease = true;
+
+  @Nullable KeyBudget keyBudget;
 
   /** Whether the targets of dead letters wait for {@link #answerLetter}. */
   boolean areLettersSlow;
@@ -435,6 +438,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   @Override
   public PageBudget pageBudget() {
     return PageBudget.unlimited();
+  }
+
+  @Override
+  public @Nullable KeyBudget keyBudget() {
+    return keyBudget;
   }
 
   @Override

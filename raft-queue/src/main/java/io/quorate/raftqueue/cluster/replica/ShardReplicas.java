@@ -14,6 +14,7 @@ import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.stream.ShardStreams;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;
+import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
 import io.quorate.raftqueue.queue.QuarantineVoidException;
@@ -25,6 +26,7 @@ import io.quorate.raftqueue.queue.storage.disk.SnapshotPages;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.EventLoopThread;
+import io.quorate.raftqueue.shard.KeyBudget;
 import io.quorate.raftqueue.shard.PageBudget;
 import io.quorate.raftqueue.shard.ReplicaServices;
 import io.quorate.raftqueue.shard.ReplicaStats;
@@ -84,6 +86,7 @@ public final class ShardReplicas implements ReplicaServices {
   private final ShardDefects defects;
   private final QuarantineFiles orders;
   private final PageBudget pageBudget;
+  private final KeyBudget keyBudget;
   private final Map<Integer, ShardReplica> replicas = new ConcurrentHashMap<>();
   private final List<EventLoopThread> loops = new CopyOnWriteArrayList<>();
 
@@ -129,6 +132,7 @@ public final class ShardReplicas implements ReplicaServices {
     this.onFailed = onFailed;
     this.defects = new ShardDefects(config.nodeId(), definitions::find, System::nanoTime);
     this.orders = new QuarantineFiles(config.dataDir());
+    this.keyBudget = new KeyBudget(LimitSettings.memoryAlarmBytes(config.settings()), definitions);
     this.pageBudget = new PageBudget(config.settings(), () -> Math.max(1, replicas.size()));
   }
 
@@ -164,6 +168,7 @@ public final class ShardReplicas implements ReplicaServices {
       ((EventLoopThread) replica.loop()).close();
       replica.close();
       streams.remove(shard);
+      keyBudget.forget(shard);
       defects.onReplicaRemoved(shard);
       orders.removeAll(shard);
     }
@@ -291,6 +296,11 @@ public final class ShardReplicas implements ReplicaServices {
   @Override
   public PageBudget pageBudget() {
     return pageBudget;
+  }
+
+  @Override
+  public KeyBudget keyBudget() {
+    return keyBudget;
   }
 
   @Override

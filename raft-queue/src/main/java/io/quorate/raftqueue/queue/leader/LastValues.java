@@ -5,6 +5,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class LastValues {
   /** How long an empty message stays that removes another one with its routing key. */
   private static final long REMOVAL_MS = TimeUnit.DAYS.toMillis(1);
 
-  /** Removed messages that are remembered, beyond as many as the queue has. */
+  /** Removed messages that are remembered, beyond a quarter of those that the queue has. */
   private static final int MAX_STALE_VALUES = 1_000;
 
   private final QueueContext queue;
@@ -101,6 +102,13 @@ final class LastValues {
     }
   }
 
+  /** Whether the queue has a message with the same routing key. */
+  boolean hasValueFor(Enqueue enqueue) {
+    Long last = keys == null ? null : keys.last.get(key(enqueue));
+    QueueState state = queue.state();
+    return last != null && state != null && state.messages().has(last);
+  }
+
   boolean isReplaced(QueueMessages messages, long position) {
     Keys known = keys;
     return messages.value(Column.REPLACED, position) != 0
@@ -114,7 +122,7 @@ final class LastValues {
       keys = null;
       replaced.clear();
     } else if (keys == null
-        || keys.last.size() + keys.delayed.size() > 2 * messages.count() + MAX_STALE_VALUES) {
+        || keys.last.size() + keys.delayed.size() > messages.count() * 5 / 4 + MAX_STALE_VALUES) {
       keys = new Keys();
       for (long chunk : messages.chunksWith(Column.KEY)) {
         messages.forEachValue(chunk, Column.KEY, (at, key) -> onEnqueued(messages, at));

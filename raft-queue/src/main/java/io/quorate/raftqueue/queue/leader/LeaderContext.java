@@ -63,6 +63,9 @@ public interface LeaderContext {
 
   Bounds bounds();
 
+  /** Whether this node has memory for so many more bytes of keys in a queue. */
+  boolean hasRoomForKeys(long queueId, long bytes);
+
   /**
    * Adds an operation to the next Raft entry.
    *

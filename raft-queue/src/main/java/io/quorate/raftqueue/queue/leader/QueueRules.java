@@ -40,6 +40,7 @@ final class QueueRules {
   final RetryDelays retries;
   final QueueLease lease;
   final Deduplication deduplication;
+  final KeyLimit keyLimit;
   private final Expiry expiry;
   private final DeliveryLimit deliveryLimit;
   private final LastValues lastValues;
@@ -67,6 +68,8 @@ final class QueueRules {
     this.expiry = new Expiry(queue);
     this.deliveryLimit = new DeliveryLimit(queue);
     this.lastValues = new LastValues(queue);
+    this.keyLimit =
+        new KeyLimit(queue, lastValues, bytes -> queue.context.hasRoomForKeys(queue.id(), bytes));
     this.consumerTimeout = new ConsumerTimeout(queue, queue.subscriptions()::endOverdue);
   }
 
@@ -128,6 +131,9 @@ final class QueueRules {
     // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
     QueueState state = rule == null ? null : queue.state();
     boolean isKnown = rule != null && state != null && state.isDuplicate(rule);
+    if (!isKnown && !keyLimit.admits(enqueue, rule, settings, length.proposed())) {
+      return Placement.newBuilder().setRefused(true).build();
+    }
     Placement placement = place(enqueue, current, settings, bytes, isKnown);
     if (placement == null || !placement.getRefused()) {
       twins.onProposed(enqueue, placement, rule, settings);

@@ -258,7 +258,8 @@ final class QueueStatistics implements QueueLeader.Statistics {
   /** Whether a limit has no room for a message of the usual size. */
   private boolean isRefusing(QueueMessages messages) {
     long bytes = messages.payload() / Math.max(1, messages.count());
-    return !queue.rules.length.hasRoom(queue.settings(), 1, bytes, false);
+    return !queue.rules.length.hasRoom(queue.settings(), 1, bytes, false)
+        || queue.rules.keyLimit.isRefusing();
   }
 
   /** The consumers that have messages, and the single active one. */

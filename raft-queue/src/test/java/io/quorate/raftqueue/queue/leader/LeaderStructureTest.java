@@ -31,6 +31,7 @@ class LeaderStructureTest {
               DeliveryRate.class,
               Dispatch.class,
               Expiry.class,
+              KeyLimit.class,
               LastValues.class,
               LengthLimit.class,
               QueueLease.class)
