@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue;
 
 import static java.util.stream.Collectors.toMap;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.log.v1.RefusedOperation;
 import io.quorate.log.v1.RequestResult;
@@ -9,6 +10,7 @@ import io.quorate.log.v1.StreamRecord;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import io.quorate.raftqueue.queue.storage.StoredMessages;
 import java.util.ArrayList;
@@ -61,6 +63,10 @@ public record ShardDump(
 
   /** What the state holds now. */
   public static ShardDump of(ShardState state) {
+    assertThat(state.keyedMessages().bytes())
+        .as("the count of keys, which is kept beside the state")
+        .isEqualTo(
+            KeyedMessages.KEY_BYTES * state.queues().stream().mapToLong(ShardDump::keysOf).sum());
     SortedMap<Integer, SessionDump> sessions = new TreeMap<>();
     for (SessionRecord session : state.captureSessions()) {
       sessions.put(
@@ -102,5 +108,15 @@ public record ShardDump(
     }
     return new ShardDump(
         sessions, queues, state.store().bytes(), state.ledger().toRecord(), state.digest());
+  }
+
+  private static long keysOf(QueueState queue) {
+    long keys = 0;
+    QueueMessages messages = queue.messages();
+    for (long at = messages.firstFrom(0); at >= 0; at = messages.firstFrom(at + 1)) {
+      keys += messages.value(Column.KEY, at) == 0 ? 0 : 1;
+      keys += messages.value(Column.DELAY_KEY, at) == 0 ? 0 : 1;
+    }
+    return keys;
   }
 }
