@@ -217,6 +217,8 @@ class ModuleDirectionTest {
                       "MoveTable",
                       "MessageApplier",
                       "BackupRestore",
+                      // This proposes what only level 4 can apply.
+                      "SplitSearch",
                       // These raise the level, or hold a node back until it has risen.
                       "Upgrade",
                       "MembershipTask",

@@ -15,7 +15,9 @@ import io.quorate.raftqueue.queue.leader.ShardLeader;
 import io.quorate.raftqueue.queue.leader.Timer;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.stream.Surplus;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -290,6 +292,11 @@ final class LeadingReplica implements LeaderContext {
   @Override
   public void send(int target, Operation operation, Consumer<Boolean> done) {
     services.send(target, operation, whileLeading(done));
+  }
+
+  @Override
+  public void split(long streamId, Surplus surplus, Consumer<Optional<Surplus.Split>> done) {
+    services.split(shard, streamId, surplus, whileLeading(done));
   }
 
   /** Passes a result on the event loop, unless this leadership has ended. */

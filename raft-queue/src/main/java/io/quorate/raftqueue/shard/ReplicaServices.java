@@ -6,10 +6,12 @@ import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.stream.Surplus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -107,6 +109,12 @@ public interface ReplicaServices {
   default ReplicaStreams openStreams(
       int shard, EventLoop loop, Supplier<ReplicaStreams.@Nullable Applied> applied) {
     return ReplicaStreams.NONE;
+  }
+
+  /** As {@link LeaderContext#split}, with the result on any thread. */
+  default void split(
+      int shard, long streamId, Surplus surplus, Consumer<Optional<Surplus.Split>> done) {
+    done.accept(Optional.empty());
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.stream;
 
+import io.quorate.log.v1.SegmentRecord;
 import io.quorate.raftqueue.api.stream.Block;
 
 /**
@@ -25,6 +26,27 @@ public record Segment(
 
   public static Segment empty(long firstOffset) {
     return new Segment(firstOffset, firstOffset, 0, 0, 0, 0);
+  }
+
+  static Segment of(SegmentRecord record) {
+    return new Segment(
+        record.getFirstOffset(),
+        record.getNextOffset(),
+        record.getBytes(),
+        record.getFirstTimeMs(),
+        record.getLastTimeMs(),
+        record.getChecksum());
+  }
+
+  public SegmentRecord toRecord() {
+    return SegmentRecord.newBuilder()
+        .setFirstOffset(firstOffset)
+        .setNextOffset(nextOffset)
+        .setBytes(bytes)
+        .setFirstTimeMs(firstTimeMs)
+        .setLastTimeMs(lastTimeMs)
+        .setChecksum(checksum)
+        .build();
   }
 
   /** This segment and one more block. */

@@ -21,6 +21,9 @@ public interface Segments {
         public void delete(long streamId, long segment) {}
 
         @Override
+        public void shorten(long streamId, Segment whole, Segment rest) {}
+
+        @Override
         public void deleteStream(long streamId) {}
       };
 
@@ -33,6 +36,12 @@ public interface Segments {
 
   /** Retention has removed all records of a segment. */
   void delete(long streamId, long segment);
+
+  /**
+   * Replaces a segment with its last blocks. The log may not have them any more, so they must be on
+   * disk before the whole is deleted.
+   */
+  void shorten(long streamId, Segment whole, Segment rest);
 
   void deleteStream(long streamId);
 }

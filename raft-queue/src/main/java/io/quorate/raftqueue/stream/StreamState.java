@@ -2,7 +2,6 @@ package io.quorate.raftqueue.stream;
 
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Retain;
-import io.quorate.log.v1.SegmentRecord;
 import io.quorate.log.v1.StreamRecord;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.stream.Block;
@@ -84,17 +83,7 @@ public final class StreamState {
 
   /** The segments that a snapshot lists. */
   public static List<Segment> segments(StreamRecord record) {
-    return record.getSegmentsList().stream()
-        .map(
-            one ->
-                new Segment(
-                    one.getFirstOffset(),
-                    one.getNextOffset(),
-                    one.getBytes(),
-                    one.getFirstTimeMs(),
-                    one.getLastTimeMs(),
-                    one.getChecksum()))
-        .toList();
+    return record.getSegmentsList().stream().map(Segment::of).toList();
   }
 
   /** For a snapshot. */
@@ -110,14 +99,7 @@ public final class StreamState {
             .addAllOffsets(offsets.toRecords())
             .addAllReferences(references.toRecords());
     for (Segment segment : segments) {
-      record.addSegments(
-          SegmentRecord.newBuilder()
-              .setFirstOffset(segment.firstOffset())
-              .setNextOffset(segment.nextOffset())
-              .setBytes(segment.bytes())
-              .setFirstTimeMs(segment.firstTimeMs())
-              .setLastTimeMs(segment.lastTimeMs())
-              .setChecksum(segment.checksum()));
+      record.addSegments(segment.toRecord());
     }
     return record.build();
   }
@@ -268,7 +250,28 @@ public final class StreamState {
         !retain.getClose()
             && !segments.isEmpty()
             && segments.get(segments.size() - 1).bytes() < segmentBytes;
+    if (retain.hasRest()) {
+      shortenFirst(Segment.of(retain.getRest()));
+    }
     updateDigest();
+  }
+
+  /** The oldest segment; null if there is none, or if it still grows. */
+  public @Nullable Segment firstClosed() {
+    return segments.size() > (isLastOpen ? 1 : 0) ? segments.get(0) : null;
+  }
+
+  private void shortenFirst(Segment rest) {
+    Segment whole = firstClosed();
+    if (whole != null
+        && whole.nextOffset() == rest.nextOffset()
+        && whole.firstOffset() < rest.firstOffset()
+        && rest.firstOffset() <= firstOffset) {
+      subtract(segments.set(0, rest));
+      bytes += rest.bytes();
+      digest.add(hash(rest));
+      files.shorten(id, whole, rest);
+    }
   }
 
   public void storeOffset(String name, long offset) {

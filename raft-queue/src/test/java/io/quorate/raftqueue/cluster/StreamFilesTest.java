@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.CatalogResult;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.Streams;
@@ -329,6 +330,43 @@ class StreamFilesTest {
     cluster.stop(other);
     assertHasAll(3, firstOffset(kept));
     assertThat(cluster.counter(3, "quorate.segments.damages")).isZero();
+  }
+
+  @Test
+  void aLaterLimitFreesMostOfASegmentAlsoAtANodeThatHasLostIt() throws Exception {
+    start(nodes(3));
+    publish(1, 52, LARGE);
+    awaitWritten(3, 1);
+    cluster.stop(3);
+    Files.delete(segments(3).get(0));
+    long limit = 3_000_000;
+    PolicyDefinition policy =
+        new PolicyDefinition("/", "limit", false, "s", "all", 0, Map.of("max-length-bytes", limit));
+    cluster.broker(1).changeCatalog(new CatalogChange.PutPolicy(policy)).get(60, SECONDS);
+    await(() -> streams(1).stats(stream).join().bytes() < limit + LARGE);
+    assertSameFiles(2, 1);
+    long first = published - limit / LARGE - 1;
+    assertHasAll(2, first);
+    cluster.stop(2);
+    cluster.start(2);
+    cluster.start(3);
+    Path rest = segments(1).get(0);
+    await(() -> hasSameBytes(rest, directoryOf(3).resolve(rest.getFileName())));
+    for (int node = 1; node <= 3; node++) {
+      awaitCurrent(node);
+      assertSameFiles(node, 1);
+      assertHasAll(node, first);
+    }
+    assertThat(cluster.counter(1, "quorate.segments.damages")).isZero();
+    assertThat(cluster.counter(2, "quorate.segments.damages")).isZero();
+  }
+
+  private static boolean hasSameBytes(Path file, Path other) {
+    try {
+      return Files.mismatch(file, other) == -1;
+    } catch (IOException e) {
+      return false; // it is not there yet
+    }
   }
 
   @Test

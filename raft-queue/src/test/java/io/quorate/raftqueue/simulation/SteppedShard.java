@@ -32,8 +32,11 @@ import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.KeyBudget;
 import io.quorate.raftqueue.shard.PageBudget;
 import io.quorate.raftqueue.shard.ReplicaServices;
+import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.shard.ShardSettings;
+import io.quorate.raftqueue.stream.MemorySegments;
+import io.quorate.raftqueue.stream.Surplus;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -41,6 +44,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -50,6 +54,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,6 +101,13 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   boolean hasLease = true;
 
   @Nullable KeyBudget keyBudget;
+
+  int level = Release.THIS.maxLevel();
+
+  /** The answers to the leader's searches in segments, which the caller gives by running them. */
+  final ArrayDeque<Runnable> splits = new ArrayDeque<>();
+
+  private final MemorySegments segments = new MemorySegments();
 
   /** Whether the targets of dead letters wait for {@link #answerLetter}. */
   boolean areLettersSlow;
@@ -291,7 +303,20 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public int level() {
-    return Release.THIS.maxLevel();
+    return level;
+  }
+
+  @Override
+  public ReplicaStreams openStreams(
+      int shard, EventLoop loop, Supplier<ReplicaStreams.@Nullable Applied> applied) {
+    return () -> segments;
+  }
+
+  @Override
+  public void split(
+      int shard, long streamId, Surplus surplus, Consumer<Optional<Surplus.Split>> done) {
+    Surplus.Split split = segments.split(streamId, surplus);
+    splits.add(() -> done.accept(Optional.of(split)));
   }
 
   @Override

@@ -91,6 +91,9 @@ final class StreamChecker implements Segments {
   public void delete(long streamId, long segment) {}
 
   @Override
+  public void shorten(long streamId, Segment whole, Segment rest) {}
+
+  @Override
   public void deleteStream(long streamId) {
     sim.check(false, "q" + streamId, "stream %d is deleted without a request", streamId);
   }

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.Streams;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.stream.GroupMember;
@@ -206,6 +207,67 @@ class StreamLeaderTest {
     limit("x-max-age", "1m");
 
     assertThat(stats().records()).isZero();
+  }
+
+  @Test
+  void shortensASegmentFromBeforeItsSizeLimitFromLevel4On() {
+    shard.level = Release.LEVEL_3;
+    appendEachSecond(100);
+    limit("x-max-length-bytes", 30_000);
+    searchAt(100_000);
+    assertThat(stats().records()).isEqualTo(100);
+    failOver();
+    searchAt(100_000);
+    shard.level = Release.LEVEL_4;
+    searchAt(100_000);
+    assertThat(stats().bytes()).isBetween(30_000L, 31_100L);
+    assertThat(shard.timeouts()).isEmpty();
+  }
+
+  @Test
+  void shortensASegmentFromBeforeItsAgeLimitAsTimePasses() {
+    appendEachSecond(100);
+    limit("x-max-age", "80s");
+    for (long second = 100; second < 180; second++) {
+      searchAt(second * 1_000);
+      assertThat(stats().firstOffset()).isBetween(second - 90, second - 79);
+    }
+  }
+
+  @Test
+  void keepsWhatALimitAllowsThatHasRisenDuringTheSearch() {
+    appendEachSecond(100);
+    limit("x-max-length-bytes", 30_000);
+    passUntil(100_000);
+    assertThat(shard.splits).hasSize(1);
+    limit("x-max-length-bytes", 60_000);
+    searchAt(100_000);
+    assertThat(stats().bytes()).isBetween(60_000L, 61_100L);
+  }
+
+  @Test
+  void stopsSearchingIfOneBlockExceedsTheLimit() {
+    appendAt(0, 100, 1_000);
+    limit("x-max-length-bytes", 30_000);
+    searchAt(1_000);
+    assertThat(stats().records()).isEqualTo(100);
+    assertThat(shard.timeouts()).isEmpty();
+  }
+
+  private void appendEachSecond(int blocks) {
+    for (int second = 0; second < blocks; second++) {
+      appendAt(second * 1_000L, 1, 1_000);
+    }
+  }
+
+  private void searchAt(long timeMs) {
+    for (int turn = 0; turn < 6; turn++) {
+      passUntil(timeMs);
+      while (!shard.splits.isEmpty()) {
+        shard.splits.remove().run();
+      }
+      shard.settle();
+    }
   }
 
   @Test

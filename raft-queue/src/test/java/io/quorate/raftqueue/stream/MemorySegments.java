@@ -34,6 +34,19 @@ public final class MemorySegments implements Segments {
   }
 
   @Override
+  public void shorten(long streamId, Segment whole, Segment rest) {
+    ByteString file =
+        written.getOrDefault(new Name(streamId, whole.firstOffset()), ByteString.EMPTY);
+    Name name = new Name(streamId, rest.firstOffset());
+    if (file.size() >= whole.bytes() && !written.containsKey(name)) {
+      ByteString kept = file.substring((int) (whole.bytes() - rest.bytes()));
+      written.put(name, kept);
+      forced.put(name, kept);
+    }
+    delete(streamId, whole.firstOffset());
+  }
+
+  @Override
   public void deleteStream(long streamId) {
     written.keySet().removeIf(name -> name.streamId() == streamId);
     forced.keySet().removeIf(name -> name.streamId() == streamId);
@@ -88,5 +101,18 @@ public final class MemorySegments implements Segments {
       throw new AssertionError("expected %s, got %s".formatted(listed, found));
     }
     return blocks;
+  }
+
+  public Surplus.Split split(long streamId, Surplus surplus) {
+    List<Block> blocks = blocks(streamId, surplus.segment());
+    Segment head = Segment.empty(surplus.segment().firstOffset());
+    while (surplus.covers(head.with(blocks.get(0).header()))) {
+      head = head.with(blocks.remove(0).header());
+    }
+    Segment rest = Segment.empty(head.nextOffset());
+    for (Block block : blocks) {
+      rest = rest.with(block.header());
+    }
+    return new Surplus.Split(head, rest);
   }
 }

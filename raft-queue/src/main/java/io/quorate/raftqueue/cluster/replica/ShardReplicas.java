@@ -32,6 +32,7 @@ import io.quorate.raftqueue.shard.ReplicaServices;
 import io.quorate.raftqueue.shard.ReplicaStats;
 import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
+import io.quorate.raftqueue.stream.Surplus;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;
@@ -39,6 +40,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -337,6 +339,15 @@ public final class ShardReplicas implements ReplicaServices {
     return new QueueRef(0, shard).replicated()
         ? streams.open(shard, loop, applied)
         : ReplicaStreams.NONE;
+  }
+
+  @Override
+  public void split(
+      int shard, long streamId, Surplus surplus, Consumer<Optional<Surplus.Split>> done) {
+    ShardStreams own = streams.shard(shard);
+    if (own != null) { // else the replica is removed, and its leadership has ended
+      own.split(streamId, surplus, done);
+    }
   }
 
   @Override

@@ -10,7 +10,9 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +39,9 @@ final class SegmentAudit {
   private final AtomicBoolean isRunning = new AtomicBoolean();
   private final AtomicLong scrubbedBytes = new AtomicLong();
 
+  /** The segments that are read before the pass goes on. */
+  private final Set<Listed> doubted = ConcurrentHashMap.newKeySet();
+
   /** Bytes that may be read now; a segment is read as a whole, and paid for afterwards. */
   private final AtomicLong credit = new AtomicLong();
 
@@ -53,6 +58,11 @@ final class SegmentAudit {
     isRequested.set(true);
   }
 
+  /** Reads a closed segment soon, and has it repaired if it is damaged and still listed. */
+  void verify(long streamId, Segment segment) {
+    doubted.add(new Listed(streamId, segment));
+  }
+
   long scrubbedBytes() {
     return scrubbedBytes.get();
   }
@@ -61,6 +71,8 @@ final class SegmentAudit {
     boolean scrubs = credit.updateAndGet(left -> Math.min(left, 0) + scrubBytes) > 0;
     if (isRequested.get()) {
       check(this::sweep, one -> shard.files().isLongEnough(one.streamId(), one.segment()));
+    } else if (!doubted.isEmpty()) {
+      check(applied -> takeDoubted(), this::scrub);
     } else if (scrubs) {
       check(this::nextToScrub, this::scrub);
     }
@@ -120,6 +132,12 @@ final class SegmentAudit {
       request();
     }
     return all;
+  }
+
+  private List<Listed> takeDoubted() {
+    List<Listed> taken = List.copyOf(doubted);
+    taken.forEach(doubted::remove);
+    return taken;
   }
 
   private List<Listed> nextToScrub(Applied applied) {

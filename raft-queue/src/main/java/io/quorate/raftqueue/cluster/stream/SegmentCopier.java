@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
+import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
@@ -353,7 +354,14 @@ final class SegmentCopier {
       List<String> problems = new ArrayList<>();
       for (int other : node.otherReplicas(shard.number())) {
         try {
-          return node.readAt(other, shard.number(), query).join().blocks();
+          StreamRead read = node.readAt(other, shard.number(), query).join();
+          if (read.blocks().isEmpty()
+              && read.firstOffset() > part.nextOffset()
+              && read.firstOffset() < wanted.nextOffset()) {
+            throw new IOException(
+                "retention has shortened " + wanted); // the next list has its rest
+          }
+          return read.blocks();
         } catch (CompletionException e) {
           problems.add("node " + other + ": " + RefusedException.cause(e).getMessage());
         }

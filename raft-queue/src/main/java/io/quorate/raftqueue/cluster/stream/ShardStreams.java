@@ -11,9 +11,11 @@ import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
+import io.quorate.raftqueue.stream.Surplus;
 import io.quorate.raftqueue.stream.disk.DiskSegments;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -127,6 +129,20 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   /** Has a segment repaired from another replica. */
   public void onDamaged(long streamId, long segment, String finding) {
     copier.repair(streamId, segment, finding);
+  }
+
+  /** As {@link DiskSegments#split}, on another thread; empty if the file cannot be read. */
+  public void split(long streamId, Surplus surplus, Consumer<Optional<Surplus.Split>> done) {
+    node.fileReaders()
+        .execute(
+            () -> {
+              try {
+                done.accept(Optional.of(files.split(streamId, surplus)));
+              } catch (IOException e) {
+                audit.verify(streamId, surplus.segment());
+                done.accept(Optional.empty());
+              }
+            });
   }
 
   /** A copy has brought files that the state may never list. */
@@ -252,6 +268,12 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   @Override
   public void delete(long streamId, long segment) {
     files.delete(streamId, segment);
+  }
+
+  @Override
+  public void shorten(long streamId, Segment whole, Segment rest) {
+    files.shorten(streamId, whole, rest);
+    audit.verify(streamId, rest); // this replica may have lacked the whole
   }
 
   @Override

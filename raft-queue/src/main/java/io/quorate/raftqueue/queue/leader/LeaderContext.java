@@ -7,7 +7,9 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.Producers;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.stream.Surplus;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +110,13 @@ public interface LeaderContext {
    * @param done as in {@link #forward}, with false if the operation has to be sent again
    */
   void send(int shard, Operation operation, Consumer<Boolean> done);
+
+  /**
+   * Reads where a segment can be shortened.
+   *
+   * @param done as in {@link #forward}, and empty if the file cannot be read
+   */
+  void split(long streamId, Surplus surplus, Consumer<Optional<Surplus.Split>> done);
 
   /** Messages for consumers without acks have left their queue, and cannot be sent. */
   void onUndelivered(int messages);

@@ -5,12 +5,15 @@ import io.quorate.log.v1.Retain;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
+import io.quorate.raftqueue.stream.Surplus;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which segments of a stream are deleted. Segments are closed at an eighth of each limit,
- * so a stream exceeds its limits by about that much. It looks after an append, after a change of
- * the settings, and when a segment is due: a stream without either lets its group sleep.
+ * so a stream exceeds its limits by about that much. A larger segment from before a limit is
+ * shortened. It looks after an append, after a change of the settings, and when a segment is due: a
+ * stream without either lets its group sleep.
  */
 final class Retention {
   private static final int PARTS = 8;
@@ -21,6 +24,7 @@ final class Retention {
 
   private final StreamLeader leader;
   private final LeaderContext context;
+  private final SplitSearch search;
 
   /** Whether a decision is in the log and not applied. */
   private boolean isProposed;
@@ -33,6 +37,7 @@ final class Retention {
   Retention(StreamLeader leader) {
     this.leader = leader;
     this.context = leader.context;
+    this.search = new SplitSearch(leader);
   }
 
   /** The stream is being created: its first segment has the right size too. */
@@ -52,40 +57,72 @@ final class Retention {
     long now = context.clusterTimeMs();
     QueueSettings limits = leader.settings();
     StreamCut cut = StreamCut.keepingAll(stream);
-    if (firstKept(stream, limits, now) > stream.firstOffset()) {
+    if (firstKept(stream, limits, now) > stream.firstOffset()
+        || search.restAfter(surplus(stream, limits, now)) != null) {
       CatalogProof current = leader.currentCatalog();
       if (current == null) {
         return;
       }
       limits = leader.settings(current);
-      cut = StreamCut.byLimits(leader, stream, current, now);
+      cut = StreamCut.byLimits(leader, stream, search, current, now);
     }
     List<Segment> segments = stream.segments();
 
     long untilClose =
         stream.isLastOpen() && limits.maxAgeMs() != QueueSettings.UNLIMITED
-            ? Math.max(MIN_INTERVAL_MS, limits.maxAgeMs() / PARTS)
-                - age(segments.get(segments.size() - 1).firstTimeMs(), now)
+            ? segmentMs(limits) - age(segments.get(segments.size() - 1).firstTimeMs(), now)
             : Long.MAX_VALUE;
     if (cut.firstOffset() > stream.firstOffset()
+        || cut.rest() != null
         || untilClose <= 0
         || stream.segmentBytes() != segmentBytes(limits)) {
       propose(cut, segmentBytes(limits), untilClose <= 0);
-    } else if (!segments.isEmpty() && limits.maxAgeMs() != QueueSettings.UNLIMITED) {
-      long untilDeletion = limits.maxAgeMs() - age(segments.get(0).lastTimeMs(), now);
-      checkAfter(Math.min(untilClose, untilDeletion), now);
+      return;
     }
+    Surplus surplus = surplus(stream, limits, now);
+    if (surplus != null) {
+      search.begin(surplus);
+    }
+    if (!segments.isEmpty() && limits.maxAgeMs() != QueueSettings.UNLIMITED) {
+      long untilDeletion = limits.maxAgeMs() - age(segments.get(0).lastTimeMs(), now);
+      long untilSurplus =
+          surplus == null ? untilOverdue(segments.get(0), limits, now) : Long.MAX_VALUE;
+      checkAfter(Math.min(untilClose, Math.min(untilDeletion, untilSurplus)), now);
+    }
+  }
+
+  /** Null unless the stream exceeds a limit by more than a segment of the present size explains. */
+  static @Nullable Surplus surplus(StreamState stream, QueueSettings limits, long now) {
+    Segment first = stream.firstClosed();
+    long bytes = stream.bytes() - limits.maxBytes();
+    boolean hasMaxAge = limits.maxAgeMs() != QueueSettings.UNLIMITED;
+    return first != null
+            && (bytes > segmentBytes(limits)
+                || (hasMaxAge && untilOverdue(first, limits, now) <= 0))
+        ? new Surplus(first, bytes, hasMaxAge ? now - limits.maxAgeMs() : Long.MIN_VALUE)
+        : null;
+  }
+
+  /** By then a segment would be deleted if it had been closed under these limits. */
+  private static long untilOverdue(Segment segment, QueueSettings limits, long now) {
+    long untilTooOld = limits.maxAgeMs() - age(segment.firstTimeMs(), now);
+    return untilTooOld + Math.min(segmentMs(limits), Long.MAX_VALUE - limits.maxAgeMs());
+  }
+
+  private static long segmentMs(QueueSettings limits) {
+    return Math.max(MIN_INTERVAL_MS, limits.maxAgeMs() / PARTS);
   }
 
   /** Whether {@link #check} would decide something, now or when a timer ends. */
   static boolean hasWork(StreamState stream, QueueSettings limits) {
     return stream.segmentBytes() != segmentBytes(limits)
         || (limits.maxAgeMs() != QueueSettings.UNLIMITED && !stream.segments().isEmpty())
+        || surplus(stream, limits, 0) != null
         || firstKept(stream, limits, 0) > stream.firstOffset();
   }
 
-  boolean isProposed() {
-    return isProposed;
+  boolean isBusy() {
+    return isProposed || search.isSearching();
   }
 
   /** A segment goes when all its records are too old, or when the later ones fill the stream. */
@@ -118,6 +155,10 @@ final class Retention {
             .setFirstOffset(cut.firstOffset())
             .setSegmentBytes(segmentBytes)
             .setClose(close);
+    Segment rest = cut.rest();
+    if (rest != null) {
+      retain.setRest(rest.toRecord());
+    }
     isProposed = true;
     context.append(Operation.newBuilder().setRetain(retain.setQueueId(leader.id())));
   }

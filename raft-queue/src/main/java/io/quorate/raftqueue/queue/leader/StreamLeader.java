@@ -95,7 +95,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
         && !isWaiting
         && consumers.isEmpty()
         && ended.isEmpty()
-        && !retention.isProposed()
+        && !retention.isBusy()
         && deletion.isIdle();
   }
 

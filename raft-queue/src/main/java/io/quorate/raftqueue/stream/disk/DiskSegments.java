@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.Surplus;
 import io.quorate.raftqueue.stream.disk.SegmentStore.Action;
 import io.quorate.raftqueue.stream.disk.SegmentStore.Placed;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,6 +23,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /**
@@ -36,6 +39,9 @@ public final class DiskSegments implements Segments {
 
   /** Keeps a read short on the thread that owns the state. */
   private static final int MAX_SCANNED_BLOCKS = 4_096;
+
+  /** The rest of a segment has this name until it is complete. */
+  private static final String UNFINISHED = "unfinished";
 
   /** The blocks of one stream that are in memory. */
   final class Tail {
@@ -67,6 +73,9 @@ public final class DiskSegments implements Segments {
       }
 
       for (Placed placed : blocks.tailMap(first).values()) {
+        if (placed.segment() < segment.firstOffset()) {
+          return segment.bytes(); // the segment was shortened, so the block has another place now
+        }
         if (scan.isFull()
             || placed.segment() != segment.firstOffset()
             || scan.seenBlocks() == MAX_SCANNED_BLOCKS) {
@@ -100,6 +109,9 @@ public final class DiskSegments implements Segments {
 
   /** Of the thread that owns the state. */
   private final Map<Long, Tail> tails = new HashMap<>();
+
+  /** How many segments the state has shortened whose files are still to be made. */
+  private final AtomicInteger shortening = new AtomicInteger();
 
   /** Held while files are forced: a second caller must not return before they are. */
   private final Object forcing = new Object();
@@ -167,6 +179,9 @@ public final class DiskSegments implements Segments {
   public void scanFile(long streamId, Segment segment, BlockScan scan, long end)
       throws IOException {
     Path path = path(streamId, segment.firstOffset());
+    if (shortening.get() > 0 && !Files.exists(path)) {
+      flush();
+    }
     try (SegmentFile file = SegmentFile.forReading(path)) {
       file.scan(scan, end, store.index(path));
     }
@@ -226,6 +241,48 @@ public final class DiskSegments implements Segments {
         throw store.fail(e);
       }
     }
+  }
+
+  // ---- shortening
+
+  /** Finds where a segment can be shortened. Blocks. */
+  public Surplus.Split split(long streamId, Surplus surplus) throws IOException {
+    flush();
+    try (SegmentFile file =
+        SegmentFile.forReading(path(streamId, surplus.segment().firstOffset()))) {
+      return file.split(surplus);
+    }
+  }
+
+  @Override
+  public void shorten(long streamId, Segment whole, Segment rest) {
+    shortening.incrementAndGet();
+    store.submit(
+        () -> {
+          copyRest(streamId, whole, rest);
+          shortening.decrementAndGet();
+        });
+    delete(streamId, whole.firstOffset());
+  }
+
+  /**
+   * A rest that exists stays: a replay of the log brings back only a part of the whole, or none.
+   */
+  private void copyRest(long streamId, Segment whole, Segment rest) throws IOException {
+    Path source = path(streamId, whole.firstOffset());
+    Path target = path(streamId, rest.firstOffset());
+    if (!Files.exists(source) || Files.exists(target)) {
+      return;
+    }
+    Path unfinished = directory.resolve(UNFINISHED);
+    Files.deleteIfExists(unfinished);
+    try (SegmentFile from = SegmentFile.forReading(source);
+        SegmentFile to = SegmentFile.forWriting(unfinished)) {
+      from.copyTo(to, whole.bytes() - rest.bytes(), whole.bytes());
+      to.force();
+    }
+    Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.forceDirectory(directoryOf(streamId));
   }
 
   // ---- deletion
@@ -298,16 +355,26 @@ public final class DiskSegments implements Segments {
         store.discard(stream);
         continue;
       }
+      List<Segment> segments = kept.getOrDefault(id, List.of());
       Set<Path> files =
-          kept.getOrDefault(id, List.of()).stream()
+          segments.stream()
               .map(segment -> path(id, segment.firstOffset()))
               .collect(Collectors.toSet());
       for (Path file : DurableFiles.list(stream)) {
-        if (!files.contains(file)) {
+        if (!files.contains(file) && !mayBeRest(file, segments)) {
           store.discard(file);
         }
       }
     }
+  }
+
+  /** The files can be ahead of a list. No replay could write the rest of a segment again. */
+  private static boolean mayBeRest(Path file, List<Segment> segments) {
+    String name = String.valueOf(file.getFileName());
+    long offset = name.matches("\\d{1,18}") ? Long.parseLong(name) : -1;
+    return !segments.isEmpty()
+        && offset > segments.get(0).firstOffset()
+        && offset < segments.get(segments.size() - 1).nextOffset();
   }
 
   /** The replica is removed. */

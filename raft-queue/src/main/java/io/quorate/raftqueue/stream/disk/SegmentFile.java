@@ -4,6 +4,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.Surplus;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -128,6 +129,34 @@ public final class SegmentFile implements AutoCloseable {
       return good;
     } catch (IOException e) {
       return good;
+    }
+  }
+
+  /** Finds the blocks that a surplus covers, by the headers of the whole segment. */
+  Surplus.Split split(Surplus surplus) throws IOException {
+    Segment seen = Segment.empty(surplus.segment().firstOffset());
+    Segment head = seen;
+    Segment rest = seen;
+    while (seen.bytes() < surplus.segment().bytes()) {
+      Block.Header header = header(seen.bytes());
+      seen = seen.with(header);
+      if (surplus.covers(seen)) {
+        head = seen;
+        rest = Segment.empty(seen.nextOffset());
+      } else {
+        rest = rest.with(header);
+      }
+    }
+    if (!seen.equals(surplus.segment())) {
+      throw new IOException("other blocks: expected %s, got %s".formatted(surplus.segment(), seen));
+    }
+    return new Surplus.Split(head, rest);
+  }
+
+  /** Copies bytes to the start of an empty file, as far as this file has them. */
+  void copyTo(SegmentFile target, long from, long to) throws IOException {
+    for (long position = from; position < Math.min(to, channel.size()); ) {
+      position += channel.transferTo(position, to - position, target.channel);
     }
   }
 
