@@ -26,6 +26,8 @@ import io.quorate.raftqueue.cluster.broker.QueuePlacement;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.health.BudgetProblems;
+import io.quorate.raftqueue.cluster.health.DiskReports;
+import io.quorate.raftqueue.cluster.health.DiskSampler;
 import io.quorate.raftqueue.cluster.health.FitnessMonitor;
 import io.quorate.raftqueue.cluster.health.HaltedReaders;
 import io.quorate.raftqueue.cluster.health.Problems;
@@ -156,6 +158,8 @@ public final class ClusterMember implements AutoCloseable {
   final Watchdog watchdog;
   final WatchedParts watched;
   final HaltedReaders haltedReaders;
+  final DiskReports diskReports;
+  final DiskSampler diskSampler;
   final StandbyLag standbyLag;
   final NodeStart start = new NodeStart(this);
   private final CompletableFuture<Void> failed = new CompletableFuture<>();
@@ -377,6 +381,10 @@ public final class ClusterMember implements AutoCloseable {
     problems.add(fitness);
     problems.add(watchdog);
     problems.add(haltedReaders);
+    this.diskReports = new DiskReports(config.nodeId(), catalog);
+    problems.add(diskReports);
+    this.diskSampler =
+        new DiskSampler(config.dataDir(), usableBytes, diskAlarm, replicas, groups, diskReports);
     this.broker =
         new ClusterBroker(
             config,
@@ -588,6 +596,7 @@ public final class ClusterMember implements AutoCloseable {
     }
     closed = true;
     fitness.close();
+    diskSampler.close();
     moved.close();
     clients.values().forEach(ShardClient::close);
     router.close();

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.backup.ClusterBackup;
@@ -124,6 +125,11 @@ final class ClusterView implements ClusterStatus {
   @Override
   public @Nullable Duration standbyLag(int node) {
     return member.standbyLag.of(node);
+  }
+
+  @Override
+  public List<DiskForecast> disks() {
+    return member.diskReports.all();
   }
 
   @Override

@@ -207,6 +207,7 @@ final class LinkDispatcher implements LinkListener {
     member.standbyLag.report(ping);
     member.nodeIdentity.report(ping);
     member.usage.report(ping);
+    member.diskReports.report(ping);
     member.comparison.report(ping);
     member.maintenance.queueBalancer.report(ping);
     Ping sent = ping.build();
@@ -223,6 +224,7 @@ final class LinkDispatcher implements LinkListener {
     member.usage.read(ping);
     member.maintenance.queueBalancer.read(node, ping);
     member.diskSpace.read(node, ping);
+    member.diskReports.read(node, ping);
     member.raft.onPing(node, PeerLink.PING_MS);
     member.fitness.onPing(node, ping);
     member.problems.read(node, ping);

@@ -88,6 +88,7 @@ final class NodeStart {
     member.maintenance.start(member.background);
     member.watched.start();
     member.fitness.start();
+    member.diskSampler.start();
     member.levelGate.opened().thenRun(member.quarantine::start);
     hasStartedGroups = true;
     member.background.execute(member.membership::run); // this node may have to found the cluster

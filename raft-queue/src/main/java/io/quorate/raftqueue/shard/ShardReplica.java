@@ -82,6 +82,9 @@ public final class ShardReplica implements ReplicatedState {
   private volatile boolean mayHaveStuckQueues;
   private volatile List<Quarantine> quarantines = List.of();
 
+  /** Null if the state has changed since {@link #measureQueues}. */
+  private volatile @Nullable QueueSizes queueSizes;
+
   /** Set if it has {@link #failed} in a way that its node survives. */
   private volatile @Nullable Stop stoppedAt;
 
@@ -198,6 +201,21 @@ public final class ShardReplica implements ReplicatedState {
   /** Figures at the end of the last burst. */
   public ReplicaStats stats() {
     return stats;
+  }
+
+  /** Looks at all queues, unless none has changed since the last call. */
+  public CompletableFuture<QueueSizes> measureQueues() {
+    QueueSizes known = queueSizes;
+    if (known != null) {
+      return CompletableFuture.completedFuture(known);
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          QueueSizes measured = QueueSizes.of(state);
+          queueSizes = measured;
+          return measured;
+        },
+        loop::execute);
   }
 
   /** Pages that could not be read since the start, repaired or not. */
@@ -477,6 +495,7 @@ public final class ShardReplica implements ReplicatedState {
         state.apply(batch, ApplyListener.NONE);
       }
       orders.afterApply(term, state);
+      queueSizes = null;
       appliedIndex = index;
       done.complete(null);
       if (batch.getQuarantinesCount() > 0) {
@@ -676,6 +695,7 @@ public final class ShardReplica implements ReplicatedState {
           state.store().pages().close();
           repairer.stop();
           state = restored;
+          queueSizes = null;
           if (file != null) {
             snapshots.distrustCount();
           }

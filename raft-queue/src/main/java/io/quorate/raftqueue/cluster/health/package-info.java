@@ -1,6 +1,6 @@
 /**
- * Measures whether this node keeps up and whether its replicas are ready, and collects the problems
- * of all nodes.
+ * Measures whether this node keeps up and whether its replicas are ready, forecasts when its disk
+ * will be full, and collects the problems of all nodes.
  */
 @NullMarked
 package io.quorate.raftqueue.cluster.health;

@@ -40,6 +40,11 @@ public interface ClusterStatus {
     return "";
   }
 
+  /** The forecasts for the disks, by node. An unreachable node and one of 0.3.0 have none. */
+  default List<DiskForecast> disks() {
+    return List.of();
+  }
+
   /** Whether an alarm of a node blocks the publishers of the cluster. */
   default boolean isBlockingPublishers(Node node) {
     return !node.alarms().isEmpty();
