@@ -220,6 +220,7 @@ export interface ClusterHealth {
   problems: string[]
   notices?: string[]
   named_problems?: { kind: string; text: string; failure: boolean }[]
+  disks?: { node: number; seconds_until_full?: number; queues: { vhost: string; name: string; bytes: number; bytes_per_second: number }[] }[]
   nodes_to_lose: number
   nodes: { id: number; name: string; reachable: boolean; state: string; version: string }[]
   groups: { id: number; leader?: number; term: number; commit_index: number; replicas: { node: number; reachable: boolean; behind?: number }[] }[]

@@ -3,6 +3,7 @@ import { type ClusterHealth, type Me, call, hasTag, useFigures } from './api'
 import { Definitions } from './definitions'
 import { bytes, count, duration, plural } from './format'
 import { Dialog, Form, Problem, Section, Table } from './parts'
+import { link } from './route'
 
 /** Problems that are only information. Behind a load balancer, a node of an earlier release may reply without them. */
 export function Notices({ cluster, except = [] }: { cluster: ClusterHealth | undefined; except?: string[] }) {
@@ -76,6 +77,28 @@ function Leader({ group, onError, onDone }: { group: Group; onError: (error: Err
 
 const nameOf = (group: Group) => (group.id < 0 ? 'catalog' : `shard ${group.id}`)
 
+/** The queues on the disks of which the nodes warn. */
+function FillingQueues({ disks = [] }: { disks: ClusterHealth['disks'] }) {
+  const rows = disks.flatMap(({ node, seconds_until_full: seconds, queues }) => (seconds === undefined ? [] : queues.map((queue) => ({ node, seconds, ...queue }))))
+  return rows.length === 0 ? null : (
+    <Section title="Queues on filling disks">
+      <Table
+        label="Queues on filling disks"
+        items={rows}
+        keyOf={(row) => row.node + link(row.vhost, row.name)}
+        empty="None."
+        columns={[
+          { name: 'Queue', cell: (row) => <a href={link('queues', row.vhost, row.name)}>{row.name}</a> },
+          { name: 'Virtual host', wide: true, cell: (row) => row.vhost },
+          { name: 'Size', number: true, cell: (row) => bytes(row.bytes) },
+          { name: 'Growth', number: true, wide: true, cell: (row) => (row.bytes_per_second === 0 ? '–' : `${bytes(row.bytes_per_second)}/s`) },
+          { name: 'Disk', cell: (row) => `node ${row.node}: full${row.seconds === 0 ? '' : ` in ${duration(row.seconds)}`}` },
+        ]}
+      />
+    </Section>
+  )
+}
+
 export function Cluster({ me }: { me: Me }) {
   const cluster = useFigures<ClusterHealth>('quorate/v1/cluster')
   const nodes = useFigures<Node[]>('nodes')
@@ -95,6 +118,7 @@ export function Cluster({ me }: { me: Me }) {
         <ul class="concerns">{cluster.value.problems.map((problem) => <li key={problem}>{problem}</li>)}</ul>
       )}
       <Notices cluster={cluster.value} />
+      <FillingQueues disks={cluster.value?.disks} />
       <Section title="Nodes">
         <Table
           label="Nodes"

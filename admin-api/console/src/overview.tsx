@@ -30,6 +30,7 @@ interface Concern {
 /** Notices that leave the cluster healthy but need a person, by kind. */
 const PLACES: Record<string, Omit<Concern, 'text'>> = {
   bridge_failed: { href: link('bridges'), link: 'Bridge' },
+  disk_filling: { href: link('cluster'), link: 'Disk' },
   stream_consumer_stuck: { href: link('queues'), link: 'Stream' },
 }
 

@@ -72,6 +72,19 @@ await page.reload()
 await page.getByRole('status').waitFor()
 await check('overview')
 
+// ---- a filling disk: the real one is too large to fill, so the reply of the node gets a warning
+const filler = { vhost: '/', name: '<b>orders</b>', bytes: 3 * 2 ** 30, bytes_per_second: 2 ** 20 }
+const filling = { kind: 'disk_filling', text: `the disk of node 1 will be full: queue '${filler.name}'`, failure: false }
+const healthy = await api('GET', 'quorate/v1/cluster')
+const disks = [{ node: 1, seconds_until_full: 600, queues: [filler] }, { node: 2, queues: [filler] }]
+await page.route('**/api/quorate/v1/cluster', (route) => route.fulfill({ json: { ...healthy, notices: [filling.text], named_problems: [filling], disks } }))
+await page.reload()
+await page.getByRole('listitem').filter({ hasText: filling.text }).getByRole('link', { name: 'Disk' }).click()
+await page.getByRole('row', { name: '<b>orders</b> / 3 GiB 1 MiB/s node 1: full in 10 min' }).waitFor()
+assert.equal(await page.getByRole('link', { name: filler.name }).count(), 1, 'only the disk that fills is listed')
+await check('filling disk')
+await page.unroute('**/api/quorate/v1/cluster')
+
 // ---- a queue: declare, publish, bind, read without taking
 await api('DELETE', `queues/%2F/${queue}`).catch(() => {}) // of a run that failed
 await open('Queues')

@@ -43,6 +43,7 @@ import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -96,6 +97,7 @@ public final class InMemoryCluster {
   private final Map<Integer, List<String>> shortOf = new HashMap<>();
   private final TreeSet<Integer> frozen = new TreeSet<>();
   private final List<Problem> reported = new ArrayList<>();
+  volatile List<DiskForecast> disks = List.of();
   private long lastId;
   private int statsAsked;
 
@@ -226,6 +228,11 @@ public final class InMemoryCluster {
                         shortOf.getOrDefault(id, List.of())))
             .toList();
       }
+    }
+
+    @Override
+    public List<DiskForecast> disks() {
+      return disks;
     }
 
     @Override

@@ -10,9 +10,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.admin.TestCluster.Result;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -132,6 +134,47 @@ class QuorateTest {
             """
             Balance: queues are moving
             Moving:  queue 'busy' in 'shop' from shard 0 to 2: hot
+            """);
+  }
+
+  @Test
+  void clusterStatusSaysWhatFillsEachDisk() {
+    QueueDefinition queue =
+        new QueueDefinition(new QueueRef(9, 0), "/", "a\033", true, false, false, null, Map.of());
+    cluster.state.disks =
+        List.of(
+            new DiskForecast(
+                1,
+                2048L,
+                4L << 30,
+                0,
+                0,
+                0,
+                2 << 20,
+                0,
+                List.of(new DiskForecast.Queue(queue, 1536, 512))),
+            new DiskForecast(2, 64L, 64 << 20, 0, 0, 0, 0, 1 << 20, List.of()),
+            new DiskForecast(
+                3,
+                0L,
+                0,
+                1024,
+                2048,
+                1L << 40,
+                0,
+                0,
+                List.of(new DiskForecast.Queue(queue, 1024, 0))));
+    cluster.state.disks.forEach(disk -> cluster.state.report(disk.warning()));
+    assertThat(cluster.quorate("cluster", "status").out())
+        .startsWith(
+            """
+            Health:  ok
+            Notice:  the disk of node 1 will be full in about 34 min at the present rate: 4.0 GiB left, \
+            and queues grow by 2.0 MiB/s; fastest growing: queue 'a\\u001b' in vhost '/' (1.5 KiB, +512 B/s)
+            Notice:  the disk of node 2 will be full in about 64 s at the present rate: 64.0 MiB left, \
+            and something other than queues takes 1.0 MiB/s
+            Notice:  the disk of node 3 is full, mostly with something other than queues: queues take 1.0 KiB, \
+            the node's logs and snapshots 2.0 KiB, and other files 1.0 TiB; largest: queue 'a\\u001b' in vhost '/' (1.0 KiB)
             """);
   }
 

@@ -6,6 +6,7 @@ import static io.quorate.admin.service.Right.MONITORING;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.ClusterSummary;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.Disk;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.MoveQueueRequest;
 import io.quorate.admin.v1.Node;
@@ -31,7 +32,21 @@ record MaintenanceResource(Services services) implements Routes.Resource {
       List<NamedProblemView> namedProblems,
       int nodesToLose,
       List<NodeHealth> nodes,
-      List<GroupHealth> groups) {}
+      List<GroupHealth> groups,
+      List<DiskHealth> disks) {}
+
+  record DiskHealth(
+      int node,
+      @Nullable Long secondsUntilFull,
+      long roomBytes,
+      long queueBytes,
+      long logBytes,
+      long otherBytes,
+      long queueBytesPerSecond,
+      long otherBytesPerSecond,
+      List<DiskQueue> queues) {}
+
+  record DiskQueue(String vhost, String name, long bytes, long bytesPerSecond) {}
 
   record NamedProblemView(String kind, String text, boolean failure) {}
 
@@ -110,7 +125,26 @@ record MaintenanceResource(Services services) implements Routes.Resource {
             .toList(),
         status.getNodesToLose(),
         status.getNodesList().stream().map(this::nodeHealth).toList(),
-        groups.stream().map(MaintenanceResource::groupHealth).toList());
+        groups.stream().map(MaintenanceResource::groupHealth).toList(),
+        status.getDisksList().stream().map(MaintenanceResource::diskHealth).toList());
+  }
+
+  private static DiskHealth diskHealth(Disk disk) {
+    return new DiskHealth(
+        disk.getNode(),
+        disk.hasSecondsUntilFull() ? disk.getSecondsUntilFull() : null,
+        disk.getRoomBytes(),
+        disk.getQueueBytes(),
+        disk.getLogBytes(),
+        disk.getOtherBytes(),
+        disk.getQueueBytesPerSecond(),
+        disk.getOtherBytesPerSecond(),
+        disk.getQueuesList().stream()
+            .map(
+                one ->
+                    new DiskQueue(
+                        one.getVhost(), one.getName(), one.getBytes(), one.getBytesPerSecond()))
+            .toList());
   }
 
   private NodeHealth nodeHealth(Node node) {

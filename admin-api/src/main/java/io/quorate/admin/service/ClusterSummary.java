@@ -1,5 +1,6 @@
 package io.quorate.admin.service;
 
+import io.quorate.admin.v1.Disk;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Health;
 import io.quorate.admin.v1.NamedProblem;
@@ -13,6 +14,7 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Problem.Kind;
 import io.quorate.raftqueue.api.admin.Upgrade;
@@ -68,11 +70,15 @@ public final class ClusterSummary {
                     node.id(), kept.isEmpty() ? "its replicas are being moved" : noRoom(kept)));
       }
     }
+    List<DiskForecast> disks = status.disks();
+    disks.forEach(disk -> response.addDisks(toMessage(disk)));
     boolean isAvailable = all.stream().allMatch(ClusterSummary::isAvailable);
     for (Problem problem : problems) {
       if (problem.kind() == Kind.NODE_UNREACHABLE && isAvailable) {
         String text = problem.text() + ": clients of the other nodes continue";
         add(response, new Problem(problem.kind(), problem.node(), null, text, problem.isFailure()));
+      } else if (problem.kind() == Kind.DISK_FILLING) {
+        add(response, withQueueNames(problem, disks));
       } else if (problem.kind() != Kind.NO_LEADER) { // the replicas tell more, see addHealth
         add(response, problem);
       }
@@ -97,6 +103,40 @@ public final class ClusterSummary {
       }
     }
     return response.setBalance(status.balance()).build();
+  }
+
+  /** Whoever may read the status may see all queues, but the health pages are open to everyone. */
+  private static Problem withQueueNames(Problem warning, List<DiskForecast> disks) {
+    String names =
+        disks.stream()
+            .filter(disk -> Integer.valueOf(disk.node()).equals(warning.node()))
+            .map(DiskForecast::describeQueues)
+            .collect(Collectors.joining());
+    return Problem.notice(warning.kind(), warning.node(), null, warning.text() + names);
+  }
+
+  private static Disk toMessage(DiskForecast forecast) {
+    Disk.Builder disk =
+        Disk.newBuilder()
+            .setNode(forecast.node())
+            .setRoomBytes(forecast.roomBytes())
+            .setQueueBytes(forecast.queueBytes())
+            .setLogBytes(forecast.logBytes())
+            .setOtherBytes(forecast.otherBytes())
+            .setQueueBytesPerSecond(forecast.queueBytesPerSecond())
+            .setOtherBytesPerSecond(forecast.otherBytesPerSecond());
+    Long seconds = forecast.secondsUntilFull();
+    if (seconds != null) {
+      disk.setSecondsUntilFull(seconds);
+    }
+    for (DiskForecast.Queue queue : forecast.queues()) {
+      disk.addQueuesBuilder()
+          .setVhost(queue.definition().vhost())
+          .setName(queue.definition().name())
+          .setBytes(queue.bytes())
+          .setBytesPerSecond(queue.bytesPerSecond());
+    }
+    return disk.build();
   }
 
   static String noRoom(List<Integer> shards) {
