@@ -109,3 +109,44 @@ tests:
           - {labels: '{job="broken", alertname="QuorateBridgeFailed"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateStreamConsumerStuck"}', value: 1}
           - {labels: '{job="unfit", alertname="QuorateNoSpareNode"}', value: 1}
+
+  - name: the alert of a filling disk has the time and the queues of its own node
+    interval: 1m
+    input_series:
+      - {series: 'quorate_disk_full_seconds{job="shop", instance="backlog"}', values: 1500x3}
+      - {series: 'quorate_disk_growth_bytes_per_second{job="shop", instance="backlog", content="queues"}', values: 9000x3}
+      - {series: 'quorate_disk_growth_bytes_per_second{job="shop", instance="backlog", content="other"}', values: 0x3}
+      - {series: 'quorate_disk_used_bytes{job="shop", instance="backlog", content="other"}', values: 9000x3}
+      - {series: 'quorate_disk_queue_bytes{job="shop", instance="backlog", vhost="/", queue="mail"}', values: 1048576x3}
+      - {series: 'quorate_disk_queue_bytes{job="shop", instance="backlog", vhost="/", queue="orders"}', values: 3221225472x3}
+      - {series: 'quorate_disk_full_seconds{job="shop", instance="shared"}', values: 90x3}
+      - {series: 'quorate_disk_growth_bytes_per_second{job="shop", instance="shared", content="queues"}', values: 0x3}
+      - {series: 'quorate_disk_growth_bytes_per_second{job="shop", instance="shared", content="other"}', values: 9000x3}
+      - {series: 'quorate_disk_full_seconds{job="shop", instance="full"}', values: 0x3}
+      - {series: 'quorate_disk_used_bytes{job="shop", instance="full", content="queues"}', values: 2048x3}
+      - {series: 'quorate_disk_used_bytes{job="shop", instance="full", content="other"}', values: 9000x3}
+      - {series: 'quorate_disk_queue_bytes{job="shop", instance="full", vhost="/", queue="mail"}', values: 2048x3}
+      - {series: 'quorate_disk_full_seconds{job="shop", instance="large"}', values: Inf Inf Inf Inf}
+      - {series: 'quorate_disk_full_seconds{job="shop", instance="burst"}', values: Inf Inf Inf 600}
+    alert_rule_test:
+      - alertname: QuorateDiskFilling
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: shop, instance: backlog, severity: warning}
+            exp_annotations:
+              summary: "shop: the disk of backlog will be full in 25m 0s at the present rate."
+              description: >-
+                Queue 'orders' in vhost '/' takes 3GiB. Queue 'mail' in vhost '/' takes 1MiB.
+                Start the consumers of large queues, purge or limit the queues, or make room on the disk. "quorate cluster status" has the details.
+          - exp_labels: {job: shop, instance: shared, severity: warning}
+            exp_annotations:
+              summary: "shop: the disk of shared will be full in 1m 30s at the present rate."
+              description: >-
+                Something other than queues fills it.
+                Start the consumers of large queues, purge or limit the queues, or make room on the disk. "quorate cluster status" has the details.
+          - exp_labels: {job: shop, instance: full, severity: warning}
+            exp_annotations:
+              summary: "shop: the disk of full is full."
+              description: >-
+                Something other than queues fills it. Queue 'mail' in vhost '/' takes 2kiB.
+                Start the consumers of large queues, purge or limit the queues, or make room on the disk. "quorate cluster status" has the details.

@@ -160,6 +160,22 @@ groups:
             It does not protect new messages until it has caught up. Look for a slow disk, a busy processor or a slow network on its node. Stop no other
             node before.
 
+      - alert: QuorateDiskFilling
+        expr: quorate_disk_full_seconds < Inf
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.job }}: the disk of {{ $labels.instance }}
+            {{ if eq $value 0.0 }}is full{{ else }}will be full in {{ humanizeDuration $value }} at the present rate{{ end }}.
+          description: >-
+            {{ $node := printf "{job=%q, instance=%q}" $labels.job $labels.instance -}}
+            {{ $cause := "quorate_disk_growth_bytes_per_second" }}{{ if eq $value 0.0 }}{{ $cause = "quorate_disk_used_bytes" }}{{ end -}}
+            {{ range printf "topk(1, %s%s)" $cause $node | query }}{{ if ne .Labels.content "queues" }}Something other than queues fills it. {{ end }}{{ end -}}
+            {{ range printf "sort_desc(quorate_disk_queue_bytes%s)" $node | query -}}
+            Queue '{{ .Labels.queue }}' in vhost '{{ .Labels.vhost }}' takes {{ humanize1024 .Value }}B. {{ end -}}
+            Start the consumers of large queues, purge or limit the queues, or make room on the disk. "quorate cluster status" has the details.
+
       - alert: QuorateDiskFullSoon
         expr: predict_linear(quorate_disk_free_bytes[1h], 6 * 3600) < 0
         for: 30m

@@ -27,6 +27,7 @@ import io.quorate.node.lifecycle.LeadershipTransfer;
 import io.quorate.node.lifecycle.PortCheck;
 import io.quorate.node.lifecycle.StartException;
 import io.quorate.node.lifecycle.StartFailures;
+import io.quorate.node.metrics.DiskMetrics;
 import io.quorate.node.metrics.NodeMetrics;
 import io.quorate.node.metrics.QueueMetrics;
 import io.quorate.node.metrics.RabbitMqMetrics;
@@ -227,6 +228,8 @@ final class NodeAssembly implements AutoCloseable {
     health.memberStarted(member::ready, member::unreadyReplicas, member.status());
     ShardMetrics shardMetrics = new ShardMetrics(member.status(), metrics.registry());
     metrics.beforeScrape(shardMetrics::refresh);
+    int maxQueues = settings.get(NodeSettings.METRICS_QUEUES);
+    metrics.beforeScrape(new DiskMetrics(member.status(), metrics.registry(), maxQueues)::refresh);
     started("queue metrics", queueMetrics(member, metrics));
     started("leadership transfer", () -> LeadershipTransfer.run(member.status(), TRANSFER_TIMEOUT));
 
