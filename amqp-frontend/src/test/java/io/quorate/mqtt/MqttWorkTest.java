@@ -110,21 +110,22 @@ class MqttWorkTest {
           return page.whenComplete(
               (answer, error) -> read.addAndGet(((PeekResult) answer).messages().size()));
         };
-    try (FrontendServer server = server(counting);
-        RawMqttClient client = new RawMqttClient(server.port(), false)) {
+    try (FrontendServer server = server(counting)) {
       while (read.get() < count) { // the node reads the topics before a client asks
         Thread.sleep(20);
       }
-      client.connect("narrow", true, 0);
-      client.subscribe("+/+/7", 0);
-      assertThat(client.next()).startsWith("SUBACK");
-      Set<String> messages = new HashSet<>();
-      while (messages.size() < 200) {
-        String message = client.next();
-        assertThat(message).matches("PUBLISH 1 site/\\d+/7 0 old");
-        assertThat(messages.add(message)).isTrue();
+      try (RawMqttClient client = new RawMqttClient(server.port(), false)) {
+        client.connect("narrow", true, 0);
+        client.subscribe("+/+/7", 0);
+        assertThat(client.next()).startsWith("SUBACK");
+        Set<String> messages = new HashSet<>();
+        while (messages.size() < 200) {
+          String message = client.next();
+          assertThat(message).matches("PUBLISH 1 site/\\d+/7 0 old");
+          assertThat(messages.add(message)).isTrue();
+        }
+        assertThat(read.get()).isLessThan(count + 210);
       }
-      assertThat(read.get()).isLessThan(count + 210);
     }
   }
 

@@ -34,6 +34,8 @@ class SlowNetworkTest {
     cluster.startAll();
     await(() -> cluster.tryPropose("first"));
     cluster.awaitCaughtUp();
+    // A founder that has missed the first election does not vote before it has an entry.
+    await(() -> cluster.running.values().stream().allMatch(member -> member.state().size() > 0));
   }
 
   @AfterEach
