@@ -226,6 +226,8 @@ class ModuleDirectionTest {
                       "NodeAdmission",
                       "ChangeChecks",
                       "ClusterBackup",
+                      // This keeps the formats of level 4 from nodes of release 0.3.0.
+                      "ReplicaCopier",
                       // These only pass it on: into an entry, a file, another membership or a
                       // greeting.
                       "CatalogReplica",

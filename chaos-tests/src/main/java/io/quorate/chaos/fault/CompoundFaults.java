@@ -59,7 +59,7 @@ final class CompoundFaults {
     cluster.kill(receiver);
     others.forEach(node -> LogFiller.fill(fault, node));
     Path data = cluster.data(receiver);
-    List<Path> before = NodeFiles.find(data, NodeFiles.RECEIVED);
+    List<String> before = receivedFiles(data);
     others.forEach(node -> cluster.network().limitBandwidth(node, SLOW_KILOBITS));
     cluster.start(receiver);
     if (!Await.isTrueWithin(TRANSFER_LIMIT, () -> isReceiving(data, before))) {
@@ -79,7 +79,14 @@ final class CompoundFaults {
     fault.rest(1000, 5000);
   }
 
-  private static boolean isReceiving(Path data, List<Path> before) {
-    return !before.containsAll(NodeFiles.find(data, NodeFiles.RECEIVED));
+  private static boolean isReceiving(Path data, List<String> before) {
+    return !before.containsAll(receivedFiles(data));
+  }
+
+  /** A new copy has the same paths as one that a kill has left. */
+  private static List<String> receivedFiles(Path data) {
+    return NodeFiles.find(data, NodeFiles.RECEIVED).stream()
+        .map(file -> file + " " + file.toFile().lastModified())
+        .toList();
   }
 }

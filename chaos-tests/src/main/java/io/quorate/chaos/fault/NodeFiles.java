@@ -21,7 +21,7 @@ final class NodeFiles {
   static final String SEGMENT = "streams/\\d+/\\d+/\\d+";
 
   /** A part of a snapshot that the node has not received completely. */
-  static final String RECEIVED = "tmp/snapshot-.*";
+  static final String RECEIVED = "tmp/(snapshot-.*|copy/leader)";
 
   private static final int BLOCK = 64 * 1024;
 

@@ -104,7 +104,7 @@ class ChangedBacklogProof {
     BulkClient.publish(cluster, leader, QUEUE, new Messages(head + BACKLOG, CHANGED, BODY_BYTES));
     head += CHANGED;
 
-    // The others keep the log while it is smaller than the backlog, so other messages must pass.
+    // The others keep some log for the node, so in a small run other messages must pass.
     int passedMb = 0;
     int portionMb = Math.max(10, CHANGED_MB / 10);
     for (int other : cluster.nodesExcept(AWAY)) {

@@ -25,6 +25,7 @@ import io.quorate.raftqueue.cluster.broker.ClusterStreams;
 import io.quorate.raftqueue.cluster.broker.QueuePlacement;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.copy.ReplicaCopies;
 import io.quorate.raftqueue.cluster.health.BudgetProblems;
 import io.quorate.raftqueue.cluster.health.DiskReports;
 import io.quorate.raftqueue.cluster.health.DiskSampler;
@@ -142,6 +143,7 @@ public final class ClusterMember implements AutoCloseable {
   // Shards
   final ShardReplicas replicas;
   final StreamReplicas streams;
+  final ReplicaCopies copies;
   private final ReplicaReadiness readiness;
   final QueueQuarantine quarantine;
   final Map<Integer, ShardClient> clients = new ConcurrentHashMap<>();
@@ -301,12 +303,16 @@ public final class ClusterMember implements AutoCloseable {
     this.streams =
         new StreamReplicas(
             config, members, leaders, groups, definitions, rpc, background, this::fail);
+    this.copies =
+        new ReplicaCopies(
+            new ReplicaCopies.Parts(groups, members, leaders, rpc, streams, diskAlarm, this::fail));
     this.replicas =
         new ShardReplicas(
             config,
             members,
             definitions,
             streams,
+            copies,
             readBarrier::await,
             CompletableFuture.allOf(start.announced(), levelGate.opened()),
             () -> lost.countDeparted(catalog.membership()),
@@ -372,7 +378,7 @@ public final class ClusterMember implements AutoCloseable {
             config,
             incarnation,
             new FitnessMonitor.Parts(
-                groups, replicas, members, leaders, links, diskAlarm, diskSpace, problems,
+                groups, replicas, copies, members, leaders, links, diskAlarm, diskSpace, problems,
                 watchdog),
             this::ready,
             levelGate::leavesShardsToOthers,
@@ -602,6 +608,7 @@ public final class ClusterMember implements AutoCloseable {
     router.close();
     links.peers().forEach(PeerLink::close);
     linkServer.close();
+    copies.close();
     streams.close();
     raft.close();
     nodeIdentity.close();

@@ -130,7 +130,7 @@ final class ClusterMetrics {
         r -> r.sum(ReplicaStats::pagedMessages));
     gauge(
         "quorate.paging.files",
-        "Page files, of about 32 MiB each",
+        "Page files, of 8 to 32 MiB each",
         replicas,
         r -> r.sum(ReplicaStats::pageFiles));
     gauge(

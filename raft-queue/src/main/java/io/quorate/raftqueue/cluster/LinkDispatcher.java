@@ -82,7 +82,9 @@ final class LinkDispatcher implements LinkListener {
       case LOCATION -> member.membership.setLocation(link.node(), message.getLocation());
       case QUARANTINE -> member.quarantine.onRequest(link, message.getQuarantine());
       case BLOCKS_QUERY -> member.streams.onRequest(link, message.getBlocksQuery());
-      case COPY -> member.streams.onRequest(link, message.getCopy());
+      case COPY -> member.copies.onRequest(link, message.getCopy());
+      case COPY_READ -> member.copies.onRequest(link, message.getCopyRead());
+      case CONTENTS_QUERY -> member.copies.onRequest(link, message.getContentsQuery());
       case USAGE_QUERY -> link.send(member.usage.reply(message.getUsageQuery()));
       case RECOVERY_QUERY -> {
         if (member.lost.canReply()) { // else the other node asks again
@@ -153,6 +155,7 @@ final class LinkDispatcher implements LinkListener {
           QUARANTINE,
           BLOCKS,
           COPY,
+          CONTENTS,
           USAGE ->
           member.rpc.onReply(message);
       case HELLO, PONG, KIND_NOT_SET -> {}

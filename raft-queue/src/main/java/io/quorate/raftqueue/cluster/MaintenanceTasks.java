@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.balance.QueueBalancer;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.copy.ReplicaCopies;
 import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.membership.LeaderBalancer;
 import io.quorate.raftqueue.fitness.DiskDemand;
@@ -25,7 +26,6 @@ final class MaintenanceTasks {
   private static final long SCRUB_MS = 1_000;
   private static final long MEMORY_CHECK_MS = 100;
   private static final long DISK_CHECK_MS = 200;
-  private static final long DISK_RELIEF_MS = 3_000;
   private static final long IDLE_CHECK_MS = 2_000;
 
   /** Ticks without a link to a node after which operations on its local shard are refused. */
@@ -78,7 +78,7 @@ final class MaintenanceTasks {
     PacedTask.schedule(
         background, MEMORY_CHECK_MS, IDLE_CHECK_MS, "memory check", this::checkMemory);
     PacedTask.schedule(background, DISK_CHECK_MS, IDLE_CHECK_MS, "disk check", this::checkDisk);
-    PeriodicTask.schedule(background, DISK_RELIEF_MS, "disk relief", this::relieveDisk);
+    PeriodicTask.schedule(background, ReplicaCopies.TICK_MS, "disk relief", member.copies::tick);
     if (member.members.isStandby(member.config.nodeId())) {
       PeriodicTask.schedule(
           background, StandbyLag.ASK_MS, "standby lag", member.standbyLag::askLeaders);
@@ -115,15 +115,6 @@ final class MaintenanceTasks {
   private void checkMemory() {
     member.replicas.forEach(ShardReplica::relieveMemory);
     member.flowControl.setMemoryAlarm(member.config.nodeId(), memoryAlarm.check());
-  }
-
-  /** The snapshots of all shards together may take half of the space that is left. */
-  private void relieveDisk() {
-    if (member.diskAlarm.isOn()) {
-      int shards = Math.max(1, member.members.current().shards().size());
-      long roomBytes = member.diskAlarm.freeBytes() / 2 / shards;
-      member.replicas.forEach(replica -> replica.relieveDisk(roomBytes));
-    }
   }
 
   void checkDisk() {

@@ -47,7 +47,7 @@ public final class DiskAlarm {
     private final Path directory;
 
     /** Kept, since finding it reads all mounts of the machine. */
-    private @Nullable FileStore files;
+    private volatile @Nullable FileStore files;
 
     UsableSpace(Path directory) {
       this.directory = directory;
@@ -104,6 +104,19 @@ public final class DiskAlarm {
   /** What can be stored until the alarm turns on, as of the last check. */
   public long bytesUntilAlarm() {
     return Math.max(0, freeBytes - limitBytes);
+  }
+
+  /**
+   * What a copy from another replica may still write, as of the last check. It may pass the alarm,
+   * since it frees the old log when it ends, but it leaves room for the logs of other groups.
+   */
+  public long roomForCopies() {
+    return freeBytes - limitBytes / 4;
+  }
+
+  /** As {@link #roomForCopies}, as of now. Asks the disk. */
+  public long measureRoomForCopies() {
+    return usableBytes.getAsLong() - limitBytes / 4;
   }
 
   /** Free space at the last check; -1 before the first. */

@@ -197,6 +197,9 @@ public final class ShardState {
   public void raiseLevel(int written) {
     Release.THIS.requireReadable(written);
     level = Math.max(level, written);
+    if (level >= Release.LEVEL_4) {
+      store.shareRecords();
+    }
   }
 
   /**

@@ -6,6 +6,8 @@ import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.raft.SnapshotPrelude;
+import io.quorate.raftqueue.raft.StoredSnapshot;
 import io.quorate.raftqueue.stream.Surplus;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -93,13 +95,23 @@ public interface ReplicaServices {
   Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner);
 
   /**
-   * Reads all records that a snapshot needs. Blocks.
+   * Reads the records of a snapshot that have come from another replica. Blocks.
    *
    * @param onDamage receives the name of a page file and the offsets of its damaged records
    */
   default void findDamagedPages(
-      Path snapshot, Path snapshotFiles, BiConsumer<String, Set<Long>> onDamage)
+      int shard, Path snapshot, Path snapshotFiles, BiConsumer<String, Set<Long>> onDamage)
       throws IOException {}
+
+  /**
+   * Begins the copy of a snapshot to a follower. May read the disk.
+   *
+   * @return null if the follower has to be sent the whole snapshot
+   */
+  default @Nullable SnapshotPrelude beginCopy(int shard, int follower, StoredSnapshot snapshot)
+      throws IOException {
+    return null;
+  }
 
   /**
    * Opens the streams of a new replica.

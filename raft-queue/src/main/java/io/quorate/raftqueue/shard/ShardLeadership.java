@@ -2,6 +2,7 @@ package io.quorate.raftqueue.shard;
 
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
+import io.quorate.log.v1.Run;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.Agenda;
@@ -47,11 +48,14 @@ final class ShardLeadership {
 
   private static final long RETRY_AFTER_DEFECT_MS = 1_000;
 
+  /** Keeps an entry with their positions below 4 MiB. */
+  private static final int MAX_SHED_CHUNKS = 1_024;
+
   private final int shard;
   private final EventLoop loop;
   private final ReplicaServices services;
   private final SettingValues settings;
-  private final Supplier<List<Quarantine>> provisional;
+  private final Supplier<ShardState> currentState;
 
   /** Number of leaderships that the group has reported as ended. */
   private final AtomicLong ended = new AtomicLong();
@@ -64,16 +68,19 @@ final class ShardLeadership {
   private @Nullable Start beginning;
   private long epoch;
 
+  /** What the state had shed when the last first entry was proposed. */
+  private long shedBytes;
+
   /**
-   * @param provisional the quarantines of the replica that its log does not record yet
+   * @param currentState supplies the state of the replica
    */
   ShardLeadership(
       int shard,
       EventLoop loop,
       ReplicaServices services,
       SettingValues settings,
-      Supplier<List<Quarantine>> provisional) {
-    this.provisional = provisional;
+      Supplier<ShardState> currentState) {
+    this.currentState = currentState;
     this.shard = shard;
     this.loop = loop;
     this.services = services;
@@ -128,15 +135,42 @@ final class ShardLeadership {
   private void proposeFirstEntry(Start next) {
     if (propose != null && isCurrent(next)) {
       beginning = next;
-      List<Quarantine> quarantines = provisional.get();
+      List<Quarantine> quarantines = currentState.get().quarantines().provisional();
+      shedBytes = currentState.get().store().shedBytes();
       Batch first =
           Batch.newBuilder()
               .setLevel(services.definitions().level())
               .addAllQuarantines(quarantines)
+              .addAllRuns(removalsOfShedMessages())
               .setDepartedNodes(services.departedNodes())
               .build();
       propose.accept(first.toByteArray(), next); // if it fails, onLeadershipLost follows
     }
+  }
+
+  /**
+   * A leader has applied all committed entries. So it has messages without their content only if a
+   * recovery has given up the entries that removed them, and it removes them again.
+   */
+  private List<Run> removalsOfShedMessages() {
+    Run.Builder run = Run.newBuilder();
+    currentState
+        .get()
+        .store()
+        .shedPositions(MAX_SHED_CHUNKS)
+        .forEach(
+            (queueId, positions) -> {
+              LOG.warn(
+                  "shard {}: removes {} messages of queue {} that had left it on the lost nodes",
+                  shard,
+                  positions.size(),
+                  queueId);
+              run.addOperationsBuilder()
+                  .getAckBuilder()
+                  .setQueueId(queueId)
+                  .addAllPositions(positions);
+            });
+    return run.getOperationsCount() == 0 ? List.of() : List.of(run.build());
   }
 
   /** Ends a leadership and begins the next one in the same term, unless the group has ended it. */
@@ -183,7 +217,11 @@ final class ShardLeadership {
   void applied(@Nullable Start start, ShardState state, Agenda agenda) {
     if (start != null && start == beginning) {
       try {
-        lead(start, state, agenda);
+        if (state.store().shedBytes() < shedBytes) {
+          proposeFirstEntry(start); // there may be more of them
+        } else {
+          lead(start, state, agenda);
+        }
       } catch (ReleaseException | UncheckedIOException e) {
         throw e;
       } catch (RuntimeException e) {

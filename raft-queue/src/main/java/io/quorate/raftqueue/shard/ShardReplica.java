@@ -3,9 +3,7 @@ package io.quorate.raftqueue.shard;
 import io.quorate.link.v1.ShardCost;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
-import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Quarantine;
-import io.quorate.log.v1.Transaction;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
@@ -23,6 +21,7 @@ import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.SnapshotAbandonedException;
 import io.quorate.raftqueue.raft.SnapshotPrelude;
+import io.quorate.raftqueue.raft.StoredSnapshot;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.BatchPipeline.Proposal;
 import io.quorate.raftqueue.thread.CpuShare;
@@ -95,6 +94,7 @@ public final class ShardReplica implements ReplicatedState {
   private ShardState state;
   private Agenda agenda;
   private PageRepairer repairer;
+  private SpaceReclaimer reclaimer;
   private long appliedIndex = -1;
   private ReplicaDigest digest = ReplicaDigest.NONE;
 
@@ -111,8 +111,7 @@ public final class ShardReplica implements ReplicatedState {
     this.shard = shard;
     this.loop = loop;
     this.services = services;
-    this.leadership =
-        new ShardLeadership(shard, loop, services, settings, this::provisionalQuarantines);
+    this.leadership = new ShardLeadership(shard, loop, services, settings, this::state);
     this.catalog = new CatalogWatcher(loop, services.definitions(), this::retryBlocked);
     this.paging = new ShardPaging(loop, services.pageBudget());
     this.streams = services.openStreams(shard, loop, this::applied);
@@ -122,11 +121,16 @@ public final class ShardReplica implements ReplicatedState {
     this.state = new ShardState(openPages(null), streams.segments());
     this.agenda = new Agenda(shard, state, services.definitions());
     this.repairer = newRepairer(state);
+    this.reclaimer = new SpaceReclaimer(loop, state.store(), snapshots, false);
     loop.afterBurst(this::endBurst);
   }
 
   private ReplicaStreams.@Nullable Applied applied() {
     return failed ? null : new ReplicaStreams.Applied(state, appliedIndex);
+  }
+
+  private ShardState state() {
+    return state;
   }
 
   private Pages openPages(@Nullable Path snapshotFiles) {
@@ -163,6 +167,7 @@ public final class ShardReplica implements ReplicatedState {
 
   /** Deletes the pages; after the loop has ended. */
   public void close() {
+    reclaimer.stop();
     state.store().pages().close();
   }
 
@@ -185,13 +190,12 @@ public final class ShardReplica implements ReplicatedState {
       keys.count(shard, state);
     }
     paging.endBurst(state.store());
+    reclaimer.endBurst();
     stats =
         ReplicaStats.of(
             state, repairer.pendingRepairs(), digest, leader == null ? null : leader.leader());
     RaftGroup current = group;
-    if (current != null
-        && !state.quarantines().anyProvisional()
-        && snapshots.isDue(current, state.store().pages(), appliedIndex)) {
+    if (current != null && !state.quarantines().anyProvisional() && snapshots.isDue(current)) {
       current.takeSnapshot();
     }
   }
@@ -240,21 +244,25 @@ public final class ShardReplica implements ReplicatedState {
     }
   }
 
-  /** Takes a snapshot if that can free disk space, and writes at most about {@code roomBytes}. */
-  public void relieveDisk(long roomBytes) {
-    loop.execute(
+  /** Runs a round of the {@link SpaceReclaimer}. Completes with true if another should follow. */
+  public CompletableFuture<Boolean> reclaimSpace(Pages.Room room) {
+    return ask(now ->
+            group == null || state.quarantines().anyProvisional()
+                ? CompletableFuture.completedFuture(false)
+                : reclaimer.reclaim(group, room))
+        .thenCompose(round -> round);
+  }
+
+  /** Runs a function on the event loop. Fails if the state is unreliable. */
+  public <T> CompletableFuture<T> ask(Function<ReplicaStreams.Applied, T> question) {
+    return CompletableFuture.supplyAsync(
         () -> {
-          if (failed || group == null || state.quarantines().anyProvisional()) {
-            return;
+          if (failed) {
+            throw failure();
           }
-          if (snapshots.freesDisk(group, state.store(), appliedIndex, roomBytes)) {
-            group.takeSnapshot();
-          } else if (snapshots.needsEntry(state.store().pages(), appliedIndex)) {
-            Operation empty =
-                Operation.newBuilder().setTransaction(Transaction.getDefaultInstance()).build();
-            services.send(shard, empty, isApplied -> {});
-          }
-        });
+          return question.apply(new ReplicaStreams.Applied(state, appliedIndex));
+        },
+        loop::execute);
   }
 
   /** Verifies the next {@code bytes} of pages. */
@@ -284,10 +292,6 @@ public final class ShardReplica implements ReplicatedState {
   /** Those that the log records. */
   public List<Quarantine> quarantines() {
     return quarantines;
-  }
-
-  private List<Quarantine> provisionalQuarantines() {
-    return state.quarantines().provisional();
   }
 
   /**
@@ -456,6 +460,7 @@ public final class ShardReplica implements ReplicatedState {
     loop.execute(
         () -> {
           paging.onEntryApplied(bytes);
+          reclaimer.onEntry(bytes);
           applyOnLoop(term, index, batch, proposer, start, done);
         });
     return done;
@@ -554,6 +559,7 @@ public final class ShardReplica implements ReplicatedState {
     isWithdrawn = true;
     abandonSnapshot();
     repairer.stop();
+    reclaimer.stop();
     leadership.onLeadershipLost(); // first: no leader may decide or deliver from now on
     leadership.stop();
   }
@@ -640,11 +646,6 @@ public final class ShardReplica implements ReplicatedState {
     return done;
   }
 
-  /** A snapshot for a backup was written, or has failed. Any thread. */
-  public void onBackup() {
-    loop.execute(snapshots::distrustCount);
-  }
-
   private void capturePrepared(Path file, Path attachments, CompletableFuture<Long> done) {
     if (preparedSnapshot == done) { // else it was abandoned
       preparedSnapshot = null;
@@ -696,9 +697,8 @@ public final class ShardReplica implements ReplicatedState {
           repairer.stop();
           state = restored;
           queueSizes = null;
-          if (file != null) {
-            snapshots.distrustCount();
-          }
+          reclaimer.stop();
+          reclaimer = new SpaceReclaimer(loop, restored.store(), snapshots, file != null);
           agenda = new Agenda(shard, restored, services.definitions());
           quarantines = restored.quarantines().recorded();
           repairer = newRepairer(restored);
@@ -714,12 +714,19 @@ public final class ShardReplica implements ReplicatedState {
   /** A transfer copies the sender's damage, and the last intact replica may be the next to go. */
   @Override
   public void verifyReceived(Path file, Path attachments) throws IOException {
-    services.findDamagedPages(file, attachments, this::onDamagedPages);
+    services.findDamagedPages(shard, file, attachments, this::onDamagedPages);
   }
 
   @Override
-  public @Nullable SnapshotPrelude beginPrelude(int follower) {
-    return streams.beginPrelude(follower);
+  public @Nullable SnapshotPrelude beginPrelude(int follower, StoredSnapshot snapshot)
+      throws IOException {
+    SnapshotPrelude copy = services.beginCopy(shard, follower, snapshot);
+    return copy == null ? streams.beginPrelude(follower) : copy;
+  }
+
+  @Override
+  public boolean isCopiedInPart() {
+    return !snapshots.hasOldFormat();
   }
 
   private void abandonSnapshot() {

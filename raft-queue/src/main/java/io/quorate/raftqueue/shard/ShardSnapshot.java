@@ -7,6 +7,7 @@ import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.SessionRecord;
 import io.quorate.log.v1.SnapshotHeader;
 import io.quorate.log.v1.SnapshotRecord;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
@@ -79,8 +80,12 @@ public final class ShardSnapshot implements AutoCloseable {
     return header.getAppliedIndex();
   }
 
+  boolean sharesRecords() {
+    return header.getLevel() >= Release.LEVEL_4;
+  }
+
   public void write(OutputStream out) throws IOException {
-    SnapshotWriter writer = new SnapshotWriter(out);
+    SnapshotWriter writer = new SnapshotWriter(out, sharesRecords());
     writer.write(SnapshotRecord.newBuilder().setHeader(header));
     for (SessionRecord session : sessions) {
       writer.write(SnapshotRecord.newBuilder().setSession(session));
@@ -94,6 +99,16 @@ public final class ShardSnapshot implements AutoCloseable {
     }
     for (MoveRecord move : moves) {
       writer.write(SnapshotRecord.newBuilder().setMove(move));
+    }
+    writer.end();
+    files = writer.files();
+  }
+
+  /** Writes only the chunks that are in pages, in the newest format. No state can read that. */
+  public void writeChunks(OutputStream out) throws IOException {
+    SnapshotWriter writer = new SnapshotWriter(out, true);
+    for (QueueCapture queue : queues) {
+      writer.writeChunks(queue.messages());
     }
     writer.end();
     files = writer.files();

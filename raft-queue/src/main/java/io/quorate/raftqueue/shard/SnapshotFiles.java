@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.shard;
 
 import io.quorate.raftqueue.queue.ShardState;
-import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.BufferedInputStream;
@@ -14,7 +13,6 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotFiles {
 
-  /** Maximum bytes of page files that only snapshots use, in multiples of the minimum log bytes. */
-  private static final int MAX_SNAPSHOT_ONLY_FACTOR = 4;
-
   private static final int BUFFER_BYTES = 1 << 16;
 
   private final Executor writer;
@@ -39,17 +34,7 @@ final class SnapshotFiles {
   /** Size of the last snapshot, without its page files. */
   private volatile long lastBytes;
 
-  // The indexes of the last two snapshots that were written.
-  private volatile long lastIndex = -1;
-  private volatile long previousIndex = -1;
-
-  private final AtomicLong written = new AtomicLong();
-
-  /** The index for which {@link #needsEntry} was true last. */
-  private long outdatedIndex = -1;
-
-  /** Until so many snapshots are written, earlier ones may keep files that nobody has counted. */
-  private long neededUpTo;
+  private volatile boolean hasOldFormat;
 
   /**
    * @param minLogBytes minimum bytes of log entries between two snapshots
@@ -60,58 +45,20 @@ final class SnapshotFiles {
     this.minLogBytes = minLogBytes;
   }
 
-  /**
-   * Whether the log has outgrown the last snapshot, or many page files remain only because of
-   * earlier snapshots. Event loop only.
-   */
-  boolean isDue(RaftGroup group, Pages pages, long appliedIndex) {
-    return group.bytesSinceSnapshot() > Math.max(minLogBytes, lastBytes)
-        || group.hasLongLog()
-        || (previousIndex != appliedIndex
-            && pages.snapshotOnlyBytes()
-                > Math.max(MAX_SNAPSHOT_ONLY_FACTOR * minLogBytes, pages.usedBytes() / 4));
+  /** Whether the log has outgrown the last snapshot. */
+  boolean isDue(RaftGroup group) {
+    return group.bytesSinceSnapshot() > Math.max(minLogBytes, lastBytes) || group.hasLongLog();
   }
 
   /**
-   * Whether a snapshot is due during a disk alarm. Blocked publishers add nothing to the log, so
-   * {@link #isDue} could keep the files of removed messages, and with them the alarm, for ever. Two
-   * snapshots are kept, so it takes two to free a file. Event loop only.
-   *
-   * @param roomBytes what the snapshot may write before it frees anything
+   * Whether the last snapshot is from below level 4, so that a follower would get all its files.
    */
-  boolean freesDisk(RaftGroup group, MessageStore store, long appliedIndex, long roomBytes) {
-    Pages pages = store.pages();
-    // A backlog that has only grown gains little, and a replica that sits out may need its log.
-    boolean isWorthIt = mayKeepUnusedFiles(pages) || pages.usedBytes() <= minLogBytes;
-    long writtenBytes = Math.min(store.residentBytes(), lastBytes + group.bytesSinceSnapshot());
-    return previousIndex != appliedIndex && isWorthIt && writtenBytes <= roomBytes;
+  boolean hasOldFormat() {
+    return hasOldFormat;
   }
 
-  /**
-   * True once for an index whose snapshot keeps files that were compacted after it. Only a snapshot
-   * of a later entry can replace it, and blocked publishers add none. Event loop only.
-   */
-  boolean needsEntry(Pages pages, long appliedIndex) {
-    if (previousIndex != appliedIndex
-        || outdatedIndex == appliedIndex
-        || !mayKeepUnusedFiles(pages)) {
-      return false;
-    }
-    outdatedIndex = appliedIndex;
-    distrustCount();
-    return true;
-  }
-
-  private boolean mayKeepUnusedFiles(Pages pages) {
-    return pages.snapshotOnlyBytes() > 0 || written.get() < neededUpTo;
-  }
-
-  /**
-   * {@link Pages#snapshotOnlyBytes} begins at zero after a restart, and takes each snapshot for one
-   * that replaces another, which that of a backup does not. Event loop only.
-   */
-  void distrustCount() {
-    neededUpTo = written.get() + 2;
+  long lastBytes() {
+    return lastBytes;
   }
 
   /**
@@ -146,6 +93,7 @@ final class SnapshotFiles {
         snapshot.write(out);
       }
       lastBytes = Files.size(file);
+      hasOldFormat = !snapshot.sharesRecords();
       snapshot.attach(attachments.toString());
       streams.force();
     } catch (Pages.NotForcedException e) {
@@ -156,9 +104,6 @@ final class SnapshotFiles {
       done.completeExceptionally(e);
       return;
     }
-    written.incrementAndGet();
-    previousIndex = lastIndex;
-    lastIndex = snapshot.appliedIndex();
     done.complete(snapshot.appliedIndex());
   }
 
@@ -175,7 +120,9 @@ final class SnapshotFiles {
     }
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
       lastBytes = Files.size(file);
-      return ShardSnapshot.read(in, pages, streams.segments(), restore::onRecord);
+      ShardState state = ShardSnapshot.read(in, pages, streams.segments(), restore::onRecord);
+      hasOldFormat = !state.store().sharesRecords();
+      return state;
     } catch (IOException | RuntimeException e) {
       restore.end();
       pages.close();

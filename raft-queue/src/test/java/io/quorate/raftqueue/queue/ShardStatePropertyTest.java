@@ -215,9 +215,13 @@ class ShardStatePropertyTest {
       @ForAll("steps") List<Step> steps,
       @ForAll @IntRange(max = 100) int percent,
       @ForAll @IntRange(max = 1_000) int window,
+      @ForAll @IntRange(max = 60) int atLevel3,
       @ForAll long seed)
       throws IOException {
-    List<Batch> batches = BatchMaker.batches(steps);
+    List<Batch> batches = new ArrayList<>(BatchMaker.batches(steps));
+    for (int i = 0; i < Math.min(atLevel3, batches.size()); i++) {
+      batches.set(i, batches.get(i).toBuilder().setLevel(Release.LEVEL_3).build());
+    }
     int cut = batches.size() * percent / 100;
     Turns turns = new Turns(seed, window);
     ShardState plain = new ShardState();

@@ -80,6 +80,22 @@ public interface RaftGroup {
    */
   void takeSnapshot();
 
+  /**
+   * Takes a snapshot, also without a new entry, and deletes the earlier ones. Completes with false
+   * if that is not possible now; never fails.
+   *
+   * @param freedBytes what the state expects to gain, beside the log
+   * @param withSpares whether the log gives up the files that it would write over again
+   */
+  default CompletableFuture<Boolean> freeDiskSpace(long freedBytes, boolean withSpares) {
+    return CompletableFuture.completedFuture(true);
+  }
+
+  /** Returns null unless this replica runs and has a log. */
+  default @Nullable CopySpace copySpace() {
+    return null;
+  }
+
   /** Returns the bytes of the log entries that were applied since the last snapshot. */
   long bytesSinceSnapshot();
 

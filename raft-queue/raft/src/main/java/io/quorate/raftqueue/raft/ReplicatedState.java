@@ -71,12 +71,18 @@ public interface ReplicatedState {
   default void verifyReceived(Path file, Path attachments) throws IOException {}
 
   /**
-   * Begins what a follower needs before any snapshot that exists now. Any thread.
+   * Begins what a follower needs before a snapshot. Any thread; may read the disk.
    *
    * @return null if it needs nothing
    */
-  default @Nullable SnapshotPrelude beginPrelude(int follower) {
+  default @Nullable SnapshotPrelude beginPrelude(int follower, StoredSnapshot snapshot)
+      throws IOException {
     return null;
+  }
+
+  /** Whether a follower fetches only what it lacks of the latest snapshot. Any thread. */
+  default boolean isCopiedInPart() {
+    return false;
   }
 
   /** The log cannot be written, for example because the disk is full. The node must stop. */

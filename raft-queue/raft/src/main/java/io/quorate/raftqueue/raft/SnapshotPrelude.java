@@ -20,4 +20,9 @@ public interface SnapshotPrelude {
    * @param isUrgent lifts the limit of the rate
    */
   CompletableFuture<Progress> advance(boolean isUrgent);
+
+  /** Whether the follower ends up with the snapshot itself, in its {@link CopySpace}. */
+  default boolean bringsSnapshot() {
+    return false;
+  }
 }

@@ -37,7 +37,8 @@ final class BackupPages {
       return;
     }
     try {
-      SnapshotPages.of(state).forEach((name, pages) -> listed.put(DIRECTORY + "/" + name, pages));
+      SnapshotPages.of(state, BackupPages::refuseShedMessages)
+          .forEach((name, pages) -> listed.put(DIRECTORY + "/" + name, pages));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -46,6 +47,11 @@ final class BackupPages {
         check(file);
       }
     }
+  }
+
+  private static void refuseShedMessages() {
+    throw new IllegalStateException(
+        "the replica is behind, and lacks messages that were removed later");
   }
 
   /** Fails for a damaged page file, and begins its repair. Other files pass. */

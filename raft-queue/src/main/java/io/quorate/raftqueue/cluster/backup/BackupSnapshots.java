@@ -172,9 +172,6 @@ public final class BackupSnapshots {
             .thenApplyAsync(index -> describe(find(id), replica.status().term(), index), io)
             .whenComplete((reply, failure) -> segments.release());
     ShardReplica shard = shards.apply(replica.id());
-    if (shard != null) {
-      written.whenComplete((index, failure) -> shard.onBackup());
-    }
     BackupPages pages = new BackupPages(shard, files);
     Snapshot snapshot = new Snapshot(id, reader, files, pages, segments, written, described);
     snapshots.put(id, snapshot);

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.copy.ReplicaCopies;
 import io.quorate.raftqueue.cluster.peer.DiskSpace;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.Members;
@@ -61,6 +62,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
   public record Parts(
       Map<Integer, RaftGroup> groups,
       ShardReplicas replicas,
+      ReplicaCopies copies,
       Members members,
       LeaderDirectory leaders,
       NodeLinks links,
@@ -303,6 +305,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
                       leader,
                       // With the catalog, the node serves its clients and its operator.
                       id == RaftGroup.CATALOG
+                          || parts.copies().isAboutToFit(id)
                           || (leader != null && leader != node && wouldFreeRoom(id)),
                       voters.stream()
                           .filter(voter -> parts.problems().hasFailed(voter, id))
@@ -313,7 +316,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
 
   /**
    * Whether the others have consumed most of what a replica holds, and the rest fits beside it.
-   * Without catching up then, a disk that a backlog has filled would stay full for ever.
+   * While it sits out, it can give up only whole chunks of its state, and only from level 4 on.
    */
   private boolean wouldFreeRoom(int shard) {
     Long leaderBytes = parts.diskSpace().shards().get(shard);

@@ -3,6 +3,8 @@ package io.quorate.raftqueue.cluster.peer;
 import com.google.protobuf.ByteString;
 import io.quorate.link.v1.BlocksQuery;
 import io.quorate.link.v1.BlocksReply;
+import io.quorate.link.v1.ContentsReply;
+import io.quorate.link.v1.CopyRead;
 import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.FromNode;
@@ -155,10 +157,25 @@ public final class NodeRpc {
         .thenApply(FromNode::getBlocks);
   }
 
-  /** See {@code SegmentCopier}. */
+  /** See {@code SegmentCopier} and {@code ReplicaCopier}. */
   public CompletableFuture<CopyReply> copySegments(int other, CopyRequest.Builder request) {
     return request(other, READ_TIMEOUT_MS, (message, id) -> message.setCopy(request.setId(id)))
         .thenApply(FromNode::getCopy);
+  }
+
+  /** See {@code CopySource}. */
+  public CompletableFuture<ByteString> readCopy(int other, CopyRead.Builder read) {
+    return request(other, READ_TIMEOUT_MS, (message, id) -> message.setCopyRead(read.setId(id)))
+        .thenApply(reply -> reply.getSnapshotData().getData());
+  }
+
+  /** The messages and segments that another node's replica of a shard has. */
+  public CompletableFuture<ContentsReply> contents(int other, int shard) {
+    return request(
+            other,
+            MESSAGES_TIMEOUT_MS,
+            (message, id) -> message.getContentsQueryBuilder().setId(id).setShard(shard))
+        .thenApply(FromNode::getContents);
   }
 
   /** See {@code QueueQuarantine}. */
@@ -240,6 +257,7 @@ public final class NodeRpc {
           end(reply.getQuarantine().getId(), reply.getQuarantine().getFailure(), reply);
       case BLOCKS -> end(reply.getBlocks().getId(), reply.getBlocks().getFailure(), reply);
       case COPY -> end(reply.getCopy().getId(), reply.getCopy().getFailure(), reply);
+      case CONTENTS -> end(reply.getContents().getId(), reply.getContents().getFailure(), reply);
       case USAGE -> end(reply.getUsage().getId(), "", reply);
       case ADMIN -> end(reply.getAdmin().getId(), reply.getAdmin().getFailure(), reply);
       default -> throw new IllegalArgumentException("not a reply: " + reply.getKindCase());

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.copy.ReplicaCopies;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
@@ -23,6 +24,8 @@ import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.queue.storage.disk.SnapshotPages;
+import io.quorate.raftqueue.raft.SnapshotPrelude;
+import io.quorate.raftqueue.raft.StoredSnapshot;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.EventLoopThread;
@@ -75,6 +78,7 @@ public final class ShardReplicas implements ReplicaServices {
   private final Members members;
   private final QueueDefinitions definitions;
   private final StreamReplicas streams;
+  private final ReplicaCopies copies;
   private final Supplier<CompletableFuture<Void>> readBarrier;
   private final ClusterClock clock;
   private final CompletableFuture<Void> catalogReplayed;
@@ -110,6 +114,7 @@ public final class ShardReplicas implements ReplicaServices {
       Members members,
       QueueDefinitions definitions,
       StreamReplicas streams,
+      ReplicaCopies copies,
       Supplier<CompletableFuture<Void>> readBarrier,
       CompletableFuture<Void> catalogReplayed,
       IntSupplier departedNodes,
@@ -123,6 +128,7 @@ public final class ShardReplicas implements ReplicaServices {
     this.members = members;
     this.definitions = definitions;
     this.streams = streams;
+    this.copies = copies;
     this.readBarrier = readBarrier;
     this.clock = clock;
     this.catalogReplayed = catalogReplayed;
@@ -149,6 +155,7 @@ public final class ShardReplicas implements ReplicaServices {
     ShardReplica replica = new ShardReplica(shard, loop, this, settings);
     orders.read(shard).forEach(replica::order);
     replicas.put(shard, replica);
+    copies.add(replica);
     return replica;
   }
 
@@ -157,6 +164,7 @@ public final class ShardReplicas implements ReplicaServices {
     ShardReplica replica = replicas.get(shard);
     ShardStreams own = streams.shard(shard);
     if (replica != null && own != null) {
+      copies.remove(shard);
       ((EventLoopThread) replica.loop()).close();
       own.files().flush();
     }
@@ -166,6 +174,7 @@ public final class ShardReplicas implements ReplicaServices {
   void remove(int shard) {
     ShardReplica replica = replicas.remove(shard);
     if (replica != null) {
+      copies.remove(shard);
       loops.remove(replica.loop());
       ((EventLoopThread) replica.loop()).close();
       replica.close();
@@ -322,10 +331,18 @@ public final class ShardReplicas implements ReplicaServices {
   }
 
   @Override
-  public void findDamagedPages(
-      Path snapshot, Path snapshotFiles, BiConsumer<String, Set<Long>> onDamage)
+  public @Nullable SnapshotPrelude beginCopy(int shard, int follower, StoredSnapshot snapshot)
       throws IOException {
-    for (Map.Entry<String, SnapshotPages> file : SnapshotPages.of(snapshot).entrySet()) {
+    return copies.begin(shard, follower, snapshot);
+  }
+
+  @Override
+  public void findDamagedPages(
+      int shard, Path snapshot, Path snapshotFiles, BiConsumer<String, Set<Long>> onDamage)
+      throws IOException {
+    Map<String, SnapshotPages> files = SnapshotPages.of(snapshot, () -> {});
+    files.keySet().removeAll(copies.takeOwnFiles(shard));
+    for (Map.Entry<String, SnapshotPages> file : files.entrySet()) {
       Set<Long> damaged = file.getValue().findDamaged(snapshotFiles.resolve(file.getKey()));
       if (!damaged.isEmpty()) {
         onDamage.accept(file.getKey(), damaged);

@@ -55,6 +55,7 @@ final class SegmentCopier {
     final CompletableFuture<Void> done = new CompletableFuture<>();
     volatile long askedNanos = System.nanoTime();
     volatile boolean isUrgent;
+    volatile boolean isEnded;
     volatile long totalBytes;
     volatile long doneBytes;
     long nextNanos = System.nanoTime();
@@ -129,6 +130,13 @@ final class SegmentCopier {
                     .setTotalBytes(job.totalBytes));
   }
 
+  void endCopy() {
+    Job current = copy;
+    if (current != null) {
+      current.isEnded = true;
+    }
+  }
+
   private Job begin(CopyRequest request) {
     Job job = new Job(request.getCopy());
     copy = job;
@@ -148,12 +156,8 @@ final class SegmentCopier {
     return job;
   }
 
-  /** Returns the segments to copy. On the event loop. */
-  private Map<Long, List<Segment>> prepare(
-      Applied applied, long index, Map<Long, List<Segment>> list) {
-    if (applied.index() >= index) {
-      return Map.of();
-    }
+  /** Takes the list of an entry that this replica has not applied. On the event loop. */
+  void keepOnly(long index, Map<Long, List<Segment>> list) {
     shard.onCopied();
     if (index >= listIndex) {
       // Committed entries have deleted the others, and the copy may need their space.
@@ -161,6 +165,15 @@ final class SegmentCopier {
       awaitsSnapshot = true;
       shard.files().keepOnly(list);
     }
+  }
+
+  /** Returns the segments to copy. On the event loop. */
+  private Map<Long, List<Segment>> prepare(
+      Applied applied, long index, Map<Long, List<Segment>> list) {
+    if (applied.index() >= index) {
+      return Map.of();
+    }
+    keepOnly(index, list);
     for (StreamState stream : ShardStreams.streams(applied.state())) {
       for (Segment own : stream.segments()) {
         known.merge(
@@ -324,6 +337,9 @@ final class SegmentCopier {
     boolean fill(Segment start, boolean keepsGoodBlocks) throws IOException {
       Segment part = keepsGoodBlocks ? file.verify(start, wanted.bytes()) : start;
       while (part.bytes() < wanted.bytes()) {
+        if (job.isEnded) {
+          throw new IOException("the node has ended the copy");
+        }
         List<Block> blocks = fetch(part);
         if (blocks.isEmpty()) {
           return true;

@@ -254,6 +254,18 @@ public final class ShardStreams implements ReplicaStreams, Segments {
     return List.copyOf(state.index().streams());
   }
 
+  /** On the event loop. */
+  public static SegmentList list(Applied now) {
+    return StreamMessages.encode(now.index(), streams(now.state()));
+  }
+
+  /** Deletes the segments that a later state no longer has. On the event loop. */
+  public void keepOnly(SegmentList later) {
+    if (isUsed) {
+      copier.keepOnly(later.getIndex(), StreamMessages.decode(later));
+    }
+  }
+
   // ---- Segments
 
   @Override
@@ -328,8 +340,7 @@ public final class ShardStreams implements ReplicaStreams, Segments {
     if (!isUsed) {
       return null;
     }
-    CompletableFuture<SegmentList> list =
-        ask(now -> StreamMessages.encode(now.index(), streams(now.state())));
+    CompletableFuture<SegmentList> list = ask(ShardStreams::list);
     long copy = ThreadLocalRandom.current().nextLong();
     AtomicBoolean isListSent = new AtomicBoolean();
     return isUrgent ->

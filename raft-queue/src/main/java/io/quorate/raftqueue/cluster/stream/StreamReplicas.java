@@ -254,18 +254,22 @@ public final class StreamReplicas implements AutoCloseable {
             });
   }
 
-  public void onRequest(InboundLink link, CopyRequest request) {
+  /** Begins the copy of a list of segments, or waits a moment for its progress. */
+  public CompletableFuture<CopyReply.Builder> copy(CopyRequest request) {
     ShardStreams own = shards.get(request.getShard());
-    CompletableFuture<CopyReply.Builder> progress =
-        own == null ? noReplica(request.getShard()) : own.copier().onRequest(request);
-    progress
-        .exceptionally(failure -> CopyReply.newBuilder().setFailure(reason(failure)))
-        .thenAccept(
-            reply ->
-                link.send(FromNode.newBuilder().setCopy(reply.setId(request.getId())).build()));
+    return own == null ? noReplica(request.getShard()) : own.copier().onRequest(request);
   }
 
-  private static String reason(Throwable failure) {
+  /** Ends a {@link #copy} before its next write. */
+  public void endCopy(int shard) {
+    ShardStreams own = shards.get(shard);
+    if (own != null) {
+      own.copier().endCopy();
+    }
+  }
+
+  /** Says for another node why its request has failed. */
+  public static String reason(Throwable failure) {
     Throwable cause = RefusedException.cause(failure);
     return cause.getClass() == IOException.class ? "" + cause.getMessage() : cause.toString();
   }
@@ -326,7 +330,7 @@ public final class StreamReplicas implements AutoCloseable {
     return config.nodeId();
   }
 
-  long copyRate() {
+  public long copyRate() {
     return config.settings().get(ClusterSettings.SNAPSHOT_RATE);
   }
 

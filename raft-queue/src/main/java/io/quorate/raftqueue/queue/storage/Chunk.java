@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -11,13 +10,12 @@ import org.jspecify.annotations.Nullable;
  * Messages of a queue in a span of up to 256 positions; the unit of paging and of snapshots.
  *
  * <pre>
- *   resident --written, unless it has a page--> paged --read--> resident
+ *   resident --written, unless it has pages--> paged --read--> resident
  * </pre>
  *
- * Invariants: a resident chunk has every message in {@link #slots}. A paged one has only its shared
- * messages there, which may be paged themselves. A page has all messages of its chunk that are not
- * shared. Positions, sizes and delivery counts are always in memory: 200 bytes for each chunk, and
- * 1 KiB more for each of different sizes, requeued messages and shared messages.
+ * Invariants: a resident chunk has every message in {@link #slots}. A paged one has none there. If
+ * a chunk has {@link #pages}, they have all its messages. Positions, sizes, delivery counts and
+ * columns are always in memory.
  */
 final class Chunk {
 
@@ -28,7 +26,7 @@ final class Chunk {
   static final long FULL_BYTES = 384 << 10;
 
   private static final int INITIAL_CAPACITY = 8;
-  private static final int COLUMNS = Column.values().length;
+  private static final @Nullable SlotNumbers[] NO_COLUMNS = new SlotNumbers[0];
   private static final @Nullable Object[] EMPTY = new Object[0];
 
   final QueueMessages queue;
@@ -42,14 +40,14 @@ final class Chunk {
   /** Size of each message while {@link #sizes} is null. */
   private int size;
 
-  private int @Nullable [] sizes;
-  private int @Nullable [] deliveryCounts;
+  private @Nullable SlotNumbers sizes;
+  private @Nullable SlotNumbers deliveryCounts;
 
-  /** By {@link Column}; null without a value. */
-  private final long[] @Nullable [] columns = new long[COLUMNS][];
+  /** By {@link Column}, up to the last one in use; null without a value. */
+  private @Nullable SlotNumbers[] columns = NO_COLUMNS;
 
-  /** The record with the messages that are not shared; null if it was never written. */
-  @Nullable Extent page;
+  /** Null unless it is written. */
+  @Nullable ChunkPages pages;
 
   private int count;
 
@@ -67,7 +65,7 @@ final class Chunk {
   /** Whether it accepts no further messages. */
   boolean closed;
 
-  /** Whether it has ever had a {@link SharedMessage}. */
+  /** Whether it has had a {@link SharedMessage} since it was last paged out. */
   boolean hadShared;
 
   boolean writing;
@@ -90,15 +88,16 @@ final class Chunk {
     queue = other.queue;
     first = other.first;
     live = other.live.clone();
-    slots = other.slots.clone();
+    slots = other.slots == EMPTY ? EMPTY : other.slots.clone();
     size = other.size;
-    sizes = other.sizes == null ? null : other.sizes.clone();
-    deliveryCounts = other.deliveryCounts == null ? null : other.deliveryCounts.clone();
-    for (int column = 0; column < COLUMNS; column++) {
-      long[] values = other.columns[column];
-      columns[column] = values == null ? null : values.clone();
+    sizes = other.sizes == null ? null : other.sizes.copy();
+    deliveryCounts = other.deliveryCounts == null ? null : other.deliveryCounts.copy();
+    columns = other.columns == NO_COLUMNS ? NO_COLUMNS : other.columns.clone();
+    for (int column = 0; column < columns.length; column++) {
+      SlotNumbers values = columns[column];
+      columns[column] = values == null ? null : values.copy();
     }
-    page = other.page;
+    pages = other.pages;
     count = other.count;
     end = other.end;
     bytes = other.bytes;
@@ -113,11 +112,12 @@ final class Chunk {
 
   /** A copy that replaces it. */
   Chunk copy() {
-    Chunk copy = new Chunk(this);
-    if (page != null) {
-      page.owner = copy;
-    }
-    return copy;
+    return new Chunk(this);
+  }
+
+  /** See {@link MessageStore#shed}. */
+  boolean isShed() {
+    return pages == ChunkPages.SHED;
   }
 
   int count() {
@@ -187,7 +187,7 @@ final class Chunk {
   }
 
   int size(int slot) {
-    return sizes == null ? size : sizes[slot];
+    return sizes == null ? size : (int) sizes.get(slot);
   }
 
   boolean sizesDiffer() {
@@ -195,29 +195,36 @@ final class Chunk {
   }
 
   int deliveryCount(int slot) {
-    return deliveryCounts == null || slot >= deliveryCounts.length ? 0 : deliveryCounts[slot];
+    return deliveryCounts == null ? 0 : (int) deliveryCounts.get(slot);
+  }
+
+  boolean hasColumns() {
+    return columns.length > 0;
   }
 
   boolean has(Column column) {
-    return columns[column.ordinal()] != null;
+    return values(column) != null;
+  }
+
+  private @Nullable SlotNumbers values(Column column) {
+    return column.ordinal() < columns.length ? columns[column.ordinal()] : null;
   }
 
   /** The value of a message in a column; 0 without one. */
   long value(Column column, int slot) {
-    long[] values = columns[column.ordinal()];
-    return values == null || slot >= values.length ? 0 : values[slot];
+    SlotNumbers values = values(column);
+    return values == null ? 0 : values.get(slot);
   }
 
   void setValue(Column column, int slot, long value) {
     digest -= digest(slot);
-    long[] values = columns[column.ordinal()];
+    SlotNumbers values = values(column);
     if (values == null) {
-      values = new long[capacity(Math.max(slot, end - 1))];
-    } else if (slot >= values.length) {
-      values = Arrays.copyOf(values, capacity(slot));
+      values = new SlotNumbers();
+      columns = Arrays.copyOf(columns, Math.max(columns.length, column.ordinal() + 1));
+      columns[column.ordinal()] = values;
     }
-    values[slot] = value;
-    columns[column.ordinal()] = values;
+    values.set(slot, value);
     digest += digest(slot);
   }
 
@@ -225,19 +232,15 @@ final class Chunk {
     return live;
   }
 
-  /** Number of slots that it keeps in memory while it is paged. */
-  int keptSlots() {
-    return resident ? 0 : slots.length;
-  }
-
-  /** Bytes of {@link #keptSlots} and of the columns. */
+  /** Bytes of memory that it takes beyond the usual size while it is paged. */
   long keptBytes() {
     if (resident) {
       return 0;
     }
-    long bytes = (long) Integer.BYTES * slots.length;
-    for (long[] values : columns) {
-      bytes += values == null ? 0 : (long) Long.BYTES * values.length;
+    long bytes = pages == null ? 0 : pages.heapBytes();
+    bytes += SlotNumbers.heapBytes(sizes) + SlotNumbers.heapBytes(deliveryCounts);
+    for (SlotNumbers values : columns) {
+      bytes += Integer.BYTES + SlotNumbers.heapBytes(values);
     }
     return bytes;
   }
@@ -266,14 +269,13 @@ final class Chunk {
     if (count == 0 && sizes == null) {
       size = messageSize;
     } else if (sizes == null && messageSize != size) {
-      sizes = new int[capacity(slot)];
-      Arrays.fill(sizes, size);
+      sizes = new SlotNumbers();
+      for (int earlier = 0; earlier < slot; earlier++) {
+        sizes.set(earlier, size);
+      }
     }
     if (sizes != null) {
-      if (slot >= sizes.length) {
-        sizes = Arrays.copyOf(sizes, capacity(slot));
-      }
-      sizes[slot] = messageSize;
+      sizes.set(slot, messageSize);
     }
   }
 
@@ -296,12 +298,9 @@ final class Chunk {
   void setDeliveryCount(int slot, int deliveryCount) {
     digest -= digest(slot);
     if (deliveryCounts == null) {
-      deliveryCounts = new int[capacity(end - 1)];
+      deliveryCounts = new SlotNumbers();
     }
-    if (slot >= deliveryCounts.length) {
-      deliveryCounts = Arrays.copyOf(deliveryCounts, capacity(slot));
-    }
-    deliveryCounts[slot] = deliveryCount;
+    deliveryCounts.set(slot, deliveryCount);
     digest += digest(slot);
   }
 
@@ -317,41 +316,29 @@ final class Chunk {
 
   private long digest(int slot) {
     long hash = Digest.message(queue.queueId(), first + slot, size(slot), deliveryCount(slot));
-    for (int column = 0; column < COLUMNS; column++) {
-      long[] values = columns[column];
-      if (values != null && slot < values.length && values[slot] != 0) {
-        hash += Digest.value(queue.queueId(), first + slot, column, values[slot]);
+    for (int column = 0; column < columns.length; column++) {
+      SlotNumbers values = columns[column];
+      long value = values == null ? 0 : values.get(slot);
+      if (value != 0) {
+        hash += Digest.value(queue.queueId(), first + slot, column, value);
       }
     }
     return hash;
   }
 
-  /** The messages in it that other queues may have too; usually none. */
-  List<SharedMessage> sharedMessages() {
-    List<SharedMessage> found = List.of();
+  List<Long> positions() {
+    List<Long> positions = new ArrayList<>(count);
     for (int slot = next(0); slot >= 0; slot = next(slot + 1)) {
-      if (content(slot) instanceof SharedMessage shared) {
-        if (found.isEmpty()) {
-          found = new ArrayList<>();
-        }
-        found.add(shared);
-      }
+      positions.add(first + slot);
     }
-    return found;
+    return positions;
   }
 
-  /** Removes from memory the messages that the page has. */
-  void unloadMessages() {
-    boolean anyShared = false;
-    for (int slot = 0; slot < slots.length; slot++) {
-      if (slots[slot] instanceof SharedMessage) {
-        anyShared = true;
-      } else {
-        slots[slot] = null;
-      }
-    }
-    if (!anyShared) {
-      slots = EMPTY;
-    }
+  /** Removes its messages from memory. */
+  void unload() {
+    slots = EMPTY;
+    hadShared = false;
+    resident = false;
+    closed = true;
   }
 }

@@ -42,7 +42,7 @@ final class DirtyChunkWriter {
 
   private static boolean isDirty(QueueMessages queue, Chunk chunk) {
     boolean grows = chunk == queue.index().last() && chunk.accepts(chunk.limit());
-    return chunk.resident && chunk.page == null && !chunk.writing && !grows;
+    return chunk.resident && chunk.pages == null && !chunk.writing && !grows;
   }
 
   private void writeNext() {

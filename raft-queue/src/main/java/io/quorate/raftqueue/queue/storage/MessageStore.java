@@ -1,10 +1,12 @@
 package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.message.v1.Message;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,7 @@ public final class MessageStore {
   private final PageWriter writer;
   private final PageReader reader;
   private final PageScrubber scrubber;
+  private final PageCompactor compactor;
 
   /**
    * @param pages of this store alone; closed by the owner
@@ -40,6 +43,19 @@ public final class MessageStore {
     this.writer = new PageWriter(pages, totals);
     this.reader = new PageReader(pages, totals);
     this.scrubber = new PageScrubber(reader);
+    this.compactor = new PageCompactor(queues.values(), pages, totals, reader, writer);
+  }
+
+  /**
+   * From now on, one record has many of the messages that queues share. Until then each has its own
+   * record, which takes memory, but is what release 0.3.0 can read.
+   */
+  public void shareRecords() {
+    writer.sharesRecords = true;
+  }
+
+  public boolean sharesRecords() {
+    return writer.sharesRecords;
   }
 
   // ---- queues
@@ -82,6 +98,7 @@ public final class MessageStore {
 
   void endRemoval(QueueMessages queue) {
     residentQueues.update(queue);
+    totals.mayHaveThinChunks = true;
     reader.onRemoved(queue);
   }
 
@@ -183,9 +200,78 @@ public final class MessageStore {
     new DirtyChunkWriter(writer, maxBytes, then).write(queues.values());
   }
 
-  /** Moves records out of mostly unused page files, so that these can be deleted. */
+  // ---- freeing disk space
+
+  /** Chooses the pages and files that {@link #compact} empties from now on. */
+  public void planCompaction(Pages.Room room) {
+    compactor.plan(room);
+  }
+
+  /** Takes the next step of the plan. The owner calls it again after each callback of the pages. */
   public void compact() {
-    writer.compact();
+    compactor.step();
+  }
+
+  public boolean isCompacting() {
+    return compactor.isWorking();
+  }
+
+  /** Estimates what the next snapshot writes. Looks at each chunk in memory. */
+  public long snapshotBytes() {
+    long unwritten = 0;
+    for (QueueMessages queue : queues.values()) {
+      for (Chunk chunk : queue.index().resident()) {
+        unwritten += chunk.pages == null ? chunk.bytes : 0;
+      }
+    }
+    // A shared message is written once.
+    return Math.min(unwritten, pageableBytes()) + residentBytes() - pageableBytes();
+  }
+
+  public KeptMessages kept() {
+    return KeptMessages.of(queues.values());
+  }
+
+  /**
+   * Gives up the content of the chunks that a later state no longer has. Their positions, sizes and
+   * columns stay, and applying an entry needs no more than these.
+   *
+   * @param later of a committed entry that this state has not passed
+   */
+  public void shed(KeptMessages later) {
+    for (QueueMessages queue : queues.values()) {
+      for (Chunk chunk : List.copyOf(queue.index().all())) {
+        if (!chunk.isShed()
+            && !chunk.reading
+            && !chunk.writing
+            && !later.mayHaveAny(queue.queueId(), chunk.first, chunk.limit())) {
+          queue.shed(chunk);
+          totals.mayHaveThinChunks = true;
+        }
+      }
+    }
+  }
+
+  /** The part of {@link #bytes} that {@link #shed} has given up. */
+  public long shedBytes() {
+    return totals.shedBytes;
+  }
+
+  /** Returns the first positions that {@link #shed} has given up, by their queue. */
+  public Map<Long, List<Long>> shedPositions(int maxChunks) {
+    Map<Long, List<Long>> found = new TreeMap<>();
+    if (totals.shedBytes > 0) {
+      queues.values().stream()
+          .flatMap(queue -> queue.index().all().stream())
+          .filter(Chunk::isShed)
+          .limit(maxChunks)
+          .forEach(
+              chunk ->
+                  found
+                      .computeIfAbsent(chunk.queue.queueId(), id -> new ArrayList<>())
+                      .addAll(chunk.positions()));
+    }
+    return found;
   }
 
   // ---- paging in

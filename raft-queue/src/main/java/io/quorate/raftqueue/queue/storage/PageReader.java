@@ -5,6 +5,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import io.quorate.raftqueue.queue.storage.Pages.PageRead;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,16 +87,6 @@ final class PageReader {
     }
   }
 
-  /**
-   * Records of a chunk that are being read.
-   *
-   * @param own the chunk's page, which is the first record; null if it has none
-   * @param extents all records
-   * @param shared the shared messages that the other records have, in order
-   */
-  private record Read(
-      ChunkKey key, @Nullable Extent own, List<Extent> extents, List<SharedMessage> shared) {}
-
   private void read(QueueMessages queue, Chunk chunk) {
     if (chunk.reading || chunk.damaged) {
       return;
@@ -103,26 +94,16 @@ final class PageReader {
     chunk.reading = true;
     totals.readingBytes += chunk.bytes;
     largestRead = Math.max(largestRead, chunk.bytes);
-    List<Extent> extents = new ArrayList<>();
-    List<SharedMessage> shared = new ArrayList<>();
-    Extent own = chunk.page;
-    if (own != null) {
-      extents.add(own);
-    }
-    for (SharedMessage message : chunk.sharedMessages()) {
-      message.addResidentReference();
-      Extent page = message.page();
-      if (message.message() == null && page != null) {
-        extents.add(page);
-        shared.add(message);
-      }
-    }
-    Read read = new Read(new ChunkKey(queue, chunk.first), own, extents, shared);
-    pages.read(extents, results -> onRead(read, results));
+    ChunkKey key = new ChunkKey(queue, chunk.first);
+    List<Extent> extents = pagesOf(chunk).extents();
+    pages.read(extents, results -> onRead(key, extents, results));
   }
 
-  private void onRead(Read read, List<PageRead> results) {
-    ChunkKey key = read.key();
+  static ChunkPages pagesOf(Chunk paged) {
+    return Objects.requireNonNull(paged.pages, "a paged chunk has pages");
+  }
+
+  private void onRead(ChunkKey key, List<Extent> extents, List<PageRead> results) {
     Chunk chunk = key.queue().index().at(key.first());
     if (chunk == null) {
       runWaiting(key);
@@ -130,94 +111,75 @@ final class PageReader {
     }
     chunk.reading = false;
     totals.readingBytes -= chunk.bytes;
-    Extent own = read.own();
-    int shift = own == null ? 0 : 1;
-    boolean moved = own != null && chunk.page != own;
-    String failure = null;
-    for (int i = 0; i < read.shared().size(); i++) {
-      SharedMessage message = read.shared().get(i);
-      PageRead result = results.get(i + shift);
-      PageRecord record = result.record();
-      if (message.message() != null || !message.isReferenced()) {
-        continue;
-      }
-      if (record != null && matches(message, record)) {
-        message.onRead(record.getMessages(0), totals);
-      } else if (message.page() != read.extents().get(i + shift)) {
-        moved = true;
-      } else {
-        failure = record == null ? result.failure() : "unexpected record";
-      }
-    }
-    PageRecord record = own == null ? null : results.get(0).record();
-    if (failure == null && own != null && !moved) {
-      failure = record == null ? results.get(0).failure() : mismatch(key.queue(), chunk, record);
-    }
-    if (failure != null || moved) {
-      chunk.sharedMessages().forEach(message -> message.removeResidentReference(totals));
-      if (failure == null) {
-        read(key.queue(), chunk); // from its new place
-      } else {
-        chunk.damaged = true;
-        listener.onDamage(key.queue().queueId(), chunk.first, positions(chunk), failure);
-      }
-      return;
-    }
-    Chunk target = key.queue().index().writable(chunk);
-    totals.countPaged(target, -1);
-    if (record != null) {
-      fill(target, record);
-    }
-    makeResident(key, target);
-  }
-
-  /** Records of shared messages have no identity; the size has to match. */
-  static boolean matches(SharedMessage message, PageRecord record) {
-    return record.getQueueId() == 0
-        && record.getMessagesCount() == 1
-        && Totals.sizeOf(record.getMessages(0)) == message.size();
-  }
-
-  /** Why a record does not belong to a chunk; null if it does. */
-  private static @Nullable String mismatch(QueueMessages queue, Chunk chunk, PageRecord record) {
-    if (record.getQueueId() != queue.queueId()
-        || record.getFirstPosition() != chunk.first
-        || record.getSlotsCount() != record.getMessagesCount()) {
-      return "unexpected record";
-    }
-    int at = 0;
+    Places<Page> places = pagesOf(chunk).places();
+    List<Message> messages = new ArrayList<>(chunk.count());
     for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
-      if (!(chunk.content(slot) instanceof SharedMessage)) {
-        while (at < record.getSlotsCount() && record.getSlots(at) < slot) {
-          at++;
-        }
-        if (at == record.getSlotsCount()
-            || record.getSlots(at) != slot
-            || Totals.sizeOf(record.getMessages(at)) != chunk.size(slot)) {
-          return "message " + (chunk.first + slot) + " is missing";
-        }
+      Page page = places.page(slot);
+      if (page == null) {
+        reportDamage(chunk, "this replica has given them up, because the others had removed them");
+        return;
+      }
+      int number = places.pages().indexOf(page);
+      PageRead result = results.get(number);
+      Message message = find(chunk, slot, places, result.record());
+      if (message != null) {
+        messages.add(message);
+      } else if (page.extent() != extents.get(number)) {
+        read(key.queue(), chunk); // from its new place
+        return;
+      } else {
+        page.isDamaged = true;
+        reportDamage(chunk, result.record() == null ? result.failure() : "unexpected record");
+        return;
       }
     }
-    return null;
-  }
-
-  private void fill(Chunk chunk, PageRecord record) {
-    for (int i = 0; i < record.getSlotsCount(); i++) {
-      int slot = record.getSlots(i);
-      if (chunk.has(slot) && chunk.content(slot) == null) {
-        chunk.put(slot, record.getMessages(i));
-        totals.pageableBytes += chunk.size(slot);
-      }
+    Chunk loaded = fill(chunk, messages);
+    if (results.stream().anyMatch(result -> result.record() == null)) {
+      key.queue().dropPages(loaded); // it needs nothing of that page, but snapshots would name it
     }
+    runWaiting(key);
   }
 
-  private void makeResident(ChunkKey key, Chunk chunk) {
+  private void reportDamage(Chunk chunk, String failure) {
+    chunk.damaged = true;
+    listener.onDamage(chunk.queue.queueId(), chunk.first, chunk.positions(), failure);
+  }
+
+  /**
+   * Returns the message of a slot from the record of its page, or null if that is not the expected
+   * record. A shared record does not name its chunks, so only the size can be compared.
+   */
+  static @Nullable Message find(
+      Chunk chunk, int slot, Places<Page> places, @Nullable PageRecord record) {
+    Page page = places.page(slot);
+    if (record == null || page == null) {
+      return null;
+    }
+    boolean isOwn =
+        record.getQueueId() == chunk.queue.queueId() && record.getFirstPosition() == chunk.first;
+    int index = Collections.binarySearch(record.getSlotsList(), places.recordSlot(slot));
+    if (!(page.isShared || isOwn) || index < 0 || index >= record.getMessagesCount()) {
+      return null;
+    }
+    Message message = record.getMessages(index);
+    return Totals.sizeOf(message) == chunk.size(slot) ? message : null;
+  }
+
+  /** Makes a paged chunk resident, with one message for each of its positions. */
+  private Chunk fill(Chunk paged, List<Message> messages) {
+    Chunk chunk = paged.queue.index().writable(paged);
+    totals.countPaged(chunk, -1);
+    int slot = -1;
+    for (Message message : messages) {
+      slot = chunk.next(slot + 1);
+      chunk.put(slot, message);
+    }
+    totals.pageableBytes += chunk.bytes;
     chunk.resident = true;
     chunk.damaged = false;
-    QueueMessages queue = key.queue();
-    queue.index().residencyChanged(chunk);
-    queue.addEvictable(chunk.bytes);
-    runWaiting(key);
+    chunk.queue.index().residencyChanged(chunk);
+    chunk.queue.addEvictable(chunk.bytes);
+    return chunk;
   }
 
   private void runWaiting(ChunkKey key) {
@@ -247,19 +209,10 @@ final class PageReader {
    * @return bytes being verified
    */
   long verify(QueueMessages queue, Chunk chunk) {
-    if (chunk.resident || chunk.reading || chunk.damaged) {
+    if (chunk.resident || chunk.reading || chunk.damaged || chunk.isShed()) {
       return 0;
     }
-    List<Extent> extents = new ArrayList<>();
-    if (chunk.page != null) {
-      extents.add(chunk.page);
-    }
-    for (SharedMessage message : chunk.sharedMessages()) {
-      Extent page = message.page();
-      if (message.message() == null && page != null) {
-        extents.add(page);
-      }
-    }
+    List<Extent> extents = pagesOf(chunk).extents();
     ChunkKey key = new ChunkKey(queue, chunk.first);
     pages.read(
         extents,
@@ -267,7 +220,8 @@ final class PageReader {
           Chunk current = key.queue().index().at(key.first());
           if (results.stream().anyMatch(result -> result.record() == null)
               && current != null
-              && !current.resident) {
+              && !current.resident
+              && !current.isShed()) {
             read(key.queue(), current);
           }
         });
@@ -291,39 +245,22 @@ final class PageReader {
 
   /** False if a damaged page remains whose messages are not in memory. */
   private boolean dropDamagedPages(QueueMessages queue, Chunk chunk, Predicate<Extent> isDamaged) {
-    boolean remains = chunk.page != null && isDamaged.test(chunk.page);
-    // A write that has begun unloads the chunk, and relies on its page.
-    if (remains && chunk.resident && !chunk.writing) {
-      queue.releasePage(queue.index().writable(chunk));
+    List<Page> used = chunk.pages == null ? List.of() : chunk.pages.all();
+    List<Page> damaged = used.stream().filter(page -> isDamaged.test(page.extent())).toList();
+    damaged.forEach(page -> page.isDamaged = true);
+    if (chunk.resident && !damaged.isEmpty()) {
+      queue.dropPages(chunk);
     }
-    for (SharedMessage shared : chunk.sharedMessages()) {
-      Extent page = shared.page();
-      if (page != null && isDamaged.test(page)) {
-        if (shared.message() == null) {
-          remains = true;
-        } else {
-          shared.dropPage(pages);
-        }
-      }
-    }
-    return chunk.resident || !remains;
+    return chunk.resident || damaged.isEmpty();
   }
 
   /** As {@link MessageStore#retryDamaged}. */
   void retry(QueueMessages queue, long first) {
     Chunk chunk = queue.index().at(first);
-    if (chunk != null && !chunk.resident) {
+    if (chunk != null && chunk.damaged) {
       chunk.damaged = false;
       read(queue, chunk);
     }
-  }
-
-  private static List<Long> positions(Chunk chunk) {
-    List<Long> positions = new ArrayList<>(chunk.count());
-    for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
-      positions.add(chunk.first + slot);
-    }
-    return positions;
   }
 
   /** As {@link MessageStore#repair}. */
@@ -333,32 +270,16 @@ final class PageReader {
       return List.of();
     }
     List<Long> missing = new ArrayList<>();
-    for (long position : positions(damaged)) {
+    for (long position : damaged.positions()) {
       Message message = messages.get(position);
       if (message == null || Totals.sizeOf(message) != damaged.size(damaged.slot(position))) {
         missing.add(position);
       }
     }
     if (missing.isEmpty()) {
-      replaceMessages(queue, damaged, messages);
+      queue.dropPages(fill(damaged, damaged.positions().stream().map(messages::get).toList()));
+      runWaiting(new ChunkKey(queue, first));
     }
     return missing;
-  }
-
-  private void replaceMessages(QueueMessages queue, Chunk damaged, Map<Long, Message> messages) {
-    Chunk chunk = queue.index().writable(damaged);
-    totals.countPaged(chunk, -1);
-    for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
-      Message message = Objects.requireNonNull(messages.get(chunk.first + slot));
-      if (chunk.content(slot) instanceof SharedMessage shared) {
-        shared.addResidentReference();
-        shared.repair(message, totals, pages);
-      } else {
-        chunk.put(slot, message);
-        totals.pageableBytes += chunk.size(slot);
-      }
-    }
-    queue.releasePage(chunk);
-    makeResident(new ChunkKey(queue, chunk.first), chunk);
   }
 }

@@ -42,10 +42,8 @@ public interface Pages extends AutoCloseable {
     private final long offset;
     private final int length;
 
-    /**
-     * The {@link Chunk} or {@link SharedMessage} that the record belongs to; null once released.
-     */
-    @Nullable Object owner;
+    /** Null once it is released. */
+    @Nullable Page owner;
 
     /**
      * @param length bytes of the record with its header
@@ -104,7 +102,7 @@ public interface Pages extends AutoCloseable {
   // ---- records
 
   /**
-   * Writes records.
+   * Writes records. Writes end in the order of the calls, also those without a record.
    *
    * @param done receives their places, in order; null if the write has failed or the pages are
    *     closed
@@ -130,7 +128,27 @@ public interface Pages extends AutoCloseable {
   /** A record is no longer used. */
   void release(Extent extent);
 
-  /** Some records of a mostly unused file. The file can be deleted once they were copied. */
+  /**
+   * What a compaction may use.
+   *
+   * @param bytes that may be copied before a snapshot frees anything
+   * @param freeBytes of the disk
+   * @param isScarce whether even a small gain is worth a copy
+   * @param nowNanos of a monotonic clock
+   */
+  record Room(long bytes, long freeBytes, boolean isScarce, long nowNanos) {}
+
+  /** Chooses the files for {@link #extentsToMove}, and returns the bytes of their used records. */
+  default long planCompaction(Room room) {
+    return 0;
+  }
+
+  /** Whether a chosen file still has records to move. */
+  default boolean isCompacting() {
+    return false;
+  }
+
+  /** Some records of a chosen file. The file can be deleted once they were copied. */
   List<Extent> extentsToMove();
 
   // ---- snapshots
@@ -150,11 +168,8 @@ public interface Pages extends AutoCloseable {
   /** Bytes of records in use. */
   long usedBytes();
 
-  /**
-   * Bytes of files that became unused since the last snapshot but one. Until the next snapshots
-   * replace these two, they may keep the files on disk.
-   */
-  long snapshotOnlyBytes();
+  /** Bytes of all files that have become unused. Earlier snapshots keep them on disk. */
+  long releasedBytes();
 
   /** Number of files in use; any thread. */
   int fileCount();
@@ -223,7 +238,7 @@ public interface Pages extends AutoCloseable {
         }
 
         @Override
-        public long snapshotOnlyBytes() {
+        public long releasedBytes() {
           return 0;
         }
 

@@ -1,16 +1,16 @@
 package io.quorate.raftqueue.queue.storage;
 
-import io.quorate.log.v1.PageRecord;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import io.quorate.raftqueue.queue.storage.Pages.PageRead;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads messages of a queue and leaves them where they are: one page at a time is in memory, until
- * the next one is read.
+ * Reads messages of a queue and leaves them where they are: the pages of one chunk are in memory,
+ * until those of the next one are read.
  */
 final class Peek {
 
@@ -22,8 +22,11 @@ final class Peek {
   private final Runnable then;
   private int next;
 
-  /** The page that was read last; it may have the next messages too. */
-  private @Nullable PageRecord page;
+  /** The pages of the chunk that was looked at last; they may have the next messages too. */
+  private @Nullable ChunkPages current;
+
+  private Places<Page> places = new Places<>();
+  private final Map<Page, PageRead> read = new HashMap<>();
 
   /** See {@link MessageStore#peek}. */
   Peek(
@@ -49,14 +52,21 @@ final class Peek {
         next++; // gone
         continue;
       }
-      Message message = chunk.message(chunk.slot(position));
-      if (message == null) {
-        message = inPage(chunk.first, chunk.slot(position));
-      }
-      Extent extent = extentOf(chunk, position);
-      if (message == null && !chunk.damaged && extent != null) {
-        pages.read(List.of(extent), results -> onRead(position, extent, results.get(0)));
-        return;
+      int slot = chunk.slot(position);
+      Message message = chunk.message(slot);
+      Page page = message == null && !chunk.damaged ? pageOf(chunk, slot) : null;
+      if (page != null) {
+        PageRead result = read.get(page);
+        if (result == null) {
+          Extent extent = page.extent();
+          pages.read(List.of(extent), results -> onRead(page, extent, results.get(0)));
+          return;
+        }
+        message = PageReader.find(chunk, slot, places, result.record());
+        if (result.record() == null) {
+          read.remove(page);
+          reader.verify(queue, chunk); // reports the damage
+        }
       }
       next++;
       if (!listener.onMessage(position, message)) {
@@ -66,45 +76,19 @@ final class Peek {
     then.run();
   }
 
-  private @Nullable Message inPage(long first, int slot) {
-    PageRecord read = page;
-    if (read == null || read.getQueueId() != queue.queueId() || read.getFirstPosition() != first) {
-      return null;
+  private @Nullable Page pageOf(Chunk paged, int slot) {
+    if (paged.pages != current) {
+      current = paged.pages;
+      places = PageReader.pagesOf(paged).places();
+      read.clear();
     }
-    int index = Collections.binarySearch(read.getSlotsList(), slot);
-    return index < 0 ? null : read.getMessages(index);
+    return places.page(slot);
   }
 
-  /** The record that has a message; null without one. */
-  private static @Nullable Extent extentOf(@Nullable Chunk chunk, long position) {
-    return chunk == null
-        ? null
-        : chunk.content(chunk.slot(position)) instanceof SharedMessage shared
-            ? shared.page()
-            : chunk.page;
-  }
-
-  private void onRead(long position, Extent extent, PageRead result) {
-    Chunk chunk = queue.index().find(position);
-    PageRecord record = result.record();
-    if (chunk == null || !chunk.has(chunk.slot(position)) || extentOf(chunk, position) != extent) {
-      run(); // the message is gone, or its record has moved
-      return;
+  private void onRead(Page page, Extent extent, PageRead result) {
+    if (page.extent() == extent) { // else its record has moved
+      read.put(page, result);
     }
-    Message message = null;
-    if (record == null) {
-      reader.verify(queue, chunk); // reports the damage
-    } else if (chunk.content(chunk.slot(position)) instanceof SharedMessage shared) {
-      message = PageReader.matches(shared, record) ? record.getMessages(0) : null;
-    } else {
-      page = record;
-      message = inPage(chunk.first, chunk.slot(position));
-    }
-    next++;
-    if (listener.onMessage(position, message)) {
-      run();
-    } else {
-      then.run();
-    }
+    run();
   }
 }

@@ -269,7 +269,6 @@ public final class QueueMessages {
     totals.bytes += size;
     if (content instanceof SharedMessage shared) {
       shared.addReference(totals);
-      shared.addResidentReference();
     } else {
       totals.pageableBytes += size;
     }
@@ -286,7 +285,7 @@ public final class QueueMessages {
     totals.bytes += chunk.bytes;
     totals.digest.add(chunk.digest);
     totals.countPaged(chunk, 1);
-    chunk.sharedMessages().forEach(shared -> shared.addReference(totals));
+    Objects.requireNonNull(chunk.pages).retain(totals);
   }
 
   /** Removes a message; false if it is gone. {@link #endRemoval} has to follow. */
@@ -318,6 +317,7 @@ public final class QueueMessages {
     if (!chunk.resident) {
       totals.pagedMessages--;
       totals.pagedBytes -= size - Totals.MESSAGE_OVERHEAD;
+      totals.shedBytes -= chunk.isShed() ? size : 0;
     } else if (chunk.writing) {
       totals.writingBytes -= size;
     } else {
@@ -326,13 +326,8 @@ public final class QueueMessages {
     if (chunk.reading) {
       totals.readingBytes -= size;
     }
-    if (chunk.content(slot) instanceof SharedMessage shared) {
-      shared.removeReference(totals, store.pages());
-      if (chunk.resident || chunk.reading) {
-        shared.removeResidentReference(totals);
-      }
-    } else if (chunk.resident) {
-      totals.pageableBytes -= size;
+    if (chunk.resident) {
+      releaseMemory(chunk, slot);
     }
     long before = chunk.digest;
     chunk.remove(slot);
@@ -343,16 +338,54 @@ public final class QueueMessages {
     index.remove(chunk);
     totals.chunks--;
     totals.keptBytes -= chunk.keptBytes();
-    releasePage(chunk);
+    releasePages(chunk);
   }
 
-  void releasePage(Chunk chunk) {
-    Pages.Extent page = chunk.page;
-    if (page != null) {
-      chunk.page = null;
-      page.owner = null;
-      store.pages().release(page);
+  private void releaseMemory(Chunk resident, int slot) {
+    if (resident.content(slot) instanceof SharedMessage shared) {
+      shared.removeReference(totals);
+    } else {
+      totals.pageableBytes -= resident.size(slot);
     }
+  }
+
+  private void releasePages(Chunk chunk) {
+    if (chunk.pages != null) {
+      chunk.pages.release(totals, store.pages());
+    }
+  }
+
+  /** Lets a chunk give up its pages. It must have all its messages in memory. */
+  Chunk dropPages(Chunk captured) {
+    Chunk chunk = index.writable(captured);
+    releasePages(chunk);
+    chunk.pages = null;
+    return chunk;
+  }
+
+  /** Removes the messages of a chunk from memory. It must have pages. */
+  void unload(Chunk resident) {
+    Chunk chunk = index.writable(resident);
+    for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
+      releaseMemory(chunk, slot);
+    }
+    chunk.unload();
+    index.residencyChanged(chunk);
+    totals.countPaged(chunk, 1);
+    addEvictable(-chunk.bytes);
+  }
+
+  /** See {@link MessageStore#shed}. The chunk is neither being read nor being written. */
+  void shed(Chunk captured) {
+    Chunk chunk = index.writable(captured);
+    if (chunk.resident) {
+      unload(chunk);
+    }
+    totals.countPaged(chunk, -1);
+    releasePages(chunk);
+    chunk.pages = ChunkPages.SHED;
+    chunk.damaged = false;
+    totals.countPaged(chunk, 1);
   }
 
   /**
@@ -372,9 +405,8 @@ public final class QueueMessages {
       Chunk next = index.after(chunk.first);
       boolean whole =
           chunk.limit() - 1 <= upTo && except.subSet(chunk.first, chunk.limit()).isEmpty();
-      boolean mayShare = chunk.resident ? chunk.hadShared : chunk.keptSlots() > 0;
       boolean spares = keepsLetters && chunk.has(Column.DEAD_LETTER);
-      if (whole && !spares && !chunk.reading && !chunk.writing && !mayShare) {
+      if (whole && !spares && !chunk.reading && !chunk.writing && !chunk.hadShared) {
         removeWhole(chunk);
       } else {
         removeEach(chunk, upTo, at -> except.contains(at) || (spares && isDeadLetter(at)));
@@ -413,11 +445,7 @@ public final class QueueMessages {
     }
     index.remove(chunk);
     totals.chunks--;
-    Pages.Extent page = chunk.page;
-    if (page != null) {
-      page.owner = null; // a snapshot may still read chunk.page
-      store.pages().release(page);
-    }
+    releasePages(chunk);
   }
 
   /** The queue is deleted. */
@@ -440,7 +468,9 @@ public final class QueueMessages {
   void setDeliveryCount(Chunk chunk, long position, int deliveryCount) {
     Chunk counted = index.writable(chunk);
     long before = counted.digest;
+    totals.keptBytes -= counted.keptBytes();
     counted.setDeliveryCount(counted.slot(position), deliveryCount);
+    totals.keptBytes += counted.keptBytes();
     totals.digest.add(counted.digest - before);
   }
 

@@ -4,6 +4,7 @@ import io.quorate.log.v1.ChunkRecord;
 import io.quorate.log.v1.ColumnRecord;
 import io.quorate.log.v1.EntriesRecord;
 import io.quorate.log.v1.PageLocation;
+import io.quorate.log.v1.PageRecord;
 import io.quorate.log.v1.SnapshotRecord;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
@@ -18,16 +19,22 @@ import org.jspecify.annotations.Nullable;
 /** Restores the messages of a snapshot. Those in page files stay there. */
 public final class SnapshotReader {
 
+  /** A shared message in a record of its own, as the levels below 4 write it. */
+  private record PagedMessage(Page page, int size) {}
+
   private final MessageStore store;
   private final List<PageFile> files = new ArrayList<>();
 
-  /** Each {@link SharedMessage}, and each {@link Message} until its entry follows, by number. */
+  /** Each shared message, and each {@link Message} until its entry follows, by number. */
   private final Map<Long, Object> messages = new HashMap<>();
 
   private long messageCount;
 
   /** A chunk that is being filled with shared messages in pages. */
   private @Nullable Chunk paged;
+
+  private Places<Page> pagedPlaces = new Places<>();
+  private final Map<PageLocation, Page> sharedPages = new HashMap<>();
 
   public SnapshotReader(MessageStore store) {
     this.store = store;
@@ -47,8 +54,9 @@ public final class SnapshotReader {
       case SHARED_PAGE ->
           messages.put(
               messageCount++,
-              new SharedMessage(
-                  extent(record.getSharedPage().getPage()), record.getSharedPage().getSize()));
+              new PagedMessage(
+                  page(record.getSharedPage().getPage().toBuilder().setMessages(1).build(), true),
+                  record.getSharedPage().getSize()));
       case PAGE_FILE -> files.add(store.pages().openSnapshotFile(record.getPageFile().getName()));
       case ENTRIES -> readEntries(record.getEntries());
       case CHUNK -> readChunk(record.getChunk());
@@ -57,16 +65,20 @@ public final class SnapshotReader {
     }
   }
 
-  private Extent extent(PageLocation location) throws IOException {
+  private Page page(PageLocation location, boolean isShared) throws IOException {
     if (location.getFile() < 0
         || location.getFile() >= files.size()
         || location.getOffset() < 0
         || location.getLength() <= 0) {
       throw new IOException("invalid page location in a snapshot: " + location);
     }
-    return store
-        .pages()
-        .useExtent(files.get(location.getFile()), location.getOffset(), location.getLength());
+    Page page = new Page(isShared);
+    page.messages = (short) location.getMessages();
+    page.moveTo(
+        store
+            .pages()
+            .useExtent(files.get(location.getFile()), location.getOffset(), location.getLength()));
+    return page;
   }
 
   private QueueMessages queue(long id) throws IOException {
@@ -135,18 +147,21 @@ public final class SnapshotReader {
   }
 
   private void addEntry(QueueMessages queue, long position, Object message, int deliveryCount) {
-    if (!(message instanceof SharedMessage shared)) {
-      addPaged();
-      queue.add(position, message, Totals.sizeOf((Message) message), deliveryCount);
-    } else if (shared.message() != null) {
-      addPaged();
-      queue.add(position, shared, shared.size(), deliveryCount);
-    } else {
+    if (message instanceof PagedMessage stored) {
       if (paged == null || !paged.accepts(position)) {
         addPaged();
         paged = new Chunk(queue, position);
+        pagedPlaces = new Places<>();
       }
-      paged.add(paged.slot(position), shared, shared.size(), deliveryCount);
+      paged.add(paged.slot(position), null, stored.size(), deliveryCount);
+      pagedPlaces.put(paged.slot(position), stored.page(), 0);
+    } else {
+      addPaged();
+      int size =
+          message instanceof SharedMessage shared
+              ? shared.size()
+              : Totals.sizeOf((Message) message);
+      queue.add(position, message, size, deliveryCount);
     }
   }
 
@@ -154,8 +169,8 @@ public final class SnapshotReader {
     Chunk chunk = paged;
     if (chunk != null) {
       paged = null;
-      chunk.resident = false;
-      chunk.closed = true;
+      chunk.unload();
+      chunk.pages = ChunkPages.of(pagedPlaces);
       chunk.queue.add(chunk);
     }
   }
@@ -165,7 +180,7 @@ public final class SnapshotReader {
     if (message == null) {
       throw new IOException("missing message " + number + " in a snapshot");
     }
-    if (!(message instanceof SharedMessage)) {
+    if (message instanceof Message) {
       messages.remove(number);
     }
     return message;
@@ -183,14 +198,6 @@ public final class SnapshotReader {
             && record.getLiveCount() <= Chunk.SIZE / Long.SIZE,
         queue,
         "lists of unequal length");
-    Map<Integer, SharedMessage> shared = new HashMap<>();
-    for (int i = 0; i < record.getSharedSlotsCount(); i++) {
-      if (!(message(record.getMessageNumbers(i)) instanceof SharedMessage message)) {
-        throw new IOException(
-            "message " + record.getMessageNumbers(i) + " of a snapshot: expected a shared message");
-      }
-      shared.put(record.getSharedSlots(i), message);
-    }
     Chunk chunk = new Chunk(queue, first);
     int index = 0;
     for (int slot = 0; slot < record.getLiveCount() * Long.SIZE; slot++) {
@@ -198,7 +205,7 @@ public final class SnapshotReader {
         check(
             record.getSizesCount() == 1 || index < record.getSizesCount(), queue, "missing sizes");
         int size = record.getSizes(record.getSizesCount() == 1 ? 0 : index);
-        chunk.add(slot, shared.get(slot), size, 0);
+        chunk.add(slot, null, size, 0);
         index++;
       }
     }
@@ -215,11 +222,68 @@ public final class SnapshotReader {
         chunk.setValue(Column.values()[column], values.getIndexes(i), values.getValues(i));
       }
     }
-    chunk.resident = false;
-    chunk.closed = true;
-    chunk.unloadMessages();
-    chunk.page = extent(record.getPage());
-    chunk.page.owner = chunk;
+    chunk.unload();
+    chunk.pages = pages(record, chunk);
     queue.add(chunk);
+  }
+
+  private ChunkPages pages(ChunkRecord record, Chunk chunk) throws IOException {
+    if (record.getIsShed()) {
+      return ChunkPages.SHED;
+    }
+    if (record.getPagesCount() > 0) {
+      List<Page> pages = new ArrayList<>();
+      for (PageLocation location : record.getPagesList()) {
+        if (!sharedPages.containsKey(location)) {
+          sharedPages.put(location, page(location, true));
+        }
+        pages.add(sharedPages.get(location));
+      }
+      return new ChunkPages(pages, record.getPlaces().toByteArray());
+    }
+    Page own = page(record.getPage(), false);
+    if (record.getSharedSlotsCount() == 0) {
+      return new ChunkPages(List.of(own), null);
+    }
+    Places<Page> places = new Places<>();
+    for (int i = 0; i < record.getSharedSlotsCount(); i++) {
+      check(chunk.has(record.getSharedSlots(i)), chunk.queue, "a shared slot without its message");
+      places.put(record.getSharedSlots(i), singlePage(record.getMessageNumbers(i)), 0);
+    }
+    for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
+      if (places.page(slot) == null) {
+        places.put(slot, own, slot);
+      }
+    }
+    List<Page> pages = new ArrayList<>(places.pages());
+    if (!pages.contains(own)) {
+      pages.add(own); // to release it now could delete a file that later chunks name
+    }
+    return new ChunkPages(pages, places.encode());
+  }
+
+  /** After a repair, an earlier release could have a paged chunk's shared message in no page. */
+  private Page singlePage(long number) throws IOException {
+    Object message = message(number);
+    if (message instanceof PagedMessage stored) {
+      return stored.page();
+    }
+    if (!(message instanceof SharedMessage shared)) {
+      throw new IOException("message " + number + " of a snapshot: expected a shared message");
+    }
+    PageRecord record =
+        PageRecord.newBuilder()
+            .setVersion(Pages.FORMAT_VERSION)
+            .addSlots(0)
+            .addMessages(shared.message())
+            .build();
+    List<Extent> written = store.pages().writeNow(List.of(record));
+    if (written == null) {
+      throw new IOException("cannot write message " + number + " of a snapshot to a page file");
+    }
+    Page page = new Page(true);
+    page.moveTo(written.get(0));
+    messages.put(number, new PagedMessage(page, shared.size()));
+    return page;
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.storage;
 
+import com.google.protobuf.ByteString;
 import io.quorate.log.v1.ChunkRecord;
 import io.quorate.log.v1.ColumnRecord;
 import io.quorate.log.v1.EntriesRecord;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -37,16 +39,23 @@ public final class SnapshotWriter {
   /** Numbers of the page files named so far. */
   private final Map<PageFile, Integer> files = new IdentityHashMap<>();
 
-  /** Numbers of the shared messages written so far. */
-  private final Map<SharedMessage, Long> numbers = new HashMap<>();
+  private final boolean sharesRecords;
 
+  /** Numbers of each {@link SharedMessage}, and each {@link Page} of one, written so far. */
+  private final Map<Object, Long> numbers = new HashMap<>();
+
+  private final Map<Page, Extent> extents = new IdentityHashMap<>();
   private long messages;
   private long records;
 
   /** Bytes of messages since the last record of entries. */
   private long messageBytes;
 
-  public SnapshotWriter(OutputStream out) {
+  /**
+   * @param sharesRecords see {@link MessageStore#shareRecords}
+   */
+  public SnapshotWriter(OutputStream out, boolean sharesRecords) {
+    this.sharesRecords = sharesRecords;
     this.out = out;
   }
 
@@ -72,14 +81,16 @@ public final class SnapshotWriter {
     EntriesRecord.Builder entries = EntriesRecord.newBuilder().setQueueId(queue.queueId);
     messageBytes = 0;
     for (Chunk chunk : queue.chunks) {
-      Extent page = chunk.page;
-      if (page != null) {
+      ChunkPages pages = chunk.pages;
+      if (pages != null && (sharesRecords || chunk.isShed() || ownPage(pages) != null)) {
         flush(entries);
-        write(SnapshotRecord.newBuilder().setChunk(chunk(queue.queueId, chunk, page)));
+        write(SnapshotRecord.newBuilder().setChunk(chunk(queue.queueId, chunk, pages)));
       } else {
+        Places<Page> places = pages == null ? null : pages.places();
         for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
           entries.addPositions(chunk.first + slot);
-          entries.addMessageNumbers(number(chunk.content(slot)));
+          entries.addMessageNumbers(
+              number(places == null ? chunk.content(slot) : places.page(slot), chunk.size(slot)));
           entries.addDeliveryCounts(chunk.deliveryCount(slot));
           addValues(
               chunk,
@@ -95,6 +106,17 @@ public final class SnapshotWriter {
       }
     }
     flush(entries);
+  }
+
+  /** Writes the chunks that are in pages, unless they are known to be damaged. */
+  public void writeChunks(QueueMessages.Capture queue) throws IOException {
+    for (Chunk chunk : queue.chunks) {
+      if (chunk.pages != null && !chunk.damaged) {
+        write(
+            SnapshotRecord.newBuilder()
+                .setChunk(chunk(queue.queueId, chunk, chunk.pages).clearColumns()));
+      }
+    }
   }
 
   private void flush(EntriesRecord.Builder entries) throws IOException {
@@ -125,7 +147,8 @@ public final class SnapshotWriter {
     }
   }
 
-  private ChunkRecord.Builder chunk(long queueId, Chunk chunk, Extent page) throws IOException {
+  private ChunkRecord.Builder chunk(long queueId, Chunk chunk, ChunkPages pages)
+      throws IOException {
     ChunkRecord.Builder record =
         ChunkRecord.newBuilder().setQueueId(queueId).setFirstPosition(chunk.first);
     for (long word : chunk.live()) {
@@ -138,15 +161,44 @@ public final class SnapshotWriter {
       if (chunk.deliveryCount(slot) != 0) {
         record.addRequeuedSlots(slot).addDeliveryCounts(chunk.deliveryCount(slot));
       }
-      addValues(chunk, slot, slot, record.getColumnsBuilderList(), record::addColumns);
-      if (chunk.content(slot) instanceof SharedMessage shared) {
-        record.addSharedSlots(slot).addMessageNumbers(number(shared));
+      if (chunk.hasColumns()) {
+        addValues(chunk, slot, slot, record.getColumnsBuilderList(), record::addColumns);
       }
     }
-    return record.setPage(location(page));
+    return chunk.isShed() ? record.setIsShed(true) : addPages(record, chunk, pages);
   }
 
-  private PageLocation.Builder location(Extent page) throws IOException {
+  private ChunkRecord.Builder addPages(ChunkRecord.Builder record, Chunk chunk, ChunkPages pages)
+      throws IOException {
+    byte[] encoded = pages.encoded();
+    if (encoded != null && sharesRecords) {
+      for (Page page : pages.all()) {
+        record.addPages(location(page));
+      }
+      return record.setPlaces(ByteString.copyFrom(encoded));
+    }
+    Page own = Objects.requireNonNull(ownPage(pages));
+    if (encoded != null) {
+      Places<Page> places = pages.places();
+      for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
+        if (places.page(slot) != own) {
+          record
+              .addSharedSlots(slot)
+              .addMessageNumbers(number(places.page(slot), chunk.size(slot)));
+        }
+      }
+    }
+    return record.setPage(location(own));
+  }
+
+  private static @Nullable Page ownPage(ChunkPages pages) {
+    return pages.all().stream().filter(page -> !page.isShared).findAny().orElse(null);
+  }
+
+  private PageLocation.Builder location(Page of) throws IOException {
+    // A compaction may move a shared page meanwhile, and two places would be restored as two pages.
+    Extent page =
+        of.isShared && sharesRecords ? extents.computeIfAbsent(of, Page::extent) : of.extent();
     Integer known = files.get(page.file());
     int file = known == null ? files.size() : known;
     if (known == null) {
@@ -158,29 +210,27 @@ public final class SnapshotWriter {
     return PageLocation.newBuilder()
         .setFile(file)
         .setOffset(page.offset())
-        .setLength(page.length());
+        .setLength(page.length())
+        .setMessages(sharesRecords ? of.messages : 0);
   }
 
   /** The number of a message; writes the message first if it is new. */
-  private long number(@Nullable Object content) throws IOException {
+  private long number(@Nullable Object content, int size) throws IOException {
+    Long known = content instanceof Message ? null : numbers.get(content);
+    if (known != null) {
+      return known;
+    }
     if (content instanceof Message message) {
       write(message, false);
     } else if (content instanceof SharedMessage shared) {
-      Long known = numbers.get(shared);
-      if (known != null) {
-        return known;
-      }
-      Object location = shared.location();
-      if (location instanceof Extent page) {
-        PageLocation.Builder place = location(page);
-        write(
-            SnapshotRecord.newBuilder()
-                .setSharedPage(
-                    SharedPageRecord.newBuilder().setPage(place).setSize(shared.size())));
-      } else {
-        write((Message) location, true);
-      }
+      write(shared.message(), true);
       numbers.put(shared, messages);
+    } else if (content instanceof Page page) {
+      PageLocation.Builder place = location(page);
+      write(
+          SnapshotRecord.newBuilder()
+              .setSharedPage(SharedPageRecord.newBuilder().setPage(place).setSize(size)));
+      numbers.put(page, messages);
     } else {
       throw new IllegalStateException("a message is neither in memory nor in a page");
     }

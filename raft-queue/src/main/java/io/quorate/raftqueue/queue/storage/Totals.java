@@ -14,8 +14,8 @@ final class Totals {
   /** Bytes of memory that a paged chunk takes; measured. */
   private static final long CHUNK_OVERHEAD = 256;
 
-  /** Bytes of memory that a paged shared message takes. */
-  private static final long SHARED_OVERHEAD = 80;
+  /** Bytes of memory that a {@link Page} takes with its extent. */
+  private static final long PAGE_OVERHEAD = 68;
 
   /** All messages, counted once for each queue. */
   long messages;
@@ -42,9 +42,15 @@ final class Totals {
   final Digest digest = new Digest();
 
   long chunks;
-  long sharedMessages;
+  long pages;
 
-  /** Bytes that paged chunks keep for shared messages and columns. */
+  /** Bytes of the messages in chunks that are shed. */
+  long shedBytes;
+
+  /** Whether {@link PageCompactor} has to look at the chunks again. */
+  boolean mayHaveThinChunks = true;
+
+  /** Bytes that paged chunks keep for places, sizes and columns. */
   long keptBytes;
 
   /** Counts a chunk as paged out, or with -1 as no longer paged out. */
@@ -52,11 +58,16 @@ final class Totals {
     pagedMessages += (long) sign * chunk.count();
     pagedBytes += sign * (chunk.bytes - chunk.count() * MESSAGE_OVERHEAD);
     keptBytes += (long) sign * chunk.keptBytes();
+    shedBytes += chunk.isShed() ? sign * chunk.bytes : 0;
   }
 
   /** Bytes of memory that the messages take. */
   long residentBytes() {
-    return pageableBytes + CHUNK_OVERHEAD * chunks + SHARED_OVERHEAD * sharedMessages + keptBytes;
+    // A write in flight may still hold the pages of removed messages.
+    return pageableBytes
+        + CHUNK_OVERHEAD * chunks
+        + PAGE_OVERHEAD * Math.min(pages, messages)
+        + keptBytes;
   }
 
   /** Bytes that a message takes in memory. */

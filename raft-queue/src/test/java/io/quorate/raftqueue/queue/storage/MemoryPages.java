@@ -291,7 +291,7 @@ public final class MemoryPages implements Pages {
   }
 
   @Override
-  public long snapshotOnlyBytes() {
+  public long releasedBytes() {
     return 0;
   }
 

@@ -7,8 +7,10 @@ import io.quorate.message.v1.Message;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,12 +23,13 @@ public final class StoredMessages {
   public static List<QueuedMessage> of(MessageStore store, QueueMessages queue) {
     List<QueuedMessage> messages = new ArrayList<>();
     for (Chunk chunk : queue.index().all()) {
-      PageRecord record = chunk.page == null ? null : peek(store, chunk.page);
+      Places<Page> places = chunk.resident ? null : chunk.pages.places();
+      Map<Page, PageRecord> records = new HashMap<>();
       for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
         messages.add(
             new QueuedMessage(
                 chunk.first + slot,
-                message(store, chunk, slot, record),
+                message(store, chunk, slot, places, records),
                 chunk.deliveryCount(slot)));
       }
     }
@@ -34,7 +37,11 @@ public final class StoredMessages {
   }
 
   private static Message message(
-      MessageStore store, Chunk chunk, int slot, @Nullable PageRecord record) {
+      MessageStore store,
+      Chunk chunk,
+      int slot,
+      @Nullable Places<Page> places,
+      Map<Page, PageRecord> records) {
     Message loaded = chunk.message(slot);
     if (loaded != null) {
       return loaded;
@@ -42,10 +49,10 @@ public final class StoredMessages {
     if (chunk.resident) {
       throw new AssertionError("a resident chunk lacks a message");
     }
-    if (chunk.content(slot) instanceof SharedMessage shared && shared.page() != null) {
-      return peek(store, shared.page()).getMessages(0);
-    }
-    int index = record == null ? -1 : record.getSlotsList().indexOf(slot);
+    Page page = places.page(slot);
+    PageRecord record =
+        page == null ? null : records.computeIfAbsent(page, same -> peek(store, page.extent()));
+    int index = record == null ? -1 : record.getSlotsList().indexOf(places.recordSlot(slot));
     if (record == null || index < 0) {
       throw new AssertionError(
           "message " + (chunk.first + slot) + " is neither in memory nor in a page");
@@ -79,7 +86,7 @@ public final class StoredMessages {
       }
       assertThat(queue.evictableBytes()).isEqualTo(evictable);
     }
-    loaded += shared.stream().filter(m -> m.message() != null).mapToLong(SharedMessage::size).sum();
+    loaded += shared.stream().mapToLong(SharedMessage::size).sum();
     assertThat(store.pageableBytes()).isEqualTo(loaded);
     assertThat(store.pagedMessages()).isEqualTo(paged);
     if (chunks == 0) {
@@ -88,18 +95,13 @@ public final class StoredMessages {
     }
   }
 
-  /** Checks that exactly the page records of chunks and shared messages are in use. */
+  /** Checks that exactly the page records of chunks are in use. */
   public static void checkPages(MessageStore store, Collection<QueueMessages> queues) {
     Set<Pages.Extent> pages = Collections.newSetFromMap(new IdentityHashMap<>());
     for (QueueMessages queue : queues) {
       for (Chunk chunk : queue.index().all()) {
-        if (chunk.page != null) {
-          pages.add(chunk.page);
-        }
-        for (SharedMessage shared : chunk.sharedMessages()) {
-          if (shared.page() != null) {
-            pages.add(shared.page());
-          }
+        if (chunk.pages != null) {
+          pages.addAll(chunk.pages.extents());
         }
       }
     }

@@ -39,6 +39,11 @@ final class LogPurger {
   /** A start reads the whole log. */
   private static final long MAX_BYTES = 16L << 30;
 
+  /** The log also has the messages that were removed since, which a partial copy leaves out. */
+  private static final long MAX_BYTES_BESIDE_PARTIAL_COPY = 256 << 20;
+
+  private static final long MIN_USABLE_BYTES = 1L << 30;
+
   /** Ratis has some 200 bytes on the heap for each entry: this is a twentieth of the heap. */
   private static final long MAX_ENTRIES = Runtime.getRuntime().maxMemory() / 4096;
 
@@ -108,8 +113,10 @@ final class LogPurger {
       // The log takes at most half of the room, so that it gives way to messages.
       long maxBytes =
           Math.min(
-              Math.min(snapshot.bytes(), MAX_BYTES),
-              group.usableBytes() - SnapshotTaker.MIN_USABLE_BYTES);
+              Math.min(
+                  snapshot.bytes(),
+                  group.state().isCopiedInPart() ? MAX_BYTES_BESIDE_PARTIAL_COPY : MAX_BYTES),
+              group.usableBytes() - MIN_USABLE_BYTES);
       long kept =
           new KeptLog(segments(), log.getNextIndex() - 1)
               .firstIndex(commitIndexes(division), maxBytes, MAX_ENTRIES);

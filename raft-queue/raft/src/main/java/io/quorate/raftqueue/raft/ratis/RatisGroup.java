@@ -3,6 +3,7 @@ package io.quorate.raftqueue.raft.ratis;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.Checksums;
+import io.quorate.raftqueue.raft.CopySpace;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftGroup.Standing;
 import io.quorate.raftqueue.raft.ReplicatedState;
@@ -505,6 +506,18 @@ final class RatisGroup implements RaftGroup {
     }
   }
 
+  @Override
+  public CompletableFuture<Boolean> freeDiskSpace(long freedBytes, boolean withSpares) {
+    return isStarted()
+        ? snapshotTaker.freeDiskSpace(machine.division(), freedBytes, withSpares)
+        : CompletableFuture.completedFuture(false);
+  }
+
+  @Override
+  public @Nullable CopySpace copySpace() {
+    return isStarted() ? machine.getStateMachineStorage().copy() : null;
+  }
+
   /** See {@link ReplicatedState#writeSnapshot}. Called on a background thread. */
   CompletableFuture<Long> writeSnapshot(Path file, Path attachments) {
     return applier.betweenEntries(() -> state.writeSnapshot(file, attachments));
@@ -530,7 +543,8 @@ final class RatisGroup implements RaftGroup {
   }
 
   boolean isCopyUrgent() {
-    return SnapshotTaker.isCopyUrgent(bytesSinceSnapshot(), entriesSinceSnapshot());
+    return SnapshotTaker.isCopyUrgent(bytesSinceSnapshot(), entriesSinceSnapshot())
+        || bytesSinceSnapshot() > usableBytes() / 2;
   }
 
   long entriesSinceSnapshot() {

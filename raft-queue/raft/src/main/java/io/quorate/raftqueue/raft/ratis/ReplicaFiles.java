@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredReplica;
+import io.quorate.raftqueue.raft.ratis.storage.CopiedSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
@@ -107,6 +108,12 @@ final class ReplicaFiles {
   private void endOtherDoubts() throws IOException {
     Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
     Files.deleteIfExists(directory.resolve(CutMark.FILE));
+    deleteFetched();
+  }
+
+  /** New messages may get the positions that the lost entries had given to others. */
+  private void deleteFetched() throws IOException {
+    DurableFiles.delete(new CopiedSnapshot(directory).lasting());
   }
 
   boolean exist() throws IOException {
@@ -195,6 +202,7 @@ final class ReplicaFiles {
             .setConfigurationEntry(
                 RaftConfigurationProto.newBuilder().addPeers(self.getRaftPeerProto()))
             .build();
+    deleteFetched();
     VoteFiles.skipTerms(log); // so that no replica of the former group has a later log
     VoteFiles.writeMembers(log, entry);
   }

@@ -4,7 +4,9 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.raft.SnapshotPrelude;
 import io.quorate.raftqueue.raft.SnapshotPrelude.Progress;
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -20,17 +22,27 @@ final class SnapshotGate {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotGate.class);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** What the appender does next. */
+  enum Verdict {
+    WAIT,
+    /** As {@link #WAIT}. The cause of the failure may be a damaged snapshot. */
+    WAIT_AFTER_FAILURE,
+    SEND_FILES,
+    /** The follower has the files: see {@link SnapshotPrelude#bringsSnapshot}. */
+    INSTALL_COPY
+  }
+
   private static final class Round {
     final LeaderStream connection;
-    final long snapshotIndex;
+    final GroupSnapshot snapshot;
     final SnapshotPrelude prelude;
     CompletableFuture<?> step = CompletableFuture.completedFuture(null);
     long stepNanos;
     volatile Progress progress = new Progress(false, 0, 0);
 
-    Round(LeaderStream connection, long snapshotIndex, SnapshotPrelude prelude) {
+    Round(LeaderStream connection, GroupSnapshot snapshot, SnapshotPrelude prelude) {
       this.connection = connection;
-      this.snapshotIndex = snapshotIndex;
+      this.snapshot = snapshot;
       this.prelude = prelude;
     }
   }
@@ -43,7 +55,7 @@ final class SnapshotGate {
   private volatile String loggedFailure = "";
 
   /**
-   * @param wake makes the appender ask {@link #admits} again
+   * @param wake makes the appender ask {@link #judge} again
    */
   SnapshotGate(RatisGroup group, int follower, Runnable wake) {
     this.group = group;
@@ -52,26 +64,46 @@ final class SnapshotGate {
   }
 
   /** Returns whether the snapshot may be sent now. If not, it works towards that. */
-  boolean admits(LeaderStream connection, long snapshotIndex) {
+  Verdict judge(LeaderStream connection, GroupSnapshot snapshot) {
     long now = System.nanoTime();
     Round current = round;
     if (current == null
         || current.connection != connection
-        || current.snapshotIndex != snapshotIndex
+        || current.snapshot != snapshot
         || (current.step.isCompletedExceptionally() && now - current.stepNanos > RETRY_NANOS)) {
-      SnapshotPrelude prelude = group.state().beginPrelude(follower);
+      SnapshotPrelude prelude = beginPrelude(snapshot);
       if (prelude == null) {
-        return true;
+        return Verdict.SEND_FILES;
+      }
+      if (current == null && prelude.bringsSnapshot()) {
+        LOG.info(
+            "group {}: sends snapshot {}, as far as node {} lacks it",
+            group.id(),
+            snapshot.getTermIndex(),
+            follower);
       }
       startNanos = current == null ? now : startNanos;
-      current = new Round(connection, snapshotIndex, prelude);
+      current = new Round(connection, snapshot, prelude);
       round = current;
     }
     boolean canAdvance = current.step.isDone() && !current.step.isCompletedExceptionally();
     if (canAdvance && !current.progress.isDone()) {
       advance(current, now);
     }
-    return current.progress.isDone();
+    if (current.progress.isDone()) {
+      return current.prelude.bringsSnapshot() ? Verdict.INSTALL_COPY : Verdict.SEND_FILES;
+    }
+    return current.step.isCompletedExceptionally() ? Verdict.WAIT_AFTER_FAILURE : Verdict.WAIT;
+  }
+
+  private @Nullable SnapshotPrelude beginPrelude(GroupSnapshot snapshot) {
+    try {
+      return group
+          .state()
+          .beginPrelude(follower, group.machine().getStateMachineStorage().describe(snapshot));
+    } catch (IOException e) {
+      return isUrgent -> CompletableFuture.failedFuture(e);
+    }
   }
 
   private void advance(Round current, long now) {

@@ -14,6 +14,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.function.CheckedConsumer;
+import org.apache.ratis.util.function.CheckedRunnable;
 import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,21 @@ final class SnapshotInstaller {
 
   private static TermIndex lastEntry(InstallSnapshotRequestProto request) {
     return TermIndex.valueOf(request.getSnapshotChunk().getTermIndex());
+  }
+
+  /**
+   * Lets this replica store a snapshot of its own, while none is installed.
+   *
+   * @return false, without running the step, if an installed snapshot is newer or not yet read
+   */
+  boolean unlessOvertaken(long index, CheckedRunnable<IOException> step) throws IOException {
+    synchronized (lock) {
+      if (isRestoring || lastEntry().getIndex() > index) {
+        return false;
+      }
+      step.run();
+      return true;
+    }
   }
 
   /** Handles a chunk. May block. */
@@ -134,6 +150,9 @@ final class SnapshotInstaller {
         () -> group.appendTurns().areWritten() && log.getFlushIndex() >= log.getNextIndex() - 1);
     if (log.contains(last)) {
       throw new IOException("the log has reached the snapshot " + last + " meanwhile");
+    }
+    if (request.getSnapshotChunk().getFileChunksCount() == 0) {
+      snapshots.receiveCopy(request.getSnapshotChunk());
     }
     installed = last;
     unread = request;

@@ -1,9 +1,12 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.raft.SnapshotAbandonedException;
 import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
+import io.quorate.raftqueue.raft.ratis.storage.SpareSegments;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -14,6 +17,7 @@ import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.exceptions.TimeoutIOException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +28,12 @@ import org.slf4j.LoggerFactory;
  * the disk. Thread-safe.
  */
 final class SnapshotTaker {
+  private enum Purpose {
+    SHORTEN_LOG,
+    FREE_SNAPSHOTS,
+    FREE_SNAPSHOTS_AND_SPARES
+  }
+
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTaker.class);
   private static final long PUBLISH_TIMEOUT_MS = 60_000;
 
@@ -39,8 +49,6 @@ final class SnapshotTaker {
   /** Their records take about a quarter of the heap. */
   static final long MAX_ENTRIES_FOR_FOLLOWER = 16 * LogCache.SNAPSHOT_ENTRIES;
 
-  static final long MIN_USABLE_BYTES = 1L << 30;
-
   private static final int UPDATER_CHECK_MS = 2;
 
   private final RatisGroup group;
@@ -51,7 +59,12 @@ final class SnapshotTaker {
   private final LogPurger purger;
   private final AtomicBoolean inProgress = new AtomicBoolean();
 
-  /** Time of the last failure; 0 if the last attempt succeeded. */
+  /** Of the snapshot in progress; true if it has become the latest. */
+  private volatile CompletableFuture<Boolean> result = new CompletableFuture<>();
+
+  private volatile Purpose purpose = Purpose.SHORTEN_LOG;
+
+  /** Time of the last failure; 0 without one. */
   private volatile long failedNanos;
 
   SnapshotTaker(
@@ -71,11 +84,36 @@ final class SnapshotTaker {
 
   /** Starts a snapshot, unless one is in progress or has failed recently. Does not block. */
   void take(RaftServer.Division division) {
+    if (!mustKeepLog()) {
+      begin(division, Purpose.SHORTEN_LOG);
+    }
+  }
+
+  /** See {@link io.quorate.raftqueue.raft.RaftGroup#freeDiskSpace}. */
+  CompletableFuture<Boolean> freeDiskSpace(
+      RaftServer.Division division, long freedBytes, boolean withSpares) {
+    GroupSnapshot latest = snapshots.getLatestSnapshot();
+    // A copy begins again with each snapshot. That pays if the state has shrunk a lot.
+    boolean hasShrunk =
+        latest != null && freedBytes > Math.max(latest.bytes() / 4, group.bytesSinceSnapshot());
+    return snapshots.isAnyBeingSent()
+            || group.installer().isRestoring()
+            || (mustKeepLog() && !hasShrunk)
+        ? CompletableFuture.completedFuture(false)
+        : begin(division, withSpares ? Purpose.FREE_SNAPSHOTS_AND_SPARES : Purpose.FREE_SNAPSHOTS);
+  }
+
+  private CompletableFuture<Boolean> begin(RaftServer.Division division, Purpose wanted) {
     boolean hasFailedRecently = failedNanos != 0 && System.nanoTime() - failedNanos < RETRY_NANOS;
     boolean isReady = division.getInfo().getLifeCycleState().isRunning(); // else Ratis refuses it
-    if (isReady && !hasFailedRecently && !mustKeepLog() && inProgress.compareAndSet(false, true)) {
-      background.execute(() -> write(division));
+    if (!isReady || hasFailedRecently || !inProgress.compareAndSet(false, true)) {
+      return CompletableFuture.completedFuture(false);
     }
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    result = begun;
+    purpose = wanted;
+    background.execute(() -> write(division));
+    return begun;
   }
 
   /** Whether the copy to a follower must hurry, to end while this log can still be kept for it. */
@@ -89,7 +127,7 @@ final class SnapshotTaker {
         && group.leaseValid()
         && bytes < MAX_LOG_FOR_FOLLOWER
         && group.entriesSinceSnapshot() < MAX_ENTRIES_FOR_FOLLOWER
-        && group.usableBytes() > MIN_USABLE_BYTES + bytes;
+        && group.usableBytes() > bytes;
   }
 
   private void write(RaftServer.Division division) {
@@ -102,14 +140,14 @@ final class SnapshotTaker {
           .whenCompleteAsync(
               (index, failure) -> {
                 if (failure != null) {
-                  finish(failure);
+                  fail(failure);
                 } else {
                   publish(division, file, attachments, index, appliedBytes);
                 }
               },
               background);
     } catch (IOException | RuntimeException e) {
-      finish(e);
+      fail(e);
     }
   }
 
@@ -124,22 +162,38 @@ final class SnapshotTaker {
     }
     try {
       GroupSnapshot latest = snapshots.getLatestSnapshot();
-      if (latest != null && index <= latest.getIndex()) {
-        // No entry was applied since. The snapshot was requested to free disk space.
-        snapshots.deleteAllButLatest();
-        finish(null);
-        return;
+      if (latest != null && index == latest.getIndex()) {
+        replace(latest.getTermIndex(), file, attachments);
+      } else if (group
+          .installer()
+          .unlessOvertaken(index, () -> add(division, file, attachments, index))) {
+        notifyRatis(appliedBytes, System.nanoTime());
+      } else {
+        end(false);
       }
-      TermIndex last = division.getRaftLog().getTermIndex(index);
-      if (last == null) {
-        throw new IOException("the log does not contain the snapshot's last entry " + index);
-      }
-      machine.checksum().appendTo(file, index);
-      machine.setCompleted(snapshots.add(file, attachments, last));
-      notifyRatis(appliedBytes, System.nanoTime());
     } catch (IOException | RuntimeException e) {
-      finish(e);
+      fail(e);
     }
+  }
+
+  private void add(RaftServer.Division division, Path file, Path attachments, long index)
+      throws IOException {
+    TermIndex last = division.getRaftLog().getTermIndex(index);
+    if (last == null) {
+      throw new IOException("the log does not contain the snapshot's last entry " + index);
+    }
+    machine.checksum().appendTo(file, index);
+    machine.setCompleted(snapshots.add(file, attachments, last));
+  }
+
+  /** No entry was applied since the latest snapshot, but the state may need fewer files. */
+  private void replace(TermIndex last, Path file, Path attachments) throws IOException {
+    CheckedRunnable<IOException> step =
+        () -> {
+          machine.checksum().appendTo(file, last.getIndex());
+          snapshots.replaceAll(file, attachments, last);
+        };
+    end(!snapshots.isAnyBeingSent() && group.installer().unlessOvertaken(last.getIndex(), step));
   }
 
   private void notifyRatis(long appliedBytes, long firstNanos) {
@@ -159,11 +213,15 @@ final class SnapshotTaker {
           if (failure == null && reply.isSuccess()) {
             purger.purge();
             group.recordSnapshot(appliedBytes);
-            finish(null);
+            if (purpose == Purpose.SHORTEN_LOG) {
+              end(true);
+            } else {
+              group.runLater(() -> end(true), 0); // the updater must not wait for the deletions
+            }
           } else if (isEarlierTimeout(failure, System.nanoTime() - firstNanos)) {
             group.runLater(() -> notifyRatis(appliedBytes, firstNanos), 0);
           } else {
-            finish(new IOException(RatisCalls.failureReason(reply, failure)));
+            fail(new IOException(RatisCalls.failureReason(reply, failure)));
           }
         });
   }
@@ -175,11 +233,30 @@ final class SnapshotTaker {
         && waitedNanos < TimeUnit.MILLISECONDS.toNanos(PUBLISH_TIMEOUT_MS);
   }
 
-  private void finish(@Nullable Throwable failure) {
-    failedNanos = failure == null ? 0 : System.nanoTime();
-    inProgress.set(false);
-    if (failure != null) {
+  private void fail(Throwable failure) {
+    if (!(RefusedException.cause(failure) instanceof SnapshotAbandonedException)) {
+      failedNanos = System.nanoTime();
       LOG.warn("group {}: snapshot failed: {}", group.id(), failure.toString());
+    }
+    end(false);
+  }
+
+  private void end(boolean isLatest) {
+    CompletableFuture<Boolean> ended = result;
+    try {
+      if (!isLatest) {
+        snapshots.deleteUnfinished();
+      } else if (purpose != Purpose.SHORTEN_LOG) {
+        snapshots.deleteAllButLatest();
+        if (purpose == Purpose.FREE_SNAPSHOTS_AND_SPARES) {
+          SpareSegments.clear(snapshots.logDirectory());
+        }
+      }
+    } catch (IOException | UncheckedIOException e) {
+      LOG.warn("group {}: cannot delete unused files: {}", group.id(), e.toString());
+    } finally {
+      inProgress.set(false);
+      ended.complete(isLatest);
     }
   }
 }

@@ -1,9 +1,11 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -12,9 +14,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
-import org.apache.ratis.server.storage.FileInfo;
-import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.RateLimiter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +41,7 @@ final class SnapshotTransfer {
 
   private final StreamLogAppender appender;
   private final RaftIdentity identity;
-  private final SnapshotInfo snapshot;
+  private final GroupSnapshot snapshot;
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final long startNanos = System.nanoTime();
   private final RateLimiter rate;
@@ -54,7 +57,7 @@ final class SnapshotTransfer {
   SnapshotTransfer(
       StreamLogAppender appender,
       RaftIdentity identity,
-      SnapshotInfo snapshot,
+      GroupSnapshot snapshot,
       int maxRate,
       BooleanSupplier isUrgent) {
     this.isUrgent = isUrgent;
@@ -67,13 +70,12 @@ final class SnapshotTransfer {
   /**
    * Sends the snapshot and waits until the follower has installed it.
    *
+   * @param withFiles false if the follower has copied the snapshot
    * @throws IOException if the stream ends or the follower does not reply
    */
-  void run(LeaderStream stream) throws IOException, InterruptedException {
+  void run(LeaderStream stream, boolean withFiles) throws IOException, InterruptedException {
     FollowerInfo follower = appender.getFollower();
-    LOG.info("{}: sends snapshot {}", appender, snapshot.getTermIndex());
-    for (InstallSnapshotRequestProto chunk :
-        appender.newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot)) {
+    for (InstallSnapshotRequestProto chunk : withFiles ? allChunks() : List.of(emptyChunk())) {
       if (!appender.isRunning()) {
         return;
       }
@@ -100,6 +102,29 @@ final class SnapshotTransfer {
     follower.setSnapshotIndex(snapshot.getIndex());
     follower.setAttemptedToInstallSnapshot();
     LOG.info("{}: snapshot {} is installed", appender, snapshot.getTermIndex());
+  }
+
+  private Iterable<InstallSnapshotRequestProto> allChunks() {
+    LOG.info("{}: sends snapshot {}", appender, snapshot.getTermIndex());
+    return appender.newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot);
+  }
+
+  /** Ratis's own requests always have a part of a file. */
+  private InstallSnapshotRequestProto emptyChunk() {
+    RaftServer.Division leader = appender.getServer();
+    long term = leader.getInfo().getCurrentTerm();
+    RaftConfiguration members = leader.getRaftConf();
+    return InstallSnapshotRequestProto.newBuilder()
+        .setServerRequest(appender.header())
+        .setLeaderTerm(term)
+        .setLastRaftConfigurationLogEntryProto(
+            LogProtoUtils.toLogEntryProto(members, null, members.getLogEntryIndex()))
+        .setSnapshotChunk(
+            InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
+                .setRequestId(UUID.randomUUID().toString())
+                .setTermIndex(snapshot.getTermIndex().toProto())
+                .setDone(true))
+        .build();
   }
 
   /**
@@ -153,7 +178,7 @@ final class SnapshotTransfer {
     return new ClusterStatus.Copy(
         Objects.requireNonNull(PeerIds.nodeOf(appender.getFollowerId())),
         sentBytes,
-        snapshot.getFiles().stream().mapToLong(FileInfo::getFileSize).sum(),
+        snapshot.bytes(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
   }
 

@@ -23,6 +23,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -145,6 +146,10 @@ final class StreamLogAppender extends LogAppenderBase
     return node;
   }
 
+  RaftRpcRequestProto header() {
+    return group.header(getServer().getId(), getFollowerId());
+  }
+
   // ---- the appender's own thread
 
   @Override
@@ -231,21 +236,15 @@ final class StreamLogAppender extends LogAppenderBase
   private void send(LeaderStream current) throws IOException, InterruptedException {
     sending.lock();
     try {
-      SnapshotInfo snapshot = shouldInstallSnapshot();
+      GroupSnapshot snapshot = (GroupSnapshot) shouldInstallSnapshot();
       if (snapshot == null) {
         gate.reset();
         if (needsNewSnapshot() && mayRequestSnapshot()) {
           requestSnapshot();
         }
         sendAppend(current, isFull() || !isNextInLog());
-      } else if (gate.admits(current, snapshot.getIndex())) {
-        if (!hasReplied) {
-          sendAppend(current, true); // a snapshot lacks what the NewReplicaGuard needs
-        }
-        sendSnapshot(current, snapshot);
       } else {
-        needsLog = true;
-        sendAppend(current, true);
+        passGate(current, snapshot);
       }
     } catch (IOException e) {
       disconnect(current);
@@ -411,7 +410,27 @@ final class StreamLogAppender extends LogAppenderBase
         : request.toBuilder().setLeaderCommit(lastIndex).build();
   }
 
-  private void sendSnapshot(LeaderStream current, SnapshotInfo snapshot)
+  private void passGate(LeaderStream current, GroupSnapshot snapshot)
+      throws IOException, InterruptedException {
+    SnapshotGate.Verdict verdict = gate.judge(current, snapshot);
+    switch (verdict) {
+      case WAIT, WAIT_AFTER_FAILURE -> {
+        needsLog = true;
+        sendAppend(current, true);
+        if (verdict == SnapshotGate.Verdict.WAIT_AFTER_FAILURE) {
+          replaceDamagedSnapshot();
+        }
+      }
+      case SEND_FILES, INSTALL_COPY -> {
+        if (!hasReplied) {
+          sendAppend(current, true); // a snapshot lacks what the NewReplicaGuard needs
+        }
+        sendSnapshot(current, snapshot, verdict == SnapshotGate.Verdict.SEND_FILES);
+      }
+    }
+  }
+
+  private void sendSnapshot(LeaderStream current, GroupSnapshot snapshot, boolean withFiles)
       throws IOException, InterruptedException {
     SnapshotTransfer started =
         new SnapshotTransfer(
@@ -423,7 +442,7 @@ final class StreamLogAppender extends LogAppenderBase
     transfer = started;
     needsLog = true;
     try {
-      started.run(current);
+      started.run(current, withFiles);
     } catch (IOException | IllegalStateException e) { // Ratis wraps a failure to read
       replaceDamagedSnapshot();
       throw e;
@@ -436,7 +455,12 @@ final class StreamLogAppender extends LogAppenderBase
   /** Only the follower compares the digest, and it would refuse the same file again and again. */
   private void replaceDamagedSnapshot() {
     GroupSnapshot latest = group.machine().getLatestSnapshot();
-    if (latest != null && isRunning() && mayRequestSnapshot() && !latest.isIntact()) {
+    if (latest == null || !isRunning() || !mayRequestSnapshot()) {
+      return;
+    }
+    if (latest.isIntact()) {
+      snapshotRequestNanos = System.nanoTime(); // the check reads the whole file
+    } else {
       LOG.warn("{}: cannot verify {}, taking a new snapshot. Check the disk", this, latest.file());
       requestSnapshot();
     }

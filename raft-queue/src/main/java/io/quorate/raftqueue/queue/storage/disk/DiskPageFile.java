@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,12 @@ final class DiskPageFile implements Pages.PageFile {
 
   /** Maximum bytes of one read or write: the JDK keeps a buffer of this size outside the heap. */
   private static final int SLICE = 256 << 10;
+
+  /** No file is compacted to free less, unless that is most of it. */
+  private static final long MIN_GAIN_BYTES = 256 << 10;
+
+  /** A file that has lost a record within this time may be about to lose the others. */
+  private static final long SETTLED_NANOS = TimeUnit.SECONDS.toNanos(8);
 
   /** Forces a file to disk. */
   interface Force {
@@ -46,6 +53,14 @@ final class DiskPageFile implements Pages.PageFile {
 
   private int usedRecords;
   private long usedBytes;
+
+  /** The end of the last record that the owner has received. */
+  private long receivedEnd;
+
+  /** Whether a record was released since {@link #isWorthCompacting} was asked. */
+  private boolean hasShrunk = true;
+
+  private long shrunkNanos;
 
   /** Whether nothing more is written to it. */
   boolean sealed;
@@ -116,10 +131,12 @@ final class DiskPageFile implements Pages.PageFile {
     extents.add(extent);
     usedRecords++;
     usedBytes += extent.length();
+    receivedEnd = Math.max(receivedEnd, extent.offset() + extent.length());
   }
 
   void release(Extent extent) {
     usedRecords--;
+    hasShrunk = true;
     usedBytes -= extent.length();
     if (extents.size() > 64 && usedRecords < extents.size() / 4) {
       List<Extent> used = new ArrayList<>(usedRecords + 16);
@@ -132,8 +149,22 @@ final class DiskPageFile implements Pages.PageFile {
     return usedRecords == 0;
   }
 
-  boolean isMostlyUnused() {
-    return sealed && usedRecords > 0 && usedBytes < end / 4;
+  long usedBytes() {
+    return usedBytes;
+  }
+
+  /** The less of a file is unused, the more is copied for each byte that is freed. */
+  boolean isWorthCompacting(Pages.Room room) {
+    if (hasShrunk) {
+      hasShrunk = false;
+      shrunkNanos = room.nowNanos();
+    }
+    long length = sealed ? end : receivedEnd;
+    long gain = length - usedBytes;
+    boolean hasSettled = room.nowNanos() - shrunkNanos >= SETTLED_NANOS;
+    return (sealed && gain > length * 3 / 4)
+        || (gain >= MIN_GAIN_BYTES
+            && (room.isScarce() ? gain >= length / 32 : hasSettled && gain >= length / 8));
   }
 
   List<Extent> usedExtents() {

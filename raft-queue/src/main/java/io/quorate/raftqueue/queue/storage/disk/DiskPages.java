@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.storage.disk;
 
+import io.quorate.link.v1.Room;
 import io.quorate.log.v1.PageRecord;
 import io.quorate.raftqueue.api.system.FileHandles;
 import io.quorate.raftqueue.queue.storage.Pages;
@@ -12,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -38,6 +40,9 @@ public final class DiskPages implements Pages {
   /** Large, so that there are few files; small, so that their space is free again soon. */
   private static final int MAX_FILE_BYTES = 32 << 20;
 
+  private static final int MIN_FILE_BYTES = 8 << 20;
+  private static final int FILES_OF_ONE_SIZE = 32;
+
   /** Approximate bytes that are copied together. */
   private static final long COMPACT_BYTES = 1 << 20;
 
@@ -63,11 +68,7 @@ public final class DiskPages implements Pages {
   private boolean copying;
   private long usedBytes;
 
-  /** Bytes of files that became unused since the last pin. */
-  private long unusedSinceLastPin;
-
-  /** Bytes of files that became unused between the last two pins. */
-  private long unusedBeforeLastPin;
+  private long releasedBytes;
 
   /** Also read by the thread that writes a snapshot. */
   private volatile boolean closed;
@@ -138,7 +139,7 @@ public final class DiskPages implements Pages {
    */
   private @Nullable List<Extent> append(List<PageRecord> records) {
     try {
-      return disk.append(records);
+      return records.isEmpty() ? List.of() : disk.append(records);
     } catch (RuntimeException e) {
       LOG.error("writing a page failed; this is a defect", e);
       return null;
@@ -151,23 +152,32 @@ public final class DiskPages implements Pages {
     if (written != null) {
       written.forEach(this::use);
     }
-    DiskPageFile full = disk.endFullFile();
+    DiskPageFile full = disk.endFullFile(fullBytes());
     if (full != null) {
       full.sealed = true;
     }
     return written;
   }
 
-  /** The owner seals the file after it has received all its records. */
   private void sealIfFull() {
-    DiskPageFile file = disk.endFullFile();
+    DiskPageFile file = disk.endFullFile(fullBytes());
     if (file != null) {
-      owner.execute(
-          () -> {
-            file.sealed = true;
-            checkUsage(file);
-          });
+      seal(file);
     }
+  }
+
+  /** A small backlog has small files, since compacting one needs room for its used part. */
+  private long fullBytes() {
+    return MIN_FILE_BYTES * (1L + fileCount / FILES_OF_ONE_SIZE);
+  }
+
+  /** The owner seals the file after it has received all its records. */
+  private void seal(DiskPageFile file) {
+    owner.execute(
+        () -> {
+          file.sealed = true;
+          checkUsage(file);
+        });
   }
 
   @Override
@@ -183,6 +193,34 @@ public final class DiskPages implements Pages {
   }
 
   // ---- compaction
+
+  @Override
+  public long planCompaction(Room room) {
+    compactionCandidates.clear();
+    List<DiskPageFile> worthwhile = new ArrayList<>(files);
+    worthwhile.removeIf(file -> !file.isWorthCompacting(room));
+    worthwhile.sort(Comparator.comparingDouble(file -> (double) file.usedBytes() / file.length()));
+    long bytes = 0;
+    for (DiskPageFile file : worthwhile) {
+      if (bytes + file.usedBytes() <= room.bytes()) {
+        bytes += file.usedBytes();
+        compactionCandidates.add(file);
+        if (!file.sealed) {
+          submit(
+              () -> {
+                disk.end(file);
+                seal(file);
+              });
+        }
+      }
+    }
+    return bytes;
+  }
+
+  @Override
+  public boolean isCompacting() {
+    return copying || !compactionCandidates.isEmpty();
+  }
 
   @Override
   public List<Extent> extentsToMove() {
@@ -258,8 +296,6 @@ public final class DiskPages implements Pages {
   private void checkUsage(DiskPageFile file) {
     if (file.isUnused() && (file.sealed || writes == 0)) {
       scheduleDeletion(file);
-    } else if (file.isMostlyUnused() && !compactionCandidates.contains(file)) {
-      compactionCandidates.add(file);
     }
   }
 
@@ -271,7 +307,7 @@ public final class DiskPages implements Pages {
     files.remove(file);
     fileCount = files.size();
     compactionCandidates.remove(file);
-    unusedSinceLastPin += file.length();
+    releasedBytes += file.length();
     filesToDelete.add(file);
     if (!file.sealed) {
       submit(() -> disk.end(file)); // a pin may delay the deletion
@@ -305,8 +341,6 @@ public final class DiskPages implements Pages {
   @Override
   public Pin pin() {
     pins.incrementAndGet();
-    unusedBeforeLastPin = unusedSinceLastPin;
-    unusedSinceLastPin = 0;
     return new DiskPin();
   }
 
@@ -347,8 +381,8 @@ public final class DiskPages implements Pages {
   }
 
   @Override
-  public long snapshotOnlyBytes() {
-    return unusedSinceLastPin + unusedBeforeLastPin;
+  public long releasedBytes() {
+    return releasedBytes;
   }
 
   @Override

@@ -40,7 +40,7 @@ final class PageDirectory {
    * Replaces the name of each missing file, also in later snapshots. A new file may get the old
    * name, and a shared message would then be read from the record of another one.
    */
-  private static final String MISSING = "missing.page";
+  static final String MISSING = "missing.page";
 
   private final Path directory;
   private final @Nullable Path snapshotFiles;
@@ -87,6 +87,10 @@ final class PageDirectory {
     } catch (IOException e) {
       return 0; // missing for a snapshot without page files
     }
+  }
+
+  static String name(long number) {
+    return String.format(Locale.ROOT, "%08d.page", number);
   }
 
   private static long number(String name) {
@@ -143,9 +147,7 @@ final class PageDirectory {
     DiskPageFile file = current;
     if (file == null) {
       Files.createDirectories(directory);
-      file =
-          DiskPageFile.create(
-              directory.resolve(String.format(Locale.ROOT, "%08d.page", ++lastNumber)), force);
+      file = DiskPageFile.create(directory.resolve(name(++lastNumber)), force);
       current = file;
       openFiles.add(file);
       if (openFiles.size() > maxOpenFiles) {
@@ -216,9 +218,9 @@ final class PageDirectory {
   }
 
   /** If the current file is full, ends and returns it, else null. */
-  synchronized @Nullable DiskPageFile endFullFile() {
+  synchronized @Nullable DiskPageFile endFullFile(long fullBytes) {
     DiskPageFile file = current;
-    if (file == null || file.length() < maxFileBytes) {
+    if (file == null || file.length() < Math.min(fullBytes, maxFileBytes)) {
       return null;
     }
     current = null;

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.storage.disk;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.log.v1.PageRecord;
 import io.quorate.message.v1.Message;
@@ -42,7 +43,7 @@ final class PageFormat {
   }
 
   /** Writes a record without a copy of it, at the price of a second pass for the checksum. */
-  static void encode(PageRecord record, OutputStream out) throws IOException {
+  static void encode(MessageLite record, OutputStream out) throws IOException {
     CRC32C crc = new CRC32C();
     record.writeTo(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
     out.write(
@@ -59,6 +60,9 @@ final class PageFormat {
    * @throws IOException if it is damaged
    */
   static void check(byte[] bytes) throws IOException {
+    if (bytes.length < HEADER) {
+      throw new IOException("incomplete header");
+    }
     ByteBuffer header = ByteBuffer.wrap(bytes, 0, HEADER);
     int length = header.getInt();
     if (length != bytes.length - HEADER) {

@@ -22,15 +22,20 @@ import java.util.Set;
  */
 public final class SnapshotPages {
 
-  // Arrays, because each shared message is a record.
+  // Arrays, because below level 4 each shared message is a record.
   private long[] offsets = new long[16];
   private int[] lengths = new int[16];
   private int count;
 
   private SnapshotPages() {}
 
-  /** Reads the snapshot of a shard. Returns the records by the name of their file. */
-  public static Map<String, SnapshotPages> of(Path snapshot) throws IOException {
+  /**
+   * Reads the snapshot of a shard. Returns the records by the name of their file.
+   *
+   * @param onShed runs for each chunk whose messages the replica has given up
+   */
+  public static Map<String, SnapshotPages> of(Path snapshot, Runnable onShed) throws IOException {
+    Set<PageLocation> shared = new HashSet<>();
     Map<String, SnapshotPages> byName = new HashMap<>();
     List<SnapshotPages> byNumber = new ArrayList<>();
     try (InputStream in = new BufferedInputStream(Files.newInputStream(snapshot))) {
@@ -39,6 +44,14 @@ public final class SnapshotPages {
         if (record.hasPageFile()) {
           byNumber.add(
               byName.computeIfAbsent(record.getPageFile().getName(), name -> new SnapshotPages()));
+        } else if (record.getChunk().getIsShed()) {
+          onShed.run();
+        } else if (record.getChunk().getPagesCount() > 0) {
+          for (PageLocation page : record.getChunk().getPagesList()) {
+            if (shared.add(page)) {
+              byNumber.get(page.getFile()).add(page);
+            }
+          }
         } else if (record.hasChunk() || record.hasSharedPage()) {
           PageLocation page =
               record.hasChunk() ? record.getChunk().getPage() : record.getSharedPage().getPage();

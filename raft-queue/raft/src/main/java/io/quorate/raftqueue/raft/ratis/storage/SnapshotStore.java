@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.raft.StoredSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,10 +9,12 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
@@ -54,6 +57,7 @@ public final class SnapshotStore implements StateMachineStorage {
   private static final String HELD = "restoring";
 
   private @Nullable Path root;
+  private @Nullable CopiedSnapshot copy;
   private volatile @Nullable GroupSnapshot latest;
 
   /** The latest snapshot, and earlier ones that may still be sent to followers. */
@@ -72,6 +76,7 @@ public final class SnapshotStore implements StateMachineStorage {
    */
   public void open(Path group) throws IOException {
     root = group;
+    copy = new CopiedSnapshot(group);
     Files.createDirectories(directory());
     Files.createDirectories(temporaryDirectory());
     DurableFiles.deleteContents(temporaryDirectory());
@@ -160,6 +165,13 @@ public final class SnapshotStore implements StateMachineStorage {
     return clearTemporary("own-files");
   }
 
+  /** Deletes what is left of a new snapshot that was not stored. */
+  public void deleteUnfinished() throws IOException {
+    newFile();
+    newAttachments();
+    clearTemporary("own-sm");
+  }
+
   private Path clearTemporary(String name) throws IOException {
     Path path = temporaryDirectory().resolve(name);
     DurableFiles.delete(path);
@@ -173,20 +185,84 @@ public final class SnapshotStore implements StateMachineStorage {
    * @param last the last entry that the snapshot covers
    */
   public GroupSnapshot add(Path file, Path attachments, TermIndex last) throws IOException {
+    return put(directory(), file, attachments, last);
+  }
+
+  /**
+   * Replaces all snapshots by one with the same last entry as the latest. It swaps the directory as
+   * Ratis does for a received one, so a start knows what to do after a crash in between.
+   */
+  public synchronized void replaceAll(Path file, Path attachments, TermIndex last)
+      throws IOException {
+    Path next = Files.createDirectory(clearTemporary("own-sm"));
+    GroupSnapshot written = put(next, file, attachments, last);
+    Path former = root().resolve("sm.tmp");
+    DurableFiles.delete(former);
+    Files.move(directory(), former, StandardCopyOption.ATOMIC_MOVE);
+    try {
+      Files.move(next, directory(), StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      Files.move(former, directory(), StandardCopyOption.ATOMIC_MOVE);
+      throw e;
+    }
+    GroupSnapshot snapshot =
+        open(directory().resolve(written.file().getFileName()), written.digest(), last);
+    latest = snapshot;
+    published.clear();
+    published.add(snapshot);
+    DurableFiles.forceDirectory(root());
+    DurableFiles.delete(former);
+  }
+
+  /** Whether Ratis may be sending the files of a snapshot to a follower. */
+  public boolean isAnyBeingSent() {
+    return published.stream().anyMatch(GroupSnapshot::isBeingSent);
+  }
+
+  public StoredSnapshot describe(GroupSnapshot snapshot) {
+    return new StoredSnapshot(
+        snapshot.getTerm(),
+        snapshot.getIndex(),
+        snapshot.file(),
+        snapshot.attachments(),
+        Objects.requireNonNull(snapshot.digest()).toString(),
+        () -> isLatest(snapshot));
+  }
+
+  /** Ratis deletes the files for a received snapshot before that one becomes the latest. */
+  private synchronized boolean isLatest(GroupSnapshot snapshot) {
+    return snapshot == latest && Files.exists(snapshot.file());
+  }
+
+  public CopiedSnapshot copy() {
+    return Objects.requireNonNull(copy, "the store is open");
+  }
+
+  /** Takes the files of a snapshot from the {@link #copy}, for a request that has none. */
+  public void receiveCopy(SnapshotChunkProto chunk) throws IOException {
+    Path received = temporaryDirectory().resolve(RECEIVED_PREFIX + chunk.getRequestId());
+    copy().moveTo(received, TermIndex.valueOf(chunk.getTermIndex()));
+    try (Stream<Path> files = Files.walk(received)) {
+      files.filter(Files::isRegularFile).forEach(forced::add);
+    }
+  }
+
+  static GroupSnapshot put(Path directory, Path file, Path attachments, TermIndex last)
+      throws IOException {
     String name = SimpleStateMachineStorage.getSnapshotFileName(last.getTerm(), last.getIndex());
-    Path target = directory().resolve(name);
+    Path target = directory.resolve(name);
     Path targetAttachments = attachmentsOf(target);
     if (Files.isDirectory(attachments)) {
       DurableFiles.forceDirectory(attachments);
       DurableFiles.delete(targetAttachments);
       Files.move(attachments, targetAttachments, StandardCopyOption.ATOMIC_MOVE);
-      DurableFiles.forceDirectory(directory());
+      DurableFiles.forceDirectory(directory);
     }
     MD5Hash digest = FileDigests.md5(file);
     DurableFiles.forceFile(file);
     MD5FileUtil.saveMD5File(target.toFile(), digest);
     Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
-    DurableFiles.forceDirectory(directory());
+    DurableFiles.forceDirectory(directory);
     return open(target, digest, last);
   }
 

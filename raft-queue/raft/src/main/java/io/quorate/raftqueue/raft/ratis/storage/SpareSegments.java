@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import org.apache.ratis.thirdparty.com.google.common.util.concurrent.Striped;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +30,14 @@ public final class SpareSegments {
    */
   private static final int MAX_SPARES = 6;
 
+  private static final Striped<Lock> LOCKS = Striped.lazyWeakLock(1 << 16);
+
   private SpareSegments() {}
+
+  /** Returns what keeps {@link #clear} from deleting a spare between {@link #find} and its use. */
+  public static Lock lockOf(Path segment) {
+    return LOCKS.get(logDirectory(segment));
+  }
 
   private static Path logDirectory(Path segment) {
     return Objects.requireNonNull(segment.toAbsolutePath().getParent());
@@ -97,6 +106,12 @@ public final class SpareSegments {
 
   /** Forgets all segments. Those in use are deleted when Ratis purges them. */
   public static void clear(Path logDirectory) throws IOException {
-    DurableFiles.deleteContents(directory(logDirectory));
+    Lock lock = LOCKS.get(logDirectory.toAbsolutePath());
+    lock.lock();
+    try {
+      DurableFiles.deleteContents(directory(logDirectory));
+    } finally {
+      lock.unlock();
+    }
   }
 }

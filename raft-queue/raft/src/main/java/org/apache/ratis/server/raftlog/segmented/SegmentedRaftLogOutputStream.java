@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.locks.Lock;
 import java.util.zip.CheckedOutputStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
@@ -85,23 +86,29 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     this.extensionBytes = extensionBytes;
     PlatformDependent.freeDirectBuffer(unused);
     this.path = segment.toPath();
-    Path spare = append ? null : SpareSegments.find(path);
-    file =
-        FileChannel.open(
-            spare == null ? path : spare,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE);
-    mark = new ForcedMark(path);
-    size = file.size();
-    if (append) {
-      position = size;
-      forcedPosition = size;
-      return;
+    Lock spares = SpareSegments.lockOf(path);
+    spares.lock();
+    try {
+      Path spare = append ? null : SpareSegments.find(path);
+      file =
+          FileChannel.open(
+              spare == null ? path : spare,
+              StandardOpenOption.CREATE,
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE);
+      mark = new ForcedMark(path);
+      size = file.size();
+      if (append) {
+        position = size;
+        forcedPosition = size;
+        return;
+      }
+      buffer.put(SegmentedRaftLogFormat.getHeaderBytebuffer());
+      flush(); // before the old segment gets its new name: its old entries must not count
+      SpareSegments.use(spare, path);
+    } finally {
+      spares.unlock();
     }
-    buffer.put(SegmentedRaftLogFormat.getHeaderBytebuffer());
-    flush(); // before the old segment gets its new name: its old entries must not count
-    SpareSegments.use(spare, path);
   }
 
   /**

@@ -1,0 +1,42 @@
+package io.quorate.raftqueue.queue.storage;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The messages that a replica has after some committed entry, as ranges of positions. A range may
+ * include removed messages, but a message outside the ranges is gone for good. Immutable.
+ *
+ * @param ranges for each queue with messages, in rising order: the first position of each range,
+ *     and the position after it
+ */
+public record KeptMessages(Map<Long, List<Long>> ranges) {
+  static KeptMessages of(Collection<QueueMessages> queues) {
+    Map<Long, List<Long>> ranges = new HashMap<>();
+    for (QueueMessages queue : queues) {
+      for (Chunk chunk : queue.index().all()) {
+        List<Long> bounds = ranges.computeIfAbsent(queue.queueId(), id -> new ArrayList<>());
+        long from = chunk.first + chunk.next(0);
+        if (!bounds.isEmpty() && bounds.get(bounds.size() - 1) == from) {
+          bounds.remove(bounds.size() - 1);
+        } else {
+          bounds.add(from);
+        }
+        bounds.add(chunk.first + chunk.last() + 1);
+      }
+    }
+    return new KeptMessages(ranges);
+  }
+
+  /** Whether a queue may have a message from one position up to, and without, another. */
+  public boolean mayHaveAny(long queueId, long from, long to) {
+    List<Long> bounds = ranges.getOrDefault(queueId, List.of());
+    int found = Collections.binarySearch(bounds, from);
+    int next = found >= 0 ? found + 1 : -found - 1;
+    return next % 2 == 1 || (next < bounds.size() && bounds.get(next) < to);
+  }
+}
