@@ -91,7 +91,7 @@ STEPS = {
         "limits": "valid input just below the limits",
         "overload": "fast publishers, slow disks, and many connections and bindings",
     }),
-    "chaos": Step("alone", {"chaos": "the short chaos suite, and a mutant"}),
+    "chaos": Step("alone", {"chaos": "the short chaos suite, the workload backlog, and a mutant"}),
     "everything": Step("alone", {"everything": "three minutes of the chaos workload with that name"}),
     "containers": Step("alone", {"containers": "a short chaos run on the image"}),
     "timing": Step("alone", {"timing": "the upper bounds on the wall clock, from the tests of all other parts"}),
@@ -115,4 +115,4 @@ ALL = PARTS - expand("verify quick source-image")  # The part "readme" has "mvn 
 SUBJECTS = ALL - expand("readme timing")
 CORE = expand("verify static replication nodes protocols upgrade failover chaos everything")
 FURTHER = sorted(SUBJECTS - CORE)
-CHAOS_RUNS = ["queue", "order", "catalog", "large", "atomic", "dead-letters", "lifecycle", "many-queues"]
+CHAOS_RUNS = ["queue", "order", "catalog", "large", "atomic", "dead-letters", "lifecycle", "many-queues", "backlog"]

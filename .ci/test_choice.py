@@ -66,6 +66,6 @@ class TablesTest(unittest.TestCase):
     def test_a_test_with_a_time_limit_also_has_a_subject(self) -> None:
         self.assertFalse([source.path for source in read_sources() if source.tags == {"timing"}])
 
-    def test_the_chaos_runs_are_those_of_the_short_suite(self) -> None:
+    def test_the_chaos_runs_are_those_of_the_short_suite_and_backlog(self) -> None:
         suite = (ROOT / "chaos-tests/src/main/java/io/quorate/chaos/run/Suite.java").read_text(encoding="utf-8")
-        self.assertEqual([name.lower().replace("_", "-") for name in re.findall(r"Workloads\.([A-Z_]+)", suite)], CHAOS_RUNS)
+        self.assertEqual([name.lower().replace("_", "-") for name in re.findall(r"Workloads\.([A-Z_]+)", suite)] + ["backlog"], CHAOS_RUNS)
