@@ -87,6 +87,15 @@ class KeyLimitTest {
   }
 
   @Test
+  void aQueueThatDropsItsOldestGoesOnBesideOneThatTakesTheRest() {
+    shard.declareWith(Map.of("x-last-value", true, "x-max-length", 200));
+    fill(Feature.LAST_VALUE, 1);
+    assertThat(fill(Feature.LAST_VALUE, 2)).isLessThan(200);
+
+    assertThat(publish(List.of(message(Feature.LAST_VALUE, 1, 9_999)))).isEqualTo(1);
+  }
+
+  @Test
   void aSmallWindowTakesABurstOfAnySize() {
     shard.declareWith(Map.of("x-message-deduplication", true, "x-cache-size", 10));
     assertThat(fill(Feature.DEDUPLICATION, 1)).isEqualTo(ALARM_BYTES / 3 / 128);

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.KeyedMessages;
 import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.storage.MessageStore;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,6 +24,7 @@ final class KeyLimit {
 
   private final QueueContext queue;
   private final LastValues lastValues;
+  private final LengthLimit length;
   private final LongPredicate hasRoom;
 
   /** What the keys of the last message needed if it was refused; else 0. */
@@ -33,19 +35,22 @@ final class KeyLimit {
   /**
    * @param hasRoom whether the queue may have so many more bytes of keys
    */
-  KeyLimit(QueueContext queue, LastValues lastValues, LongPredicate hasRoom) {
+  KeyLimit(QueueContext queue, LastValues lastValues, LengthLimit length, LongPredicate hasRoom) {
+    this.length = length;
     this.queue = queue;
     this.lastValues = lastValues;
     this.hasRoom = hasRoom;
   }
 
-  /**
-   * Decides on a message that is no duplicate.
-   *
-   * @param proposed the messages that are not applied yet, which are taken to be like this one
-   */
-  boolean admits(Enqueue enqueue, @Nullable KeyRule rule, QueueSettings settings, long proposed) {
+  /** Decides on a message that is no duplicate. */
+  boolean admits(Enqueue enqueue, @Nullable KeyRule rule, QueueSettings settings) {
+    long proposed = length.proposed(); // they are taken to be like this one
     long own = bytesOfColumns(enqueue, settings);
+    if (own > 0
+        && length.wouldDrop(settings, MessageStore.payload(enqueue.getMessage()))
+        && enqueue.getDelayMs() == 0) {
+      own = 0; // it takes the place of the oldest message
+    }
     long bytes = (proposed + 1) * own + bytesOfDeduplication(rule, proposed + 1);
     if (bytes == 0 || isLostIfRefused(enqueue)) {
       return true;

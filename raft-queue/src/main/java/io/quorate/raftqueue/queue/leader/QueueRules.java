@@ -69,7 +69,8 @@ final class QueueRules {
     this.deliveryLimit = new DeliveryLimit(queue);
     this.lastValues = new LastValues(queue);
     this.keyLimit =
-        new KeyLimit(queue, lastValues, bytes -> queue.context.hasRoomForKeys(queue.id(), bytes));
+        new KeyLimit(
+            queue, lastValues, length, bytes -> queue.context.hasRoomForKeys(queue.id(), bytes));
     this.consumerTimeout = new ConsumerTimeout(queue, queue.subscriptions()::endOverdue);
   }
 
@@ -131,10 +132,7 @@ final class QueueRules {
     // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
     QueueState state = rule == null ? null : queue.state();
     boolean isKnown = rule != null && state != null && state.isDuplicate(rule);
-    if (!isKnown && !keyLimit.admits(enqueue, rule, settings, length.proposed())) {
-      return Placement.newBuilder().setRefused(true).build();
-    }
-    Placement placement = place(enqueue, current, settings, bytes, isKnown);
+    Placement placement = place(enqueue, current, settings, bytes, rule, isKnown);
     if (placement == null || !placement.getRefused()) {
       twins.onProposed(enqueue, placement, rule, settings);
     }
@@ -151,6 +149,7 @@ final class QueueRules {
       @Nullable CatalogProof current,
       QueueSettings settings,
       long bytes,
+      @Nullable KeyRule rule,
       boolean isKnown) {
     if (enqueue.getNeedsRoom() && !enqueue.hasForwarder() && length.wouldDrop(settings, bytes)) {
       return Placement.newBuilder().setRefused(true).build();
@@ -163,6 +162,9 @@ final class QueueRules {
       return enqueue.getIsKeptIfRefused()
           ? Placement.newBuilder().setRefused(true).build()
           : queue.deadLetters.refusal(settings, current);
+    }
+    if (!isKnown && !keyLimit.admits(enqueue, rule, settings)) {
+      return Placement.newBuilder().setRefused(true).build();
     }
     length.onProposed(bytes, enqueue.getDelayMs() > 0);
     QueueSettings present = current == null ? QueueSettings.NONE : settings;
