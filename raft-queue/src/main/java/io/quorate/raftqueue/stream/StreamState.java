@@ -261,6 +261,19 @@ public final class StreamState {
     return segments.size() > (isLastOpen ? 1 : 0) ? segments.get(0) : null;
   }
 
+  /**
+   * Adds to the segments of a later state the present one of which their first is the rest. Until
+   * this replica shortens it too, only its file has those records.
+   */
+  public List<Segment> withSourceOf(List<Segment> later) {
+    List<Segment> kept = new ArrayList<>(later);
+    Segment source = later.isEmpty() ? null : segmentFrom(later.get(0).firstOffset());
+    if (source != null && source.firstOffset() < later.get(0).firstOffset()) {
+      kept.add(0, source);
+    }
+    return kept;
+  }
+
   private void shortenFirst(Segment rest) {
     Segment whole = firstClosed();
     if (whole != null

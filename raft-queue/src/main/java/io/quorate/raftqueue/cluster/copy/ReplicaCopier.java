@@ -268,7 +268,7 @@ final class ReplicaCopier {
           boolean isBehind = now.index() < contents.getSegments().getIndex();
           if (isBehind && streams != null) {
             now.state().store().shed(kept);
-            streams.keepOnly(contents.getSegments());
+            streams.keepOnly(now, contents.getSegments());
           }
           return node.storedBytes(replica.shard(), now);
         },

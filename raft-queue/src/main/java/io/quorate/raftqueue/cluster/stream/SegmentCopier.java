@@ -14,6 +14,7 @@ import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.disk.SegmentFile;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -157,13 +158,17 @@ final class SegmentCopier {
   }
 
   /** Takes the list of an entry that this replica has not applied. On the event loop. */
-  void keepOnly(long index, Map<Long, List<Segment>> list) {
+  void keepOnly(Applied applied, long index, Map<Long, List<Segment>> list) {
     shard.onCopied();
     if (index >= listIndex) {
       // Committed entries have deleted the others, and the copy may need their space.
       listIndex = index;
       awaitsSnapshot = true;
-      shard.files().keepOnly(list);
+      Map<Long, List<Segment>> kept = new HashMap<>(list);
+      for (StreamState own : ShardStreams.streams(applied.state())) {
+        kept.computeIfPresent(own.id(), (id, listed) -> own.withSourceOf(listed));
+      }
+      shard.files().keepOnly(kept);
     }
   }
 
@@ -173,7 +178,7 @@ final class SegmentCopier {
     if (applied.index() >= index) {
       return Map.of();
     }
-    keepOnly(index, list);
+    keepOnly(applied, index, list);
     for (StreamState stream : ShardStreams.streams(applied.state())) {
       for (Segment own : stream.segments()) {
         known.merge(

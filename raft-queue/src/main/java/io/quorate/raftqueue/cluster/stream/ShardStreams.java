@@ -260,9 +260,9 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   }
 
   /** Deletes the segments that a later state no longer has. On the event loop. */
-  public void keepOnly(SegmentList later) {
+  public void keepOnly(Applied now, SegmentList later) {
     if (isUsed) {
-      copier.keepOnly(later.getIndex(), StreamMessages.decode(later));
+      copier.keepOnly(now, later.getIndex(), StreamMessages.decode(later));
     }
   }
 

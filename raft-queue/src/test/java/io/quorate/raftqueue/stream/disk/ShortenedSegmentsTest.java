@@ -82,6 +82,11 @@ class ShortenedSegmentsTest {
       Segment rest = files.split(ID, new Surplus(first, surplus, Long.MIN_VALUE)).rest();
       Retain retain =
           Retain.newBuilder().setFirstOffset(rest.firstOffset()).setRest(rest.toRecord()).build();
+      if (random.nextBoolean()) { // the replica is behind, and learns the leader's list first
+        List<Segment> later = new ArrayList<>(stream.segments());
+        later.set(0, rest);
+        files.keepOnly(Map.of(ID, stream.withSourceOf(later)));
+      }
       for (int times = random.nextInt(2); times >= 0; times--) {
         apply(stream, state -> state.retain(retain));
       }
