@@ -99,7 +99,7 @@ final class SpaceReclaimer {
             || (store.sharesRecords() && snapshots.hasOldFormat())
             || isWorthASnapshot(gain, logged, room);
     loggedSinceRound = 0;
-    if (!owesSnapshot || store.snapshotBytes() > room.freeBytes() / 2) {
+    if (!owesSnapshot || !fitsSnapshot(room.freeBytes() / 2)) {
       round.complete(false);
       return;
     }
@@ -119,6 +119,10 @@ final class SpaceReclaimer {
               round.complete(isFreed && hasCompacted && gain >= room.bytes() / 4);
             },
             loop::execute);
+  }
+
+  private boolean fitsSnapshot(long bytes) {
+    return store.residentBytes() <= bytes || store.snapshotBytes() <= bytes; // the first is cheap
   }
 
   private boolean isWorthASnapshot(long gain, long logged, Pages.Room room) {

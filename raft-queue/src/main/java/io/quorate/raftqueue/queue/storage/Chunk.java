@@ -326,6 +326,19 @@ final class Chunk {
     return hash;
   }
 
+  /** Estimates its part of the records that the resident chunks have yet to write. */
+  long unwrittenBytes() {
+    if (pages != null) {
+      return 0;
+    }
+    long sum = 0;
+    for (int slot = next(0); slot >= 0; slot = next(slot + 1)) {
+      long stored = Totals.recordBytes(size(slot), 1);
+      sum += content(slot) instanceof SharedMessage shared ? stored / shared.references() : stored;
+    }
+    return sum;
+  }
+
   List<Long> positions() {
     List<Long> positions = new ArrayList<>(count);
     for (int slot = next(0); slot >= 0; slot = next(slot + 1)) {

@@ -216,16 +216,15 @@ public final class MessageStore {
     return compactor.isWorking();
   }
 
-  /** Estimates what the next snapshot writes. Looks at each chunk in memory. */
+  /** Estimates what the next snapshot writes. Looks at each message that is in no page. */
   public long snapshotBytes() {
     long unwritten = 0;
     for (QueueMessages queue : queues.values()) {
       for (Chunk chunk : queue.index().resident()) {
-        unwritten += chunk.pages == null ? chunk.bytes : 0;
+        unwritten += chunk.unwrittenBytes();
       }
     }
-    // A shared message is written once.
-    return Math.min(unwritten, pageableBytes()) + residentBytes() - pageableBytes();
+    return unwritten + residentBytes() - pageableBytes();
   }
 
   public KeptMessages kept() {

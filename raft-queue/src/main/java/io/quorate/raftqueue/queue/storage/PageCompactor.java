@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
  * deleted. It works off one plan at a time, in small steps. For one thread.
  */
 final class PageCompactor {
-  /** About what a record has for each message beside its body and its properties. */
-  private static final long RECORD_OVERHEAD = 32;
 
   /** No chunk is written again to free less. */
   private static final long MIN_GAIN_BYTES = 4 << 10;
@@ -77,7 +75,7 @@ final class PageCompactor {
           (double) (page.messages > 0 ? page.messages : chunk.limit() - chunk.first)
               / page.references();
     }
-    long needed = chunk.bytes - chunk.count() * (Totals.MESSAGE_OVERHEAD - RECORD_OVERHEAD);
+    long needed = Totals.recordBytes(chunk.bytes, chunk.count());
     // The size of a message leaves out its routing key, so the bytes alone prove nothing.
     return share > needed * 3 / 2 + MIN_GAIN_BYTES && messages > chunk.count();
   }

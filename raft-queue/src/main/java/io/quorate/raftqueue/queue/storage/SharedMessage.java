@@ -45,6 +45,10 @@ final class SharedMessage {
     recordSlot = slot;
   }
 
+  int references() {
+    return references;
+  }
+
   void addReference(Totals totals) {
     if (references++ == 0) {
       totals.pageableBytes += size;

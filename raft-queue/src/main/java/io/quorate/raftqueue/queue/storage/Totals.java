@@ -8,6 +8,9 @@ final class Totals {
   /** Bytes of objects around a message in memory; measured with a short routing key. */
   static final long MESSAGE_OVERHEAD = 256;
 
+  /** About what a record has for each message beside its body and its properties. */
+  private static final long RECORD_OVERHEAD = 32;
+
   /** Bytes of the property flags, which no limit counts. */
   static final int FLAG_BYTES = 2;
 
@@ -68,6 +71,11 @@ final class Totals {
         + CHUNK_OVERHEAD * chunks
         + PAGE_OVERHEAD * Math.min(pages, messages)
         + keptBytes;
+  }
+
+  /** Estimates what so many messages take in a record, from what they take in memory. */
+  static long recordBytes(long memoryBytes, int messages) {
+    return memoryBytes - messages * (MESSAGE_OVERHEAD - RECORD_OVERHEAD);
   }
 
   /** Bytes that a message takes in memory. */

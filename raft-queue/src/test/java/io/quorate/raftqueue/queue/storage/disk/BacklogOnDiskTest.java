@@ -3,11 +3,13 @@ package io.quorate.raftqueue.queue.storage.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.queue.storage.Places;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -53,6 +55,21 @@ class BacklogOnDiskTest {
       replica.restore(replica.snapshot(false));
       assertThat(replica.store().residentBytes()).isEqualTo(resident);
       replica.assertHas(replica.expected);
+    }
+  }
+
+  /** An estimate that is far too high would keep a low disk from the snapshot that frees it. */
+  @Test
+  void theEstimateOfASnapshotCountsSmallSharedMessagesOnce() throws IOException {
+    try (DiskReplica replica = new DiskReplica(folder, 3)) {
+      for (int i = 0; i < 20 * Places.SLOTS; i++) {
+        replica.publish(DiskReplica.body(random, 100), List.of(1L, 2L, 3L));
+      }
+      long estimate = replica.store().snapshotBytes();
+
+      replica.store().writeForSnapshot(1 << 20, () -> {});
+
+      assertThat(estimate).isBetween(replica.fileBytes(), replica.fileBytes() * 3 / 2);
     }
   }
 
