@@ -131,8 +131,7 @@ class DueBacklogTest {
           }
         };
     ConsumerOptions options = new ConsumerOptions(false, false, 0, published);
-    var unused =
-        shard.frontend(1).client.consume(new QueueRef(1, SimRaft.SHARD), options, listener);
+    shard.frontend(1).client.consume(new QueueRef(1, SimRaft.SHARD), options, listener);
     shard.run();
   }
 

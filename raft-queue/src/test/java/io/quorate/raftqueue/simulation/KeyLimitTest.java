@@ -61,7 +61,7 @@ class KeyLimitTest {
     assertThat(all * feature.bytes).isLessThan(ALARM_BYTES * 3 / 8);
     assertThat(publish(List.of(message(feature, 9, 1)))).isEqualTo(1);
     for (int queue = 1; queue <= 9; queue++) {
-      var unused = client.requests().purge(new QueueRef(queue, SimRaft.SHARD));
+      client.requests().purge(new QueueRef(queue, SimRaft.SHARD));
     }
     shard.settle();
     assertThat(fill(feature, 1)).isEqualTo(alone);
