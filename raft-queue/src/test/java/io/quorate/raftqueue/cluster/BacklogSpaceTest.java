@@ -200,7 +200,10 @@ class BacklogSpaceTest {
 
       cluster.start(3);
       cluster.awaitReady();
+      publish(cluster, 1, kept);
       awaitCaughtUp(cluster);
+
+      assertThat(cluster.member(3).copies.isAboutToFit(0)).as("an excuse for a low disk").isFalse();
 
       before.keySet().retainAll(files(cluster.directory(3).toFile(), ".page").keySet());
       assertThat(mib(before)).isEqualTo(16);

@@ -106,8 +106,17 @@ final class ReplicaCopier {
     return current == null ? estimate : Long.valueOf(current.remainingBytes());
   }
 
-  /** Returns the page files of the last copied snapshot that did not come from the leader; once. */
-  Set<String> takeOwnFiles() {
+  /**
+   * A snapshot is installed, so its copy no longer keeps the replica in its group on a low disk.
+   *
+   * @return its page files that did not come from the leader
+   */
+  synchronized Set<String> onInstalled() {
+    CopyJob last = job;
+    if (last != null && last.done.isDone()) {
+      job = null;
+    }
+    estimate = null;
     Set<String> files = ownFiles;
     ownFiles = Set.of();
     return files;
@@ -175,7 +184,13 @@ final class ReplicaCopier {
         new SnapshotComposer(
             original, wanted.getIndex(), kept(contents), new FetchedPages(space.lasting()));
     addOwn(composer, directory);
-    current.expect(composer.plan());
+    long lackingBytes = composer.plan();
+    current.expect(lackingBytes);
+    LOG.info(
+        "shard {}: fetches {} bytes of messages from node {}",
+        replica.shard(),
+        lackingBytes,
+        current.leader);
     current.copySegments(contents.getSegments());
     composer.fetch(current);
     Path file = directory.resolve("snapshot");

@@ -151,10 +151,10 @@ public final class ReplicaCopies implements AutoCloseable {
     return isCopied && remaining < parts.disk().roomForCopies();
   }
 
-  /** Returns the page files of a just installed snapshot that the replica had before; once. */
-  public Set<String> takeOwnFiles(int shard) {
+  /** A snapshot is installed. Returns those of its page files that the replica had before. */
+  public Set<String> onInstalled(int shard) {
     ReplicaCopier copier = copiers.get(shard);
-    return copier == null ? Set.of() : copier.takeOwnFiles();
+    return copier == null ? Set.of() : copier.onInstalled();
   }
 
   public void onRequest(InboundLink link, CopyRequest request) {

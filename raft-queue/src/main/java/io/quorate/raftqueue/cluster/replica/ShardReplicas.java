@@ -341,7 +341,7 @@ public final class ShardReplicas implements ReplicaServices {
       int shard, Path snapshot, Path snapshotFiles, BiConsumer<String, Set<Long>> onDamage)
       throws IOException {
     Map<String, SnapshotPages> files = SnapshotPages.of(snapshot, () -> {});
-    files.keySet().removeAll(copies.takeOwnFiles(shard));
+    files.keySet().removeAll(copies.onInstalled(shard));
     for (Map.Entry<String, SnapshotPages> file : files.entrySet()) {
       Set<Long> damaged = file.getValue().findDamaged(snapshotFiles.resolve(file.getKey()));
       if (!damaged.isEmpty()) {
