@@ -9,12 +9,17 @@ import io.quorate.raftqueue.api.admin.Problem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The latest forecast for the disk of each node. Pings carry them. Thread-safe. */
 public final class DiskReports implements Problem.Source {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskReports.class);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /** A disk that hangs stops the measurements, and their last result must not stay for ever. */
   private static final long OWN_LIFE_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -24,6 +29,7 @@ public final class DiskReports implements Problem.Source {
   private final int self;
   private final Catalog catalog;
   private final Map<Integer, Entry> entries = new ConcurrentSkipListMap<>();
+  private volatile long nextLogNanos = System.nanoTime();
 
   public DiskReports(int self, Catalog catalog) {
     this.self = self;
@@ -32,6 +38,13 @@ public final class DiskReports implements Problem.Source {
 
   void setOwn(DiskReport report) {
     entries.put(self, new Entry(report, System.nanoTime() + OWN_LIFE_NANOS));
+    // The log is what remains of an incident. The alarm has a line of its own.
+    if (report.getSecondsUntilFull() > 0 && System.nanoTime() - nextLogNanos >= 0) {
+      nextLogNanos = System.nanoTime() + LOG_INTERVAL_NANOS;
+      DiskForecast forecast = toForecast(self, report, findQueues(report));
+      LOG.warn(
+          "{}{}", Objects.requireNonNull(forecast.warning()).text(), forecast.describeQueues());
+    }
   }
 
   public void report(Ping.Builder ping) {

@@ -42,7 +42,7 @@ public record DiskForecast(
     String state =
         secondsUntilFull == 0
             ? describeContents()
-            : "will be full in about %s at the present rate: %s left, and %s"
+            : "will be full in about %s at the present rate: %s left until the alarm, and %s"
                 .formatted(formatTime(secondsUntilFull), formatSize(roomBytes), describeGrowth());
     return Problem.notice(
         Problem.Kind.DISK_FILLING, node, null, "the disk of node " + node + " " + state);
@@ -58,13 +58,16 @@ public record DiskForecast(
   }
 
   private String describeContents() {
-    return "is full%s: queues take %s, the node's logs and snapshots %s, and other files %s"
+    return "is full%s: queues take %s%s, and other files %s"
         .formatted(
             queueBytes < Math.max(logBytes, otherBytes)
                 ? ", mostly with something other than queues"
                 : "",
             formatSize(queueBytes),
-            formatSize(logBytes),
+            // Queues that share messages add up to more than the files, so the rest is unknown.
+            logBytes == 0
+                ? " with their logs"
+                : ", the node's logs and snapshots " + formatSize(logBytes),
             formatSize(otherBytes));
   }
 
