@@ -132,9 +132,9 @@ final class SpaceReclaimer {
     if (loop.nanoTime() - freedNanos < PAUSE_NANOS && gain < room.bytes() / 2) {
       return false;
     }
-    return isUncounted
-        || gain + (logged >= MIN_LOG_BYTES ? logged : 0)
-            >= Math.max(MIN_GAIN_BYTES, snapshots.lastBytes() / 2);
+    // A busy log causes snapshots anyway, and its queues swing by more than the minimum.
+    long minGain = Math.max(MIN_GAIN_BYTES, Math.max(snapshots.lastBytes(), loggedSinceRound) / 2);
+    return isUncounted || gain + (logged >= MIN_LOG_BYTES ? logged : 0) >= minGain;
   }
 
   /** The state is replaced, or has failed. */
