@@ -169,9 +169,9 @@ class QuorateTest {
         .startsWith(
             """
             Health:  ok
-            Notice:  the disk of node 1 will be full in about 34 min at the present rate: 4.0 GiB left, \
+            Notice:  the disk of node 1 will be full in about 34 min at the present rate: 4.0 GiB left until the alarm, \
             and queues grow by 2.0 MiB/s; fastest growing: queue 'a\\u001b' in vhost '/' (1.5 KiB, +512 B/s)
-            Notice:  the disk of node 2 will be full in about 64 s at the present rate: 64.0 MiB left, \
+            Notice:  the disk of node 2 will be full in about 64 s at the present rate: 64.0 MiB left until the alarm, \
             and something other than queues takes 1.0 MiB/s
             Notice:  the disk of node 3 is full, mostly with something other than queues: queues take 1.0 KiB, \
             the node's logs and snapshots 2.0 KiB, and other files 1.0 TiB; largest: queue 'a\\u001b' in vhost '/' (1.0 KiB)
