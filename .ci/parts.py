@@ -19,6 +19,7 @@ STEPS = {
         "static": "the static checks",
         "planted-errors": "the static checks, and that each of them finds a planted error",
     }),
+    "model": Step("lint", {"model": "the small searches in the model of who may vote, with Spin"}),
     "quick": Step("left", {
         directory: 'the unit tests of "mvn verify" in this directory'
         for directory in ("raft-queue/", "amqp-frontend/", "bridges/", "admin-api/", "node/", "chaos-tests/")
@@ -110,9 +111,9 @@ def expand(names: str) -> set[str]:
 
 
 QUICK = expand("quick")
-TAGS = PARTS - expand("readme verify quick lint service benchmarks source-image")
+TAGS = PARTS - expand("readme verify quick lint model service benchmarks source-image")
 ALL = PARTS - expand("verify quick source-image")  # The part "readme" has "mvn verify".
 SUBJECTS = ALL - expand("readme timing")
-CORE = expand("verify static replication nodes protocols upgrade failover chaos everything")
+CORE = expand("verify static model replication nodes protocols upgrade failover chaos everything")
 FURTHER = sorted(SUBJECTS - CORE)
 CHAOS_RUNS = ["queue", "order", "catalog", "large", "atomic", "dead-letters", "lifecycle", "many-queues", "backlog"]

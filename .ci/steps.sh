@@ -56,6 +56,7 @@ run_step() {
       nice -n 10 "$linted/.ci/lint"
       ! has_part planted-errors || nice -n 10 "$linted/.ci/planted-errors"
       ;;
+    model) nice -n 10 "$linted/raft-queue/raft/src/model/check" small ;;
     quick) quick_tests ;;
     replication) unit_tests $((2 * processes + 1)) raft-queue ;;
     nodes) unit_tests $((processes + 2)) node ;;

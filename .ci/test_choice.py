@@ -42,6 +42,10 @@ class ChoiceTest(unittest.TestCase):
         choice = for_changes(COMMITS[0], [MQTT, "admin-api/cli/pom.xml", "CHANGELOG.md"], {})
         self.assertEqual(choice.parts, {"static", "node/", "amqp-frontend/", "admin-api/", "mqtt", "commands"})
 
+    def test_a_change_of_the_model_selects_no_test_of_the_adapter(self) -> None:
+        choice = for_changes(COMMITS[0], ["raft-queue/raft/src/model/floor.pml"], {})
+        self.assertEqual(choice.parts, {"static", "node/", "raft-queue/", "model"})
+
     def test_a_changed_test_selects_its_own_subject(self) -> None:
         path = "chaos-tests/src/test/java/FailoverIT.java"
         self.assertEqual(for_changes(COMMITS[0], [path], {path: {"failover", "timing"}}).parts, {"static", "node/", "chaos-tests/", "failover"})

@@ -45,6 +45,7 @@ install_tools() {
   need iptables
   need mkfs.ext4 e2fsprogs
   need gcc
+  need spin
   need promtool prometheus
   need check_rabbitmq_overview nagios-plugins-rabbitmq
   [ -e /usr/include/dlfcn.h ] || missing+=(libc6-dev)
