@@ -135,7 +135,7 @@ groups:
         expr: |
           min by (job) (quorate_shard_spare_replicas) == 0
           and on (job) count by (job) (count by (job, node) (quorate_node_reachable)) > 2
-          or max by (job) (quorate_problems{kind="no_spare_replica"}) > 0
+          or max by (job) (quorate_problems{kind=~"no_spare_replica|replicas_missing"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

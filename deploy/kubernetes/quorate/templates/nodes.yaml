@@ -212,9 +212,12 @@ spec:
             timeoutSeconds: 5
           lifecycle:
             preStop:
-              # Until the services send new connections to other nodes. Then the node hands over its leaderships.
+              # The first seconds let the services send new connections to other nodes. Then the pod stays for up to 20 s while a majority needs it.
               exec:
-                command: [sleep, "5"]
+                command:
+                  - bash
+                  - -c
+                  - sleep 5; timeout 20 bash -c 'while /opt/quorate/bin/probe get http://127.0.0.1:15692/health/stop; [ $? = 22 ]; do sleep 1; done' || true
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

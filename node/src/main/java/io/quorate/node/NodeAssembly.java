@@ -389,6 +389,7 @@ final class NodeAssembly implements AutoCloseable {
                 "/metrics/per-object", scrapes.guard(query -> metrics.perObjectPage(rabbitMq)),
                 "/metrics/detailed", scrapes.guard(query -> metrics.detailedPage(rabbitMq, query)),
                 "/health/cluster", checks.guard(query -> health.clusterPage()),
+                "/health/stop", checks.guard(query -> health.stopPage()),
                 "/health/live", query -> health.livePage(),
                 "/health/ready", checks.guard(health::readyPage)));
     started("HTTP", http);

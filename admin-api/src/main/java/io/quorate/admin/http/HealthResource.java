@@ -4,6 +4,7 @@ import static io.quorate.admin.service.Right.MANAGEMENT;
 import static io.quorate.admin.service.Right.MONITORING;
 import static io.quorate.admin.service.Right.OPEN;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import com.google.gson.JsonObject;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Json;
@@ -204,19 +205,10 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   /** Whether shards would lose their majority with this node. */
   private CompletableFuture<Reply> quorumCritical(Call call) {
     int self = services.status().nodeId();
-    List<Problem> problems = services.status().problems();
     List<JsonObject> critical = new ArrayList<>();
-    for (Group group : services.status().groups()) {
-      long others =
-          group.members().stream()
-              .filter(node -> node != self && services.status().isReachable(node))
-              .filter(node -> !Problem.isReplicaOut(problems, node, group.id()))
-              .filter(node -> !services.status().isSittingOut(node, group.id()))
-              .count();
-      if (group.members().contains(self)
-          && group.members().size() > 1
-          && others <= group.members().size() / 2) {
-        String name = group.name();
+    for (Redundancy.Quorum group : Redundancy.of(services.status()).needing(self)) {
+      if (group.voters().size() > 1) {
+        String name = Group.name(group.group());
         critical.add(
             Json.object(
                 "name", name, "readable_name", name, "virtual_host", "/", "type", "quorum"));

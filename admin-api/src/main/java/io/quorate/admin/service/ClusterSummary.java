@@ -1,5 +1,6 @@
 package io.quorate.admin.service;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.admin.v1.Disk;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Health;
@@ -40,6 +41,7 @@ public final class ClusterSummary {
   /** With what is wrong, in sentences. */
   public GetStatusResponse of(List<Shard> all) {
     List<Problem> problems = status.problems();
+    Redundancy redundancy = Redundancy.of(status);
     List<Shard> shards = all.stream().filter(g -> g.getId() != GroupViews.CATALOG).toList();
     GetStatusResponse.Builder response =
         GetStatusResponse.newBuilder()
@@ -49,8 +51,7 @@ public final class ClusterSummary {
             .setShards(shards.size())
             .setShardsAvailable((int) shards.stream().filter(ClusterSummary::isAvailable).count())
             .setQueues(broker.catalog().countQueues(shard -> true))
-            .setNodesToLose(
-                all.stream().mapToInt(group -> replicasToLose(group, problems)).min().orElse(0));
+            .setNodesToLose(redundancy.nodesToLose());
     Upgrade upgrade = Upgrade.of(broker.catalog().membership(), status.nodes());
     response.setLevel(upgrade.from()).addAllUpgradeObstacles(upgrade.obstacles());
     Membership membership = broker.catalog().membership();
@@ -61,7 +62,7 @@ public final class ClusterSummary {
       response.setNextLevel(upgrade.to());
     }
     for (ClusterStatus.Node node : status.nodes()) {
-      response.addNodes(node(node, all));
+      response.addNodes(node(node, all).setMayStop(redundancy.needing(node.id()).isEmpty()));
       if (node.state() == Membership.State.LEAVING) {
         List<Integer> kept = status.outcome(membership).shardsOf(node.id());
         response.addProblems(
@@ -144,7 +145,7 @@ public final class ClusterSummary {
         .formatted(shards);
   }
 
-  private Node node(ClusterStatus.Node node, List<Shard> groups) {
+  private Node.Builder node(ClusterStatus.Node node, List<Shard> groups) {
     Node.Builder reply = Node.newBuilder();
     Duration lag = status.standbyLag(node.id());
     if (lag != null) {
@@ -175,8 +176,7 @@ public final class ClusterSummary {
             groups.stream()
                 .filter(group -> group.hasLeader() && group.getLeader() == node.id())
                 .map(Shard::getId)
-                .toList())
-        .build();
+                .toList());
   }
 
   /** Most failures leave the cluster available. */
@@ -278,28 +278,6 @@ public final class ClusterSummary {
         : "its replicas on the nodes %s %s"
             .formatted(
                 nodes.stream().map(String::valueOf).collect(Collectors.joining(", ")), verbOfMany);
-  }
-
-  /**
-   * How many more replicas may fail until the group has no majority. It has to be one of up-to-date
-   * Raft members. Of a member that is to lose its replica, only its node is known.
-   */
-  private int replicasToLose(Shard group, List<Problem> problems) {
-    Map<Integer, Replica> replicas =
-        group.getReplicasList().stream().collect(Collectors.toMap(Replica::getNode, r -> r));
-    Collection<Integer> voters =
-        group.getMembersCount() > 0 ? group.getMembersList() : replicas.keySet();
-    long usable =
-        voters.stream()
-            .filter(node -> !Problem.isReplicaOut(problems, node, group.getId()))
-            .filter(node -> !status.isSittingOut(node, group.getId()))
-            .filter(
-                node -> {
-                  Replica replica = replicas.get(node);
-                  return replica == null ? status.isReachable(node) : isUpToDate(replica, group);
-                })
-            .count();
-    return ClusterStatus.replicasToLose(usable, voters.size());
   }
 
   private static boolean isUpToDate(Replica replica, Shard group) {

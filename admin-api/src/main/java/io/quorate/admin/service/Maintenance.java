@@ -1,5 +1,6 @@
 package io.quorate.admin.service;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.admin.v1.Move;
 import io.quorate.admin.v1.Replica;
 import io.quorate.admin.v1.SetNodeStateRequest;
@@ -125,7 +126,7 @@ public final class Maintenance {
           Reason.PRECONDITION_FAILED,
           "node %d must stay: %s".formatted(node.id(), ClusterSummary.noRoom(kept)));
     }
-    response.addAllMoves(moves(current, outcome)).setNodesToLose(nodesToLose(outcome));
+    response.addAllMoves(moves(current, outcome)).setNodesToLose(Redundancy.expected(outcome, status).nodesToLose());
     if (request.getPlan()) {
       return CompletableFuture.completedFuture(response.build());
     }
@@ -150,23 +151,6 @@ public final class Maintenance {
               }
             });
     return moves;
-  }
-
-  /** How many nodes may fail of those that a membership will have, without those that leave. */
-  private int nodesToLose(Membership outcome) {
-    Set<Integer> reachable =
-        status.nodes().stream()
-            .filter(ClusterStatus.Node::reachable)
-            .map(ClusterStatus.Node::id)
-            .collect(Collectors.toSet());
-    List<Integer> voters = outcome.voters().stream().filter(outcome.members()::contains).toList();
-    return Stream.concat(Stream.of(voters), outcome.shards().values().stream())
-        .mapToInt(
-            nodes ->
-                ClusterStatus.replicasToLose(
-                    nodes.stream().filter(reachable::contains).count(), nodes.size()))
-        .min()
-        .orElse(0);
   }
 
   // ---- leaders

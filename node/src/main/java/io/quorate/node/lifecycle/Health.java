@@ -1,5 +1,6 @@
 package io.quorate.node.lifecycle;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.node.http.Page;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -108,6 +109,27 @@ public final class Health {
     return current == null
         ? Page.text(503, "failed\nthe node is starting")
         : page(current.status.problems());
+  }
+
+  /**
+   * Status 200 if this node may stop, or 503 with one line for each group that needs it now. A
+   * group with fewer than three voters does not count, because no wait lets it spare one.
+   */
+  public Page stopPage() {
+    Member current = member;
+    List<String> needing =
+        current == null
+            ? List.of()
+            : Redundancy.of(current.status).needing(current.status.nodeId()).stream()
+                .filter(group -> group.voters().size() > 2)
+                .map(
+                    group ->
+                        ClusterStatus.Group.name(group.group())
+                            + " has no majority without this node")
+                .toList();
+    return needing.isEmpty()
+        ? Page.text(200, "may stop")
+        : Page.text(503, "needed\n" + String.join("\n", needing));
   }
 
   static Page page(List<Problem> problems) {

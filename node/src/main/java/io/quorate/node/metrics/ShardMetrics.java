@@ -1,5 +1,6 @@
 package io.quorate.node.metrics;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -96,21 +97,16 @@ public final class ShardMetrics {
         status.nodes(),
         node -> Tags.of("node", Integer.toString(node.id())),
         node -> node.reachable() ? 1 : 0);
-    List<ClusterStatus.Group> led =
+    List<Integer> led =
         groups.stream()
             .filter(one -> one.role().equals("LEADER") && !one.voters().isEmpty())
+            .map(ClusterStatus.Group::id)
             .toList();
-    fill(spare, led, ShardMetrics::tagsOf, group -> spare(group, known));
-  }
-
-  private int spare(ClusterStatus.Group group, List<Problem> known) {
-    long usable =
-        group.voters().stream()
-            .filter(status::isReachable)
-            .filter(node -> !Problem.isReplicaOut(known, node, group.id()))
-            .filter(node -> !status.isSittingOut(node, group.id()))
-            .count();
-    return ClusterStatus.replicasToLose(usable, group.voters().size());
+    fill(
+        spare,
+        Redundancy.of(status).groups().stream().filter(one -> led.contains(one.group())).toList(),
+        quorum -> tags(quorum.group()),
+        Redundancy.Quorum::spare);
   }
 
   private static <T> void fill(

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
+import io.quorate.raftqueue.cluster.peer.Standings;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.api.Broker;
@@ -119,6 +120,7 @@ public final class ClusterMember implements AutoCloseable {
   final LinkServer linkServer;
   final Router router;
   final NodeRpc rpc;
+  final Standings standings;
   final PeerUsage usage;
   final ReplicaRequests replicaRequests;
   final BackupSnapshots snapshots;
@@ -261,7 +263,8 @@ public final class ClusterMember implements AutoCloseable {
     ShardReplicas.deletePages(config);
     this.background = Executors.newScheduledThreadPool(2, DaemonThreads.named("quorate-cluster"));
     this.links = new NodeLinks(config.nodeId(), leaders);
-    this.rpc = new NodeRpc(links);
+    this.standings = new Standings(config.nodeId(), groups);
+    this.rpc = new NodeRpc(links, standings);
 
     this.catalog =
         new LocalCatalog(
@@ -358,7 +361,7 @@ public final class ClusterMember implements AutoCloseable {
     problems.add(quarantine);
     raft.refuse(lost.nodes());
     raft.reserveDiskSpace(config.settings().get(LimitSettings.DISK_FREE_LIMIT));
-    this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders, problems);
+    this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders, problems, status);
     problems.add(readiness);
     problems.add(
         new SlowCluster(

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import com.google.protobuf.ByteString;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
@@ -153,6 +155,20 @@ final class ClusterView implements ClusterStatus {
         || member.problems.hasFailed(node, group);
   }
 
+  @Override
+  public List<Integer> voters(Group group) {
+    List<Integer> told = member.standings.voters(group.id(), group.leader());
+    if (told != null) {
+      return told;
+    }
+    return member.groups.containsKey(group.id()) ? group.voters() : group.members();
+  }
+
+  @Override
+  public boolean hasData(int node, int group) {
+    return member.standings.hasData(node, group);
+  }
+
   private @Nullable Release release(int node) {
     PeerLink link = member.links.peer(node);
     return node == nodeId() ? Release.THIS : link == null ? null : link.release();
@@ -169,6 +185,11 @@ final class ClusterView implements ClusterStatus {
   public List<Problem> problems() {
     List<Problem> all = new ArrayList<>(ClusterStatus.super.problems());
     all.addAll(member.problems.all());
+    all.addAll(
+        Redundancy.findMissingReplicas(
+            this,
+            member.catalog.membership(),
+            member.config.settings().get(ClusterSettings.REPLICATION)));
     return all;
   }
 

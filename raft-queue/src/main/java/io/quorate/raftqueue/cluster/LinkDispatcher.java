@@ -122,6 +122,7 @@ final class LinkDispatcher implements LinkListener {
   public void outboundClosed(PeerLink link) {
     member.raft.reachable(link.node(), false);
     member.rpc.onClosed(link.node());
+    member.standings.forget(link.node());
     member.leaders.removeNode(link.node());
     member.flowControl.setAlarms(link.node(), NodeAlarms.NONE);
   }
@@ -207,6 +208,7 @@ final class LinkDispatcher implements LinkListener {
             group, replica.stats().messageBytes() + member.streams.storedBytes(group));
       }
     }
+    member.standings.report(ping);
     member.standbyLag.report(ping);
     member.nodeIdentity.report(ping);
     member.usage.report(ping);
@@ -222,6 +224,7 @@ final class LinkDispatcher implements LinkListener {
   public void pinged(int node, Ping ping) {
     member.flowControl.setAlarms(
         node, member.members.isStandby(node) ? NodeAlarms.NONE : NodeAlarms.fromPing(ping));
+    member.standings.read(node, ping);
     member.standbyLag.read(node, ping);
     member.nodeIdentity.read(node, ping);
     member.usage.read(ping);

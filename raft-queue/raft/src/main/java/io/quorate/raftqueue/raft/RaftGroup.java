@@ -175,6 +175,14 @@ public interface RaftGroup {
     return Standing.CAUGHT_UP;
   }
 
+  /**
+   * Returns whether this replica is in its group, with or without a vote, and has caught up. Never
+   * blocks.
+   */
+  default boolean hasData() {
+    return standing() == Standing.CAUGHT_UP;
+  }
+
   /** Returns the snapshots that this replica is sending, as the leader. */
   default List<ClusterStatus.Copy> copies() {
     return List.of();

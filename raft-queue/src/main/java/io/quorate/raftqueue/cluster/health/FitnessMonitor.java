@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.health;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.link.v1.Ping;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -353,7 +354,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
     for (Attendance.Group group : groups) {
       int voters = group.voters().size();
       if (now.groupsSatOut().contains(group.id())
-          && ClusterStatus.replicasToLose(voters - 1, voters) == 0) {
+          && Redundancy.countSpare(voters - 1, voters) == 0) {
         String text = "%s has no spare replica: the one on node %d sits out";
         found.add(
             Problem.failure(

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.health;
 
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.Members;
@@ -22,6 +23,7 @@ public final class ReplicaReadiness implements Problem.Source {
   private final Map<Integer, RaftGroup> groups;
   private final LeaderDirectory leaders;
   private final Problems known;
+  private final ClusterStatus status;
 
   /** Since when replicas are behind a leader, by group. */
   private Map<Integer, Long> behindNanos = Map.of();
@@ -30,7 +32,12 @@ public final class ReplicaReadiness implements Problem.Source {
    * @param groups the groups with a replica on this node, by number
    */
   public ReplicaReadiness(
-      int node, Map<Integer, RaftGroup> groups, LeaderDirectory leaders, Problems known) {
+      int node,
+      Map<Integer, RaftGroup> groups,
+      LeaderDirectory leaders,
+      Problems known,
+      ClusterStatus status) {
+    this.status = status;
     this.node = node;
     this.groups = groups;
     this.leaders = leaders;
@@ -39,14 +46,23 @@ public final class ReplicaReadiness implements Problem.Source {
 
   /** One line for each replica that could not stand in for one of another node. */
   public List<String> obstacles() {
-    List<String> obstacles = new ArrayList<>();
-    for (RaftGroup group : new TreeMap<>(groups).values()) {
-      Standing standing = group.standing();
-      if (standing != Standing.CAUGHT_UP && !hasFailedWithItsShard(group.id())) {
-        obstacles.add(describe(group.id(), standing));
+    Map<Integer, Standing> unready = new TreeMap<>();
+    // On an empty disk a replica does not know yet that it votes, or has not even started.
+    for (ClusterStatus.Group group : status.groups()) {
+      if (status.voters(group).contains(node) && !status.hasData(node, group.id())) {
+        unready.put(group.id(), Standing.BEHIND);
       }
     }
-    return obstacles;
+    for (RaftGroup group : groups.values()) {
+      Standing standing = group.standing();
+      if (standing != Standing.CAUGHT_UP) {
+        unready.put(group.id(), standing);
+      }
+    }
+    return unready.entrySet().stream()
+        .filter(replica -> !hasFailedWithItsShard(replica.getKey()))
+        .map(replica -> describe(replica.getKey(), replica.getValue()))
+        .toList();
   }
 
   /**

@@ -59,11 +59,13 @@ public final class NodeRpc {
   }
 
   private final NodeLinks links;
+  private final Standings standings;
   private final Map<Long, Request> pending = new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
 
-  public NodeRpc(NodeLinks links) {
+  public NodeRpc(NodeLinks links, Standings standings) {
     this.links = links;
+    this.standings = standings;
   }
 
   /** The status of another node's replica of a group. */
@@ -72,7 +74,13 @@ public final class NodeRpc {
             other,
             STATUS_TIMEOUT_MS,
             (message, id) -> message.getReplicaQueryBuilder().setId(id).setGroup(group))
-        .thenApply(reply -> replica(other, reply.getReplica()));
+        .thenApply(
+            reply -> {
+              if (reply.getReplica().hasStanding()) {
+                standings.read(other, group, reply.getReplica().getStanding());
+              }
+              return replica(other, reply.getReplica());
+            });
   }
 
   /** All that a group has committed, if the node leads it with a lease; else empty. */

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.replica;
 
+import io.quorate.raftqueue.cluster.peer.Standings;
 import com.google.protobuf.ByteString;
 import io.quorate.link.v1.AdminReply;
 import io.quorate.link.v1.AdminRequest;
@@ -139,6 +140,9 @@ public final class ReplicaRequests {
     RaftGroup group = groups.get(query.getGroup());
     boolean mayAnswer = !query.getNeedsLease() || (group != null && group.leaseValid());
     ClusterStatus.Group status = mayAnswer ? status(query.getGroup()) : null;
+    if (group != null) {
+      reply.setStanding(Standings.describe(group));
+    }
     if (status != null) {
       reply
           .setRole(status.role())

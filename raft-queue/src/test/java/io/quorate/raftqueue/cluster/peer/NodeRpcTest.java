@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster.peer;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Map;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.link.LinkIdentity;
 import io.quorate.raftqueue.link.PeerLink;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 class NodeRpcTest {
 
   private final NodeLinks links = new NodeLinks(2, new LeaderDirectory(Runnable::run));
-  private final NodeRpc rpc = new NodeRpc(links);
+  private final NodeRpc rpc = new NodeRpc(links, new Standings(1, Map.of()));
 
   @Test
   void aRequestIsRefusedWhenItsLinkEnds() throws Exception {

@@ -73,13 +73,14 @@ public interface ClusterStatus {
     return false;
   }
 
-  /**
-   * How many more replicas may fail until a Raft group has no majority.
-   *
-   * @param usable members that could be in that majority now
-   */
-  static int replicasToLose(long usable, int members) {
-    return Math.max(0, (int) usable - members / 2 - 1);
+  /** The Raft members of a group, as its leader has last reported them; none while they change. */
+  default List<Integer> voters(Group group) {
+    return group.voters();
+  }
+
+  /** Whether a node says that its replica of a group has caught up. See {@link Redundancy}. */
+  default boolean hasData(int node, int group) {
+    return true;
   }
 
   /** Log entries that a replica may be behind and still counts as up to date. */

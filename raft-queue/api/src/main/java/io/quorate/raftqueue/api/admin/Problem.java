@@ -2,7 +2,6 @@ package io.quorate.raftqueue.api.admin;
 
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +38,7 @@ public record Problem(
     LOW_DISK,
     LOW_MEMORY,
     NO_SPARE_REPLICA,
+    REPLICAS_MISSING,
     SLOW_CLUSTER,
     NO_LEADER,
     SHARD_OVER_BUDGET,
@@ -66,17 +66,6 @@ public record Problem(
      * on any thread, several times a second, and must not block.
      */
     List<Problem> problems();
-  }
-
-  /** Whether the replica of a group on a node has stopped or catches up: it is no spare one. */
-  public static boolean isReplicaOut(List<Problem> problems, int node, int group) {
-    return problems.stream()
-        .filter(
-            one ->
-                one.kind == Kind.REPLICA_FAILED
-                    || one.kind == Kind.REPLICA_DIFFERS
-                    || one.kind == Kind.REPLICA_CATCHING_UP)
-        .anyMatch(one -> Objects.equals(one.node, node) && Objects.equals(one.group, group));
   }
 
   /** A problem that fails a health check. */

@@ -283,6 +283,13 @@ final class RatisGroup implements RaftGroup {
   }
 
   @Override
+  public boolean hasData() {
+    return isStarted()
+        && (members.includeSelf() || members.listens())
+        && standing() == Standing.CAUGHT_UP;
+  }
+
+  @Override
   public @Nullable Checksums checksums() {
     return isStarted() ? machine.checksum().describe() : null;
   }
