@@ -87,7 +87,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-nodes
-  # A new cluster is ready when a majority of its nodes runs.
+  # A new cluster is ready when all its founders run.
   podManagementPolicy: Parallel
   # A ready pod has caught up. Its clients reconnect before the next pod stops.
   minReadySeconds: 30

@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import io.quorate.raftqueue.cluster.ClusterMember;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.DataDirectory;
@@ -90,6 +91,12 @@ final class DataContents {
                       ? " and " + (unknown.size() - MAX_NAMES) + " more"
                       : ""));
     }
+  }
+
+  /** Returns whether a node has been in a cluster with a directory, of any release. */
+  static boolean isUsed(Path directory) throws IOException {
+    return Files.exists(directory.resolve(StoreMigration.STORE))
+        || ClusterMember.hasTakenPart(directory.resolve(CLUSTER));
   }
 
   /** Old replicas count too: the migration checks them. */

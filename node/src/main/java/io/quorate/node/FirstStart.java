@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives a new data directory its node. A node of {@code cluster.nodes} first asks the others: if
- * they run a cluster without it, as after a restore, it joins that cluster instead of founding a
- * second one. Used by one thread.
+ * they run a cluster without it, as after a restore, it joins that cluster. Without an answer it
+ * keeps its number, and {@code Founding} lets it wait for the others. Used by one thread.
  */
 final class FirstStart {
   private static final Logger LOG = LoggerFactory.getLogger("Node");
@@ -74,15 +74,30 @@ final class FirstStart {
     while (!stop.isDone()) {
       Membership members = answer == null ? null : answer.members();
       if (answer != null && members != null) {
-        Membership.Node known = members.nodes().get(self.id());
-        return known == null || known.directory().equals(data.id())
-            ? join(settings.settings().with(ClusterSettings.JOIN, address(answer.node())))
-            : self.id();
+        return enter(members.nodes().get(self.id()), answer.node());
       }
       stop.copy().completeOnTimeout(ExitCode.STOPPED, RETRY_MS, TimeUnit.MILLISECONDS).join();
       answer = askOthers();
     }
     return 0;
+  }
+
+  /**
+   * Returns the number of this node in the cluster that another node runs.
+   *
+   * @param known the node that has this number there; null if none has
+   */
+  private int enter(Membership.@Nullable Node known, NodeAddress member)
+      throws StartException, IOException {
+    if (known != null && known.state() == Membership.State.REMOVED) {
+      throw new StartException(
+          ExitCode.CONFIGURATION,
+          "node %d was removed from the cluster, and a new node needs a new number: replace the settings node.id and cluster.nodes by cluster.join = %s"
+              .formatted(self.id(), address(member)));
+    }
+    return known == null || known.directory().equals(data.id())
+        ? join(settings.settings().with(ClusterSettings.JOIN, address(member)))
+        : self.id();
   }
 
   /** Returns the first answer of a node that runs or restores a cluster; null if none does. */

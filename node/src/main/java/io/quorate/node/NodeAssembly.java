@@ -89,7 +89,7 @@ final class NodeAssembly implements AutoCloseable {
   private final boolean isAdministeredOnDemand;
   private final CompletableFuture<ExitCode> stop;
 
-  /** Completes when the cluster member needs a new start, with a later incarnation. */
+  /** Completes when the cluster member needs a new start. */
   private final CompletableFuture<ExitCode> outdated = new CompletableFuture<>();
 
   private final Deque<Part> parts = new ArrayDeque<>();
@@ -134,6 +134,21 @@ final class NodeAssembly implements AutoCloseable {
     }
   }
 
+  /** Runs a node until it must stop, and starts it again whenever its cluster member needs that. */
+  static ExitCode run(Configuration settings, CompletableFuture<ExitCode> stop)
+      throws StartException {
+    while (true) {
+      try (NodeAssembly node = startOnce(settings, false, stop)) {
+        CompletableFuture.anyOf(stop, node.outdated).join();
+        if (stop.isDone()) {
+          LOG.info("stopping");
+          return stop.join();
+        }
+        LOG.info("this node starts again");
+      }
+    }
+  }
+
   private static NodeAssembly startOnce(
       Configuration settings, boolean isAdministeredOnDemand, CompletableFuture<ExitCode> stop)
       throws StartException {
@@ -162,7 +177,8 @@ final class NodeAssembly implements AutoCloseable {
         DataDirectory.open(
             settings.get(NodeSettings.DATA_DIR),
             settings.get(NodeSettings.CLUSTER_NAME),
-            settings.thisNode().id());
+            settings.thisNode().id(),
+            DataContents::isUsed);
     started("data directory", data);
     PortsFile.delete(settings);
     ClusterMember.checkRelease(clusterData(data));

@@ -46,9 +46,8 @@ final class NodeProcess {
     configuration.describe().forEach(line -> LOG.info("  {}", line));
     configuration.warnings().forEach(line -> LOG.warn("{}", line));
     MemoryRelease.start();
-    try (NodeAssembly node = NodeAssembly.start(configuration, stop)) {
-      result = stop.join();
-      LOG.info("stopping");
+    try {
+      result = NodeAssembly.run(configuration, stop);
     } catch (StartException e) {
       LOG.error("{}", configuration.withLines(String.valueOf(e.getMessage())));
       result = e.exitCode();

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says on the Raft port that this node restores a backup, so that the other nodes of {@code
- * cluster.nodes} do not found a cluster meanwhile.
+ * Says on the Raft port that this node restores a backup, so that no other node of {@code
+ * cluster.nodes} restores a second cluster meanwhile.
  */
 final class RestoreSign implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("Node");

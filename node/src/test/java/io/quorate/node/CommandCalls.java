@@ -15,14 +15,14 @@ record CommandCalls(NodeAssembly node) {
 
   /** Returns the output, with its runs of blanks as one. */
   String succeed(String command) {
-    return run(command, true);
+    return run(node.adminPort(), command, true);
   }
 
   String fail(String command) {
-    return run(command, false);
+    return run(node.adminPort(), command, false);
   }
 
-  private String run(String command, boolean succeeds) {
+  static String run(int adminPort, String command, boolean succeeds) {
     StringWriter out = new StringWriter();
     int code =
         Quorate.run(
@@ -31,7 +31,7 @@ record CommandCalls(NodeAssembly node) {
             new PrintWriter(out),
             Map.of(
                 Quorate.ENVIRONMENT_VARIABLE,
-                "127.0.0.1:" + node.adminPort(),
+                "127.0.0.1:" + adminPort,
                 "QUORATE_PASSWORD",
                 PASSWORD));
     assertThat(code == 0).as("%s: %s", command, out).isEqualTo(succeeds);

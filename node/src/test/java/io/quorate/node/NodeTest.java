@@ -84,9 +84,9 @@ class NodeTest extends NodeFixture {
               }
             });
     int port = Integer.parseInt(settings.get("http.port"));
-    HttpResponse<String> ready = awaitReadyPage(port, "the catalog group has no leader");
+    HttpResponse<String> ready = awaitReadyPage(port, "node 1 is empty");
     assertThat(ready.statusCode()).isEqualTo(503);
-    assertThat(ready.body()).contains("shard 0 has no leader").contains("node 2 at 127.0.0.1:");
+    assertThat(ready.body()).contains("waits for the nodes [2] of cluster.nodes");
     assertThat(catchThrowableOfType(ConnectException.class, () -> connect(settings).close()))
         .isNotNull();
 

@@ -47,50 +47,7 @@ import org.slf4j.LoggerFactory;
 
 /** An operator makes mistakes with three servers, each of which has a key file of its own. */
 @Tag("admin")
-class SlipsTest {
-  private static final List<String> QUEUES = List.of("a", "b", "c");
-  private static final List<Integer> ALL = List.of(1, 2, 3);
-
-  private record Server(CompletableFuture<NodeAssembly> started, CompletableFuture<ExitCode> stop) {
-    NodeAssembly node() throws Exception {
-      return started.get(60, TimeUnit.SECONDS);
-    }
-
-    void close() {
-      stop.complete(ExitCode.STOPPED);
-      started.thenAccept(NodeAssembly::close).exceptionally(refused -> null).join();
-    }
-  }
-
-  @TempDir Path directory;
-  private final List<Integer> ports = ALL.stream().map(node -> FreePort.reserve()).toList();
-  private final String key = ClusterKey.create();
-  private final List<Server> servers = new ArrayList<>();
-  private final Queue<String> lines = new ConcurrentLinkedQueue<>();
-  private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
-  private final AppenderBase<ILoggingEvent> log =
-      new AppenderBase<>() {
-        @Override
-        protected void append(ILoggingEvent event) {
-          lines.add(event.getFormattedMessage());
-        }
-      };
-
-  @BeforeEach
-  void prepare() throws IOException {
-    for (int node : ALL) {
-      Files.writeString(keyFile(node), key);
-    }
-    log.start();
-    root.addAppender(log);
-  }
-
-  @AfterEach
-  void stopAll() {
-    root.detachAppender(log);
-    servers.parallelStream().forEach(Server::close);
-  }
-
+class SlipsTest extends ThreeServers {
   @Test
   void wrongProcessesAreRefusedAndTheRealNodesGoOn() throws Exception {
     List<Server> real = startAll();
@@ -125,7 +82,7 @@ class SlipsTest {
     third.close();
     assertThat(publish(start(3, "empty"))).isEqualTo(6L * QUEUES.size());
     awaitLine("the clock was set back");
-    assertThat(real.subList(0, 2)).noneMatch(server -> server.stop.isDone());
+    assertThat(real.subList(0, 2)).noneMatch(server -> server.stop().isDone());
   }
 
   @Test
@@ -142,12 +99,90 @@ class SlipsTest {
     for (int attempt = 0; attempt < 2; attempt++) { // a service manager starts it again
       lines.clear();
       Server alone = start(1, "empty", "cluster.nodes", "1@127.0.0.1:" + ports.get(0));
-      assertThat(alone.stop.get(60, TimeUnit.SECONDS)).isEqualTo(ExitCode.CONFIGURATION);
+      assertThat(alone.stop().get(60, TimeUnit.SECONDS)).isEqualTo(ExitCode.CONFIGURATION);
       awaitLine("node 1 has founded a second cluster");
       alone.close();
     }
 
     assertThat(publish(start(1, "1"))).isEqualTo(2L * QUEUES.size());
+  }
+
+  @Test
+  void twoServersWithoutTheirVolumesFoundNoCluster() throws Exception {
+    List<Server> real = startAll();
+    publish(real.get(0));
+    real.parallelStream().forEach(Server::close);
+
+    List<Server> empty = List.of(start(2, "empty2"), start(3, "empty3"));
+    awaitLine("node 2 is empty, and waits for the nodes [1]");
+    awaitLine("node 3 is empty, and waits for the nodes [1]");
+    Server first = start(1, "1");
+    lines.clear();
+    await(() -> lines.stream().filter(line -> line.contains("has no leader")).count() >= 6);
+    assertThat(empty).noneMatch(server -> server.started().isDone());
+    empty.parallelStream().forEach(Server::close);
+
+    start(2, "2");
+    start(3, "3");
+    assertThat(publish(first)).isEqualTo(2L * QUEUES.size());
+  }
+
+  @Test
+  void anOperatorFoundsAClusterWithoutItsThirdNode() throws Exception {
+    int port = FreePort.reserve();
+    Server first = start(1, "1");
+    launch(2, "2", "admin.port", "" + port);
+    awaitLine("node 2 is empty, and waits for the nodes [3]");
+
+    assertThat(asOperator("2", port, "cluster found", true)).contains("when they start: 3");
+
+    publish(first);
+    assertThat(publish(start(3, "3"))).isEqualTo(2L * QUEUES.size());
+  }
+
+  @Test
+  void aRefusedStartLeavesNothingThatChangesTheNextOne() throws Exception {
+    List<Server> real = startAll();
+    publish(real.get(0));
+    assertRefused(start(1, "new", "bind.host", "127.0.0.3"), "node.id 1 is in use");
+    real.get(2).close();
+    new CommandCalls(real.get(0).node()).succeed("node remove 3 --wait 60s");
+    assertThatThrownBy(start(3, "new")::node).hasMessageContaining("needs a new number");
+
+    Server joined =
+        start(
+            3,
+            "new",
+            "node.id",
+            null,
+            "cluster.nodes",
+            null,
+            "raft.port",
+            "" + ports.get(2),
+            "cluster.join",
+            "127.0.0.1:" + ports.get(0));
+
+    assertThat(publish(joined)).isEqualTo(2L * QUEUES.size());
+    awaitLine("this is node 4 now");
+  }
+
+  @Test
+  void serversThatWaitedBeforeARestoreJoinIt() throws Exception {
+    List<Server> lost = startAll();
+    publish(lost.get(0));
+    String backup = directory.resolve("backup").toString();
+    new CommandCalls(lost.get(0).node()).succeed("cluster backup " + backup);
+    lost.parallelStream().forEach(Server::close);
+    Server tooEarly = start(1, "new1");
+    awaitLine("node 1 is empty");
+    tooEarly.close();
+    List<Server> others = List.of(start(2, "new2"), start(3, "new3"));
+    awaitLine("node 3 is empty, and waits for the nodes [1]");
+
+    start(1, "new1", "cluster.restore", backup);
+
+    assertThat(publish(others.get(0))).isEqualTo(2L * QUEUES.size());
+    assertThat(publish(others.get(1))).isEqualTo(3L * QUEUES.size());
   }
 
   @Test
@@ -269,90 +304,8 @@ class SlipsTest {
     }
   }
 
-  private Path keyFile(int node) {
-    return directory.resolve(node + ".pem");
-  }
-
-  private List<Server> startAll() throws Exception {
-    List<Server> all = List.of(start(1, "1"), start(2, "2"), start(3, "3"));
-    for (Server server : all) {
-      server.node();
-    }
-    await(() -> lines.stream().filter(line -> line.endsWith(" is up")).count() >= 6);
-    return all;
-  }
-
-  /**
-   * @param changes names and values of further settings, in turn
-   */
-  private Server start(int node, String data, String... changes) throws Exception {
-    Map<String, String> settings = new HashMap<>();
-    settings.put("node.id", "" + node);
-    settings.put(
-        "cluster.nodes",
-        ALL.stream()
-            .map(id -> id + "@127.0.0.1:" + ports.get(id - 1))
-            .collect(Collectors.joining(",")));
-    settings.put("cluster.key", keyFile(node).toString());
-    settings.put("data.dir", directory.resolve(data).toString());
-    for (int i = 0; i < changes.length; i += 2) {
-      settings.put(changes[i], changes[i + 1]);
-    }
-    Configuration configuration = QuorateBroker.configurations(directory, 1, settings).get(0);
-    Server server = new Server(new CompletableFuture<>(), new CompletableFuture<>());
-    servers.add(server);
-    new Thread(
-            () -> {
-              try {
-                server.started.complete(NodeAssembly.start(configuration, true, server.stop));
-              } catch (StartException | RuntimeException e) {
-                server.started.completeExceptionally(e);
-              }
-            })
-        .start();
-    return server;
-  }
-
-  private void assertRefused(Server server, String cause) throws Exception {
-    assertThat(server.stop.get(60, TimeUnit.SECONDS)).isEqualTo(ExitCode.CONFIGURATION);
-    assertThat(server.node().amqpPort()).isZero();
-    assertThat(lines).anyMatch(line -> line.startsWith(cause));
-    server.close();
-  }
-
   private SSLSocket connect(SSLSocketFactory factory) throws IOException {
     return (SSLSocket) factory.createSocket(InetAddress.getLoopbackAddress(), ports.get(0));
-  }
-
-  private static Connection connect(Server server) throws Exception {
-    ConnectionFactory factory = new ConnectionFactory();
-    factory.setPort(server.node().amqpPort());
-    factory.setAutomaticRecoveryEnabled(false);
-    return factory.newConnection();
-  }
-
-  /** Publishes to each queue. Returns the messages that all queues have then. */
-  private static long publish(Server server) throws Exception {
-    try (Connection connection = connect(server)) {
-      Channel channel = connection.createChannel();
-      channel.confirmSelect();
-      for (String queue : QUEUES) {
-        channel.queueDeclare(queue, true, false, false, Map.of());
-      }
-      publish(channel);
-      long messages = 0;
-      for (String queue : QUEUES) {
-        messages += channel.messageCount(queue);
-      }
-      return messages;
-    }
-  }
-
-  private static void publish(Channel channel) throws Exception {
-    for (String queue : QUEUES) {
-      channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, new byte[100]);
-    }
-    channel.waitForConfirmsOrDie(60_000);
   }
 
   private void copy(String from, String to) throws IOException {
@@ -364,15 +317,4 @@ class SlipsTest {
     }
   }
 
-  private void awaitLine(String part) throws Exception {
-    await(() -> lines.stream().anyMatch(line -> line.contains(part)));
-  }
-
-  private void await(Callable<Boolean> condition) throws Exception {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - end).as(() -> String.join("\n", lines)).isNegative();
-      Thread.sleep(20);
-    }
-  }
 }

@@ -293,6 +293,11 @@ public final class InMemoryCluster {
     public void onAsked(Function<ByteString, CompletableFuture<ByteString>> handler) {}
 
     @Override
+    public List<Integer> found() {
+      return List.of(3);
+    }
+
+    @Override
     public Backup backup() {
       return new SmallBackup();
     }

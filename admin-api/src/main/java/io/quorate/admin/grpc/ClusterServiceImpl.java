@@ -1,5 +1,7 @@
 package io.quorate.admin.grpc;
 
+import io.quorate.admin.v1.FoundResponse;
+import io.quorate.admin.v1.FoundRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.NodeReports;
@@ -67,6 +69,15 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   public void setNodeState(
       SetNodeStateRequest request, StreamObserver<SetNodeStateResponse> observer) {
     replies.replyWith(observer, call -> services.maintenance().setNodeState(request));
+  }
+
+  @Override
+  public void found(FoundRequest request, StreamObserver<FoundResponse> observer) {
+    replies.replyWith(
+        observer,
+        call ->
+            CompletableFuture.completedFuture(
+                FoundResponse.newBuilder().addAllAbsentNodes(services.status().found()).build()));
   }
 
   @Override

@@ -40,6 +40,12 @@ public final class DataDirectory implements AutoCloseable {
   private static final String NODE = "node.id";
   private static final String ID = "directory.id";
 
+  /** Tells whether a directory has data of a cluster. */
+  @FunctionalInterface
+  public interface Use {
+    boolean isUsed(Path directory) throws IOException;
+  }
+
   private final Path directory;
   private final FileChannel lockChannel;
   private final Properties identity;
@@ -54,9 +60,12 @@ public final class DataDirectory implements AutoCloseable {
    * Opens the directory, or creates it. A new one belongs to no node yet, see {@link #setNode}.
    *
    * @param node number of the node; 0 if only the directory knows it
+   * @param use is asked under the lock. An unused directory belongs to no node and no cluster, so a
+   *     start that was refused or never got further does not bind the next one
    * @throws StartException if the directory is not writable, is in use, or belongs to another node
    */
-  public static DataDirectory open(Path path, String cluster, int node) throws StartException {
+  public static DataDirectory open(Path path, String cluster, int node, Use use)
+      throws StartException {
     Path directory = path.toAbsolutePath().normalize();
     FileChannel channel = null;
     boolean opened = false;
@@ -70,7 +79,7 @@ public final class DataDirectory implements AutoCloseable {
               StandardOpenOption.READ,
               StandardOpenOption.WRITE);
       lock(channel, directory);
-      Properties identity = identity(directory, cluster, node);
+      Properties identity = identity(directory, cluster, node, use);
       requireHardLinks(directory);
       opened = true;
       return new DataDirectory(directory, channel, identity);
@@ -152,7 +161,7 @@ public final class DataDirectory implements AutoCloseable {
     return read <= 0 ? "?" : new String(buffer.array(), 0, read, StandardCharsets.UTF_8).strip();
   }
 
-  private static Properties identity(Path directory, String cluster, int node)
+  private static Properties identity(Path directory, String cluster, int node, Use use)
       throws IOException, StartException {
     Path file = directory.resolve(IDENTITY_FILE);
     Properties identity = new Properties();
@@ -164,6 +173,11 @@ public final class DataDirectory implements AutoCloseable {
       return identity;
     }
     identity.load(new StringReader(Files.readString(file)));
+    if (!use.isUsed(directory)) {
+      identity.setProperty(CLUSTER, cluster);
+      identity.remove(NODE);
+      write(file, identity);
+    }
     String itsCluster = identity.getProperty(CLUSTER, "?");
     String itsNode = identity.getProperty(NODE, "0");
     boolean isNode = node == 0 || itsNode.equals("0") || itsNode.equals(Integer.toString(node));
@@ -191,7 +205,7 @@ public final class DataDirectory implements AutoCloseable {
     return Integer.parseInt(identity.getProperty(NODE, "0"));
   }
 
-  /** Gives the directory to a node for good. */
+  /** Gives the directory to a node. That is for good once the directory is used. */
   public void setNode(int node) throws IOException {
     if (node() != node) {
       identity.setProperty(NODE, Integer.toString(node));

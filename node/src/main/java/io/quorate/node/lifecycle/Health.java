@@ -34,6 +34,10 @@ public final class Health {
   private static final Set<Problem.Kind> UNFIT =
       Set.of(Problem.Kind.DISK_HANGS, Problem.Kind.EVENT_LOOP_STALLS, Problem.Kind.NODE_PAUSES);
 
+  /** With these problems a node waits on purpose. */
+  private static final Set<Problem.Kind> HELD_BACK =
+      Set.of(Problem.Kind.LEVEL_TOO_LOW, Problem.Kind.NOT_FOUNDED);
+
   private volatile Phase phase = Phase.STARTING;
   private volatile @Nullable Member member;
 
@@ -196,7 +200,7 @@ public final class Health {
       return List.of();
     }
     for (Problem problem : current.status.problems()) {
-      if (problem.kind() == Problem.Kind.LEVEL_TOO_LOW
+      if (HELD_BACK.contains(problem.kind())
           && Integer.valueOf(current.status.nodeId()).equals(problem.node())) {
         return List.of(problem.text()); // Shards without a leader only follow from it.
       }

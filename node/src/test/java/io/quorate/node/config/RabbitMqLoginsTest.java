@@ -327,7 +327,7 @@ class RabbitMqLoginsTest {
       throws Exception {
     String whole = followed + ";" + ignored;
     List<String> before = load(followed).describe();
-    DataDirectory.open(directory, "a", 1).close();
+    DataDirectory.open(directory, "a", 1, used -> true).close();
     Configuration fresh = load(whole);
     assertThat(fresh.describe()).isNotEqualTo(before);
 
@@ -361,7 +361,7 @@ class RabbitMqLoginsTest {
    */
   private void makeDirectoryOfEarlierRelease() throws Exception {
     Files.writeString(directory.resolve("node.properties"), "cluster.name=a\ndirectory.id=b\n");
-    try (DataDirectory data = DataDirectory.open(directory, "a", 1)) {
+    try (DataDirectory data = DataDirectory.open(directory, "a", 1, used -> true)) {
       data.setNode(1);
     }
   }

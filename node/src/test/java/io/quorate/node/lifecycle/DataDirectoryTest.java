@@ -19,29 +19,43 @@ class DataDirectoryTest {
   @Test
   void aDirectoryIsLockedByOneNode() throws Exception {
     Path data = directory.resolve("a/b");
-    try (DataDirectory first = DataDirectory.open(data, "c", 1)) {
+    try (DataDirectory first = DataDirectory.open(data, "c", 1, used -> true)) {
       StartException refused = refused(data, "c", 1);
       assertThat(refused.exitCode()).isEqualTo(ExitCode.DATA_DIRECTORY);
       assertThat(refused)
           .hasMessageContaining(first.path().toString())
           .hasMessageContaining("in use by process " + ProcessHandle.current().pid());
     }
-    DataDirectory.open(data, "c", 1).close();
+    DataDirectory.open(data, "c", 1, used -> true).close();
   }
 
   @Test
   void directoryOfAnotherNodeOrClusterIsRefused() throws Exception {
-    try (DataDirectory data = DataDirectory.open(directory, "c", 1)) {
+    try (DataDirectory data = DataDirectory.open(directory, "c", 1, used -> true)) {
       assertThat(data.node()).isZero();
       data.setNode(1);
     }
-    try (DataDirectory data = DataDirectory.open(directory, "c", 0)) {
+    try (DataDirectory data = DataDirectory.open(directory, "c", 0, used -> true)) {
       assertThat(data.node()).isEqualTo(1);
     }
     assertThat(refused(directory, "c", 2))
         .hasMessageContaining("belongs to node 1 of cluster 'c'; this is node 2 of cluster 'c'");
     assertThat(refused(directory, "d", 1)).hasMessageContaining("this is node 1 of cluster 'd'");
-    DataDirectory.open(directory, "c", 1).close();
+    DataDirectory.open(directory, "c", 1, used -> true).close();
+  }
+
+  @Test
+  void anUnusedDirectoryKeepsOnlyItsId() throws Exception {
+    String id;
+    try (DataDirectory data = DataDirectory.open(directory, "c", 1, used -> false)) {
+      data.setNode(1);
+      id = data.id();
+    }
+    try (DataDirectory data = DataDirectory.open(directory, "d", 2, used -> false)) {
+      assertThat(data.node()).isZero();
+      assertThat(data.id()).isEqualTo(id);
+    }
+    assertThat(refused(directory, "c", 1)).hasMessageContaining("of cluster 'd'; this is");
   }
 
   @Test
@@ -53,13 +67,13 @@ class DataDirectoryTest {
   @Test
   void onlyTheUserAndTheGroupCanReadADirectory() throws Exception {
     Path created = directory.resolve("new");
-    DataDirectory.open(created, "c", 1).close();
+    DataDirectory.open(created, "c", 1, used -> true).close();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(created)))
         .endsWith("---");
 
     Path existing = Files.createDirectory(directory.resolve("existing"));
     Files.setPosixFilePermissions(existing, PosixFilePermissions.fromString("rwxr-xrwx"));
-    DataDirectory.open(existing, "c", 1).close();
+    DataDirectory.open(existing, "c", 1, used -> true).close();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(existing)))
         .isEqualTo("rwxr-x---");
   }
@@ -79,6 +93,6 @@ class DataDirectoryTest {
 
   private static StartException refused(Path path, String cluster, int node) {
     return catchThrowableOfType(
-        StartException.class, () -> DataDirectory.open(path, cluster, node));
+        StartException.class, () -> DataDirectory.open(path, cluster, node, used -> true));
   }
 }

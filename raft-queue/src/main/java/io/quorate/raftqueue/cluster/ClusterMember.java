@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
+import io.quorate.raftqueue.raft.ratis.GroupFounder;
+import io.quorate.raftqueue.cluster.membership.Founding;
 import io.quorate.raftqueue.cluster.peer.Standings;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.log.v1.Session;
@@ -125,6 +127,7 @@ public final class ClusterMember implements AutoCloseable {
   final ReplicaRequests replicaRequests;
   final BackupSnapshots snapshots;
   final RatisNode raft;
+  final Founding founding;
   final LostNodes lost;
 
   /** The Raft groups with a replica on this node, by number. */
@@ -200,6 +203,17 @@ public final class ClusterMember implements AutoCloseable {
    */
   public static void checkRelease(Path dataDir) throws IOException {
     StoredLevel.read(dataDir, Release.THIS);
+  }
+
+  /**
+   * Returns whether a node has been in a cluster with a data directory. Until then the directory
+   * has nothing that could change a start with other settings.
+   *
+   * @param dataDir see {@link ClusterConfig#dataDir}
+   */
+  public static boolean hasTakenPart(Path dataDir) throws IOException {
+    return Members.read(dataDir).version() > 0
+        || GroupFounder.hasGroups(ClusterConfig.raftDirectory(dataDir));
   }
 
   /**
@@ -348,6 +362,14 @@ public final class ClusterMember implements AutoCloseable {
             LocalGroups.ratisConfig(config, members, key).withGuard(nodeIdentity.guard),
             List.of(linkServer.service()),
             Map.of(LinkServer.MAGIC, linkServer::accept, Relay.MAGIC, router.relay()::accept));
+    this.founding =
+        new Founding(
+            config.nodeId(),
+            config.nodes().stream().map(ClusterConfig.Node::id).toList(),
+            !config.joins()
+                && members.current().version() == 0
+                && !raft.isStored(RaftGroup.CATALOG));
+    problems.add(founding);
     this.localGroups = new LocalGroups(config, raft, groups, replicas, meters, this::fail);
     this.comparison =
         new ReplicaComparison(config.nodeId(), groups, localGroups, meters, this::fail);

@@ -55,6 +55,11 @@ final class ClusterView implements ClusterStatus {
   }
 
   @Override
+  public List<Integer> found() {
+    return member.founding.order();
+  }
+
+  @Override
   public Backup backup() {
     return new ClusterBackup(
         member.config,

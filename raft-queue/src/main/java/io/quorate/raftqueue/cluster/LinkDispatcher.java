@@ -123,6 +123,7 @@ final class LinkDispatcher implements LinkListener {
     member.raft.reachable(link.node(), false);
     member.rpc.onClosed(link.node());
     member.standings.forget(link.node());
+    member.founding.forget(link.node());
     member.leaders.removeNode(link.node());
     member.flowControl.setAlarms(link.node(), NodeAlarms.NONE);
   }
@@ -197,6 +198,7 @@ final class LinkDispatcher implements LinkListener {
   private Ping describeNode() {
     Ping.Builder ping =
         member.flowControl.alarms(member.config.nodeId()).toPing().toBuilder()
+            .setOrigin(member.start.origin())
             .addAllProblems(member.problems.report())
             .putAllSilentMs(member.router.heardNodes())
             .setFitness(member.fitness.report(member.config.nodeId()).toMessage())
@@ -224,6 +226,7 @@ final class LinkDispatcher implements LinkListener {
   public void pinged(int node, Ping ping) {
     member.flowControl.setAlarms(
         node, member.members.isStandby(node) ? NodeAlarms.NONE : NodeAlarms.fromPing(ping));
+    member.founding.read(node, ping.getOrigin());
     member.standings.read(node, ping);
     member.standbyLag.read(node, ping);
     member.nodeIdentity.read(node, ping);

@@ -135,6 +135,16 @@ final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
     member.fail(new IdentityException(reason, false));
   }
 
+  /** An empty node asks the others at each start, and then joins their cluster. */
+  @Override
+  public void onUnknown(String reason) {
+    if (member.founding.isWaiting()) {
+      member.fail(new IdentityException("another node runs a cluster without this one", true));
+    } else {
+      onRefused(reason);
+    }
+  }
+
   /** Waits for a tick, which must not overwrite one of the next process. */
   @Override
   public void close() {

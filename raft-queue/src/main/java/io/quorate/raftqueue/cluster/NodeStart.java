@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
+import io.quorate.raftqueue.cluster.membership.Founding;
+import io.quorate.link.v1.Origin;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.link.v1.Location;
 import io.quorate.raftqueue.api.CatalogChange;
@@ -9,10 +11,14 @@ import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
-/** Starts the parts of a node in their order, after a recovery if nodes are named as lost. */
+/**
+ * Starts the parts of a node in their order. The Raft groups wait for a recovery if nodes are named
+ * as lost, and for the other nodes if this one is empty.
+ */
 final class NodeStart {
 
   private final ClusterMember member;
+  private volatile boolean hasStartedCatalog;
   private volatile boolean hasStartedGroups;
   private final CompletableFuture<Void> announced = new CompletableFuture<>();
 
@@ -26,8 +32,11 @@ final class NodeStart {
     if (member.lost.areNamed()) {
       listen(meters);
       member.background.execute(() -> recover(catalogGroup));
+    } else if (member.founding.isWaiting()) {
+      listen(meters);
+      member.founding.decision().thenRunAsync(() -> startEmpty(catalogGroup), member.background);
     } else {
-      member.localGroups.startGroups(catalogGroup);
+      startGroups(catalogGroup);
       listen(meters);
       startServing();
     }
@@ -56,13 +65,41 @@ final class NodeStart {
     try {
       member.lost.recover(
           member.raft, member.links, member.rpc, member.members.current(), this::callBack);
-      member.localGroups.startGroups(catalogGroup);
+      startGroups(catalogGroup);
       startServing();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // this node closes
     } catch (IOException | RuntimeException e) {
       member.fail(e);
     }
+  }
+
+  /** Starts when the other nodes have shown whether there is a cluster. */
+  private void startEmpty(RaftGroup catalogGroup) {
+    try {
+      if (!member.failed().isDone()) { // A node that is refused keeps its directory blank.
+        startGroups(catalogGroup);
+        startServing();
+      }
+    } catch (IOException | RuntimeException e) {
+      member.fail(e);
+    }
+  }
+
+  private void startGroups(RaftGroup catalogGroup) throws IOException {
+    member.localGroups.startGroups(
+        catalogGroup, member.founding.decision().join() == Founding.Decision.FOUND);
+    hasStartedCatalog = true;
+  }
+
+  /** Returns what this node tells empty ones about its cluster. */
+  Origin origin() {
+    RaftGroup catalogGroup = member.groups.get(RaftGroup.CATALOG);
+    // Data from before the feature levels has no membership. Each election writes one entry.
+    return member.founding.origin(
+        member.config.joins()
+            || member.members.current().version() > 0
+            || (hasStartedCatalog && catalogGroup != null && catalogGroup.lastLogged().index() > 0));
   }
 
   private void callBack(int node) {

@@ -228,12 +228,17 @@ final class TestCluster implements AutoCloseable {
     // A founder that started late has empty replicas, which elect nobody if their leader fails.
     awaitOrTell(
         () ->
-            members.values().stream()
-                .flatMap(member -> member.groups.values().stream())
-                .noneMatch(group -> group.standing() == RaftGroup.Standing.BEHIND));
+            members.entrySet().stream()
+                .allMatch(member -> hasAllData(member.getKey(), member.getValue())));
     // A node is ready without its links to nodes that lead nothing.
     awaitOrTell(() -> members.values().stream().allMatch(this::reachesAll));
     return this;
+  }
+
+  private static boolean hasAllData(int node, ClusterMember member) {
+    return member.status().groups().stream()
+        .filter(group -> group.members().contains(node))
+        .allMatch(group -> member.status().hasData(node, group.id()));
   }
 
   private boolean reachesAll(ClusterMember member) {

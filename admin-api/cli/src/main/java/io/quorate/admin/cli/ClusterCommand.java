@@ -1,5 +1,7 @@
 package io.quorate.admin.cli;
 
+import io.quorate.admin.v1.FoundResponse;
+import io.quorate.admin.v1.FoundRequest;
 import com.google.gson.JsonObject;
 import io.grpc.Channel;
 import io.grpc.StatusException;
@@ -143,6 +145,24 @@ final class ClusterCommand extends CommandGroup {
       case 1 -> "1 more node may fail";
       default -> nodes + " more nodes may fail";
     };
+  }
+
+  @Command(
+      name = "found",
+      description = {
+        "Begin a new cluster although a node of cluster.nodes does not run.",
+        "",
+        "Empty nodes wait for all listed nodes, because a missing one may have the data. Use this"
+            + " command only if none has. It needs --key, since there are no users yet."
+      },
+      footer = "  quorate --key /var/lib/quorate/data/operator.key cluster found")
+  void found() {
+    FoundResponse reply =
+        root.call(ClusterServiceGrpc.getFoundMethod(), FoundRequest.getDefaultInstance());
+    root.printLine(
+        reply,
+        "the cluster is founded; these nodes get their replicas when they start: "
+            + NodeCommand.list(reply.getAbsentNodesList()));
   }
 
   @Command(

@@ -96,7 +96,7 @@ public final class BackupRestore {
   private void run() throws IOException {
     Path data = config.raftDirectory();
     Path marker = config.dataDir().resolve(RESTORED);
-    if (!isEmpty(data)) {
+    if (GroupFounder.hasGroups(data)) {
       if (!Files.exists(marker)
           || (Files.exists(backup.resolve(ClusterBackup.MANIFEST))
               && !Files.readString(marker).equals(ManifestFile.read(backup).getId()))) {
@@ -131,20 +131,13 @@ public final class BackupRestore {
       }
       moveSegments();
       DurableFiles.write(marker, manifest.getId());
-      Files.move(groups, data, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.delete(data);
+      Files.move(groups, data, StandardCopyOption.ATOMIC_MOVE);
       DurableFiles.forceDirectory(config.dataDir());
     } finally {
       DurableFiles.delete(temporary);
     }
     LOG.info("restored {} groups", manifest.getGroupsCount());
-  }
-
-  private static boolean isEmpty(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.findAny().isEmpty();
-    } catch (NoSuchFileException e) {
-      return true;
-    }
   }
 
   // ---- the backup

@@ -64,6 +64,10 @@ public record ClusterConfig(
 
   /** The directory with the Raft groups of this node. */
   public Path raftDirectory() {
+    return raftDirectory(dataDir);
+  }
+
+  public static Path raftDirectory(Path dataDir) {
     return dataDir.resolve("raft");
   }
 

@@ -43,6 +43,9 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
   public interface Listener {
     void onRefused(String reason);
 
+    /** Another node runs a cluster that does not know this one. */
+    void onUnknown(String reason);
+
     /** The cluster knows a later incarnation of this node. */
     void onOutdated(long incarnation);
   }
@@ -116,8 +119,11 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
     if (hasDeparted(other.getNode())) {
       return null; // it needs the link to learn that, and what it remembers does not count
     }
-    if (other.getRefusal().getIsFinal()) {
+    if (other.getRefusal().getIsFinal() && other.getRefusal().getIsNumberInUse()) {
       stop(other.getRefusal().getReason());
+    } else if (other.getRefusal().getIsFinal()) {
+      ownRefusal = other.getRefusal().getReason();
+      listener.onUnknown(other.getRefusal().getReason());
     } else if (other.hasReceiverRun() && !other.getRefusal().getIsNumberInUse()) {
       String fork = checkOwnDirectory(other.getNode(), other.getReceiverRun());
       if (fork != null) {

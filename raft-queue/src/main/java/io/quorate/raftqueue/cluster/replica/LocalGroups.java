@@ -115,11 +115,17 @@ public final class LocalGroups {
     return group;
   }
 
-  /** Starts the catalog, and the shards that are on disk or that this node founds. */
-  public void startGroups(RaftGroup catalogGroup) throws IOException {
+  /**
+   * Starts the catalog, and the shards that are on disk or that this node founds.
+   *
+   * @param founds whether this node founds the cluster now
+   */
+  public void startGroups(RaftGroup catalogGroup, boolean founds) throws IOException {
     Membership founders = config.founders();
-    boolean joins = config.joins() || differing.step(RaftGroup.CATALOG) == Step.REBUILDING;
-    boolean founds = !joins && !raft.isStored(RaftGroup.CATALOG);
+    boolean joins =
+        config.joins()
+            || differing.step(RaftGroup.CATALOG) == Step.REBUILDING
+            || !(founds || raft.isStored(RaftGroup.CATALOG));
     raft.startGroup(catalogGroup, joins ? List.of() : List.copyOf(founders.nodes().keySet()));
     Map<RaftGroup, List<Integer>> shards = new LinkedHashMap<>();
     for (int shard = 0; shard < ClusterSettings.MAX_SHARDS; shard++) {

@@ -54,6 +54,11 @@ class ProcessGuardTest {
     }
 
     @Override
+    public void onUnknown(String reason) {
+      onRefused(reason);
+    }
+
+    @Override
     public void onOutdated(long incarnation) {
       end = "after " + incarnation;
     }

@@ -164,6 +164,13 @@ public interface ClusterStatus {
     throw new UnsupportedOperationException("only the administration replies here");
   }
 
+  /**
+   * Founds the cluster with those of its listed nodes that run. Returns the others.
+   *
+   * @throws RefusedException unless this node is empty, and a majority of the listed nodes runs
+   */
+  List<Integer> found();
+
   /** Begins a backup of all groups. */
   Backup backup();
 

@@ -50,7 +50,8 @@ public record Problem(
     REPLICA_CATCHING_UP,
     OPERATION_FAILED,
     QUEUE_QUARANTINED,
-    LEVEL_TOO_LOW;
+    LEVEL_TOO_LOW,
+    NOT_FOUNDED;
 
     public String label() {
       return name().toLowerCase(Locale.ROOT);

@@ -27,6 +27,12 @@ public record GroupFounder(Path dataDirectory, String cluster, RatisConfig.Peer 
     return RatisNode.groupId(cluster, group).getUuid().toString();
   }
 
+  /** Returns whether a replica has started in a {@link RatisConfig#dataDirectory}. */
+  public static boolean hasGroups(Path dataDirectory) throws IOException {
+    return DurableFiles.list(dataDirectory).stream()
+        .anyMatch(path -> !path.endsWith(RatisNode.NO_GROUPS));
+  }
+
   /**
    * Creates a group.
    *

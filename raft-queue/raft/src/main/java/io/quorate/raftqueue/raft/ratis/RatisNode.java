@@ -56,6 +56,9 @@ public final class RatisNode implements RaftNode {
   /** Prefix of the directory of a removed replica, until it is deleted. */
   private static final String REMOVED_PREFIX = "removed-";
 
+  /** The directory that Ratis searches for groups, and that stays empty. */
+  static final String NO_GROUPS = "none";
+
   private final RatisConfig config;
   private final RaftServer server;
   private final GroupRegistry registry;
@@ -142,7 +145,7 @@ public final class RatisNode implements RaftNode {
     // none
     // if a log is empty. start() adds the groups with their configured members, so Ratis must find
     // an empty directory here.
-    RatisProperties.setStorage(properties, config.dataDirectory().resolve("none"));
+    RatisProperties.setStorage(properties, config.dataDirectory().resolve(NO_GROUPS));
     RaftServer server =
         RaftServer.newBuilder()
             .setServerId(PeerIds.peerId(config.node()))
