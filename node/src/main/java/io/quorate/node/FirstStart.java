@@ -95,7 +95,9 @@ final class FirstStart {
           "node %d was removed from the cluster, and a new node needs a new number: replace the settings node.id and cluster.nodes by cluster.join = %s"
               .formatted(self.id(), address(member)));
     }
-    return known == null || known.directory().equals(data.id())
+    return known == null
+            || known.state() == Membership.State.REPLACING
+            || known.directory().equals(data.id())
         ? join(settings.settings().with(ClusterSettings.JOIN, address(member)))
         : self.id();
   }

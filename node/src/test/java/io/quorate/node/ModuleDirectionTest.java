@@ -217,8 +217,9 @@ class ModuleDirectionTest {
                       "MoveTable",
                       "MessageApplier",
                       "BackupRestore",
-                      // This proposes what only level 4 can apply.
+                      // These propose what only level 4 can apply.
                       "SplitSearch",
+                      "Maintenance",
                       // These raise the level, or hold a node back until it has risen.
                       "Upgrade",
                       "MembershipTask",

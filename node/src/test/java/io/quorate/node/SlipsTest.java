@@ -149,18 +149,7 @@ class SlipsTest extends ThreeServers {
     new CommandCalls(real.get(0).node()).succeed("node remove 3 --wait 60s");
     assertThatThrownBy(start(3, "new")::node).hasMessageContaining("needs a new number");
 
-    Server joined =
-        start(
-            3,
-            "new",
-            "node.id",
-            null,
-            "cluster.nodes",
-            null,
-            "raft.port",
-            "" + ports.get(2),
-            "cluster.join",
-            "127.0.0.1:" + ports.get(0));
+    Server joined = join("new", ports.get(2));
 
     assertThat(publish(joined)).isEqualTo(2L * QUEUES.size());
     awaitLine("this is node 4 now");

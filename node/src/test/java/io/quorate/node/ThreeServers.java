@@ -172,6 +172,17 @@ abstract class ThreeServers {
     return server;
   }
 
+  /** Starts a server that has no number, and asks server 1 for one. */
+  Server join(String data, int raftPort) throws Exception {
+    String[] changes = {
+      "node.id", null,
+      "cluster.nodes", null,
+      "raft.port", "" + raftPort,
+      "cluster.join", "127.0.0.1:" + ports.get(0)
+    };
+    return start(3, data, changes);
+  }
+
   void assertRefused(Server server, String cause) throws Exception {
     assertThat(server.stop.get(60, TimeUnit.SECONDS)).isEqualTo(ExitCode.CONFIGURATION);
     assertThat(server.node().amqpPort()).isZero();

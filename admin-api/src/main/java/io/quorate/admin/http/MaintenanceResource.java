@@ -88,7 +88,7 @@ record MaintenanceResource(Services services) implements Routes.Resource {
         .put(
             "/quorate/v1/nodes/:node/state",
             ADMINISTRATOR,
-            "drains, activates or removes a node; with plan only says what would move")
+            "drains, activates, replaces or removes a node; with plan only says what would move")
         .body("state string", "plan boolean?")
         .oneLater(NodeChangeView.class, this::setNodeState);
     routes
@@ -176,7 +176,10 @@ record MaintenanceResource(Services services) implements Routes.Resource {
           case "active" -> NodeState.NODE_STATE_ACTIVE;
           case "draining" -> NodeState.NODE_STATE_DRAINING;
           case "leaving" -> NodeState.NODE_STATE_LEAVING;
-          default -> throw HttpError.badRequest("expected the state active, draining or leaving");
+          case "replacing" -> NodeState.NODE_STATE_REPLACING;
+          default ->
+              throw HttpError.badRequest(
+                  "expected the state active, draining, leaving or replacing");
         };
     SetNodeStateRequest request =
         SetNodeStateRequest.newBuilder()

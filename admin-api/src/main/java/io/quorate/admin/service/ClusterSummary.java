@@ -63,14 +63,8 @@ public final class ClusterSummary {
     }
     for (ClusterStatus.Node node : status.nodes()) {
       response.addNodes(node(node, all).setMayStop(redundancy.needing(node.id()).isEmpty()));
-      if (node.state() == Membership.State.LEAVING) {
-        List<Integer> kept = status.outcome(membership).shardsOf(node.id());
-        response.addProblems(
-            "node %d is leaving: %s"
-                .formatted(
-                    node.id(), kept.isEmpty() ? "its replicas are being moved" : noRoom(kept)));
-      }
     }
+    addChangesOfNodes(membership, all, response);
     List<DiskForecast> disks = status.disks();
     disks.forEach(disk -> response.addDisks(toMessage(disk)));
     boolean isAvailable = all.stream().allMatch(ClusterSummary::isAvailable);
@@ -104,6 +98,46 @@ public final class ClusterSummary {
       }
     }
     return response.setBalance(status.balance()).build();
+  }
+
+  /** Adds the nodes that leave or are being replaced, and what remains to be copied for that. */
+  private void addChangesOfNodes(
+      Membership membership, List<Shard> all, GetStatusResponse.Builder response) {
+    Membership outcome = null;
+    for (ClusterStatus.Node node : status.nodes()) {
+      if (node.state() == Membership.State.REPLACING) {
+        response.addProblems("node %d waits for the server that replaces it".formatted(node.id()));
+      } else if (node.state() == Membership.State.FILLING) {
+        outcome = membership;
+        response.addProblems("node %d is new, and receives its data".formatted(node.id()));
+      } else if (node.state() == Membership.State.LEAVING) {
+        outcome = status.outcome(membership);
+        List<Integer> kept = outcome.shardsOf(node.id());
+        response.addProblems(
+            "node %d is leaving: %s"
+                .formatted(
+                    node.id(), kept.isEmpty() ? "its replicas are being moved" : noRoom(kept)));
+      }
+    }
+    if (outcome != null) {
+      for (Shard shard : all) {
+        for (int node : outcome.shards().getOrDefault(shard.getId(), List.of())) {
+          if (status.isReachable(node) && !status.hasData(node, shard.getId())) {
+            response
+                .setReplicasToCopy(response.getReplicasToCopy() + 1)
+                .setBytesToCopy(response.getBytesToCopy() + countMissingBytes(shard, node));
+          }
+        }
+      }
+    }
+  }
+
+  private long countMissingBytes(Shard shard, int node) {
+    return shard.getCopiesList().stream()
+        .filter(copy -> copy.getNode() == node && copy.getTotalBytes() > 0)
+        .mapToLong(copy -> Math.max(0, copy.getTotalBytes() - copy.getSentBytes()))
+        .findFirst()
+        .orElseGet(() -> status.shardBytes(shard.getId()));
   }
 
   /** Whoever may read the status may see all queues, but the health pages are open to everyone. */

@@ -1,5 +1,6 @@
 package io.quorate.admin.service;
 
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.admin.v1.Move;
 import io.quorate.admin.v1.Replica;
@@ -67,7 +68,7 @@ public final class Maintenance {
 
   // ---- nodes
 
-  /** Activates, drains or removes a node. Completes when the cluster has stored the change. */
+  /** Activates, drains, replaces or removes a node. Completes when the cluster has stored the change. */
   public CompletableFuture<SetNodeStateResponse> setNodeState(SetNodeStateRequest request) {
     return onMembership(current -> setNodeState(request, current), MAX_ATTEMPTS);
   }
@@ -82,9 +83,10 @@ public final class Maintenance {
           case NODE_STATE_ACTIVE -> Membership.State.ACTIVE;
           case NODE_STATE_DRAINING -> Membership.State.DRAINING;
           case NODE_STATE_LEAVING -> Membership.State.LEAVING;
+          case NODE_STATE_REPLACING -> Membership.State.REPLACING;
           default ->
               throw new RefusedException(
-                  Reason.COMMAND_INVALID, "invalid state: expected active, draining or leaving");
+                  Reason.COMMAND_INVALID, "invalid state: expected active, draining, leaving or replacing");
         };
     Membership.Node node = current.nodes().get(request.getNode());
     if (node == null) {
@@ -110,6 +112,12 @@ public final class Maintenance {
           Reason.PRECONDITION_FAILED,
           "node %d is a standby: it can be stopped or removed, and takes over with cluster.lost"
               .formatted(node.id()));
+    }
+    if (state == Membership.State.REPLACING && current.level() < Release.LEVEL_4) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "a replacement needs feature level 4, but the cluster has level %d: run 'quorate cluster upgrade', or add a node and remove node %d"
+              .formatted(current.level(), node.id()));
     }
     // A standby node has nothing to give away, and one that leaves would get a vote in the catalog.
     Membership changed = current.with(node.withState(isStandby ? Membership.State.REMOVED : state));

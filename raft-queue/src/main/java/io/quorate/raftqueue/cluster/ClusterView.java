@@ -174,6 +174,11 @@ final class ClusterView implements ClusterStatus {
     return member.standings.hasData(node, group);
   }
 
+  @Override
+  public long shardBytes(int shard) {
+    return member.diskSpace.bytesOf(shard);
+  }
+
   private @Nullable Release release(int node) {
     PeerLink link = member.links.peer(node);
     return node == nodeId() ? Release.THIS : link == null ? null : link.release();

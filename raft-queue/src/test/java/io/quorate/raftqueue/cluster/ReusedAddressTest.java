@@ -85,7 +85,7 @@ class ReusedAddressTest {
       assertThatThrownBy(() -> cluster.join("127.0.0.1", port, Duration.ZERO))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("the address 127.0.0.1:" + port + " belongs to node 3")
-          .hasMessageContaining("run 'quorate node remove 3'");
+          .hasMessageContaining("run 'quorate node replace 3'");
       assertThat(membership(cluster, 1).nodes()).containsOnlyKeys(1, 2, 3);
 
       change(cluster, current -> current.with(current.nodes().get(3).withState(State.LEAVING)));

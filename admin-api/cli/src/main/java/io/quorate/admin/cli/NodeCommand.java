@@ -1,5 +1,6 @@
 package io.quorate.admin.cli;
 
+import java.util.concurrent.TimeUnit;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "node",
     description = {
-      "List, drain and remove nodes.",
+      "List, drain, replace and remove nodes.",
       "",
       "A new node joins when it starts with --cluster-join and the address of another node."
     })
@@ -111,7 +112,7 @@ final class NodeCommand extends CommandGroup {
     }
   }
 
-  @Command(name = "resume", description = "Let a node that was drained or is leaving stay.")
+  @Command(name = "resume", description = "Let a node stay that was drained, is leaving or is to be replaced.")
   void resume(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = PLAN) boolean plan) {
@@ -143,6 +144,54 @@ final class NodeCommand extends CommandGroup {
     }
   }
 
+  @Command(
+      name = "replace",
+      description = {
+        "Give the place of a dead or a living node to a new server, and show the progress.",
+        "",
+        "Run this command first, at another node. Then start the new server with an empty data"
+            + " directory. With the old configuration file, or at the old address, it gets the old"
+            + " number. Otherwise it gets a new number, and the old node is removed. If the command"
+            + " is interrupted, the work goes on. 'quorate node resume' cancels it."
+      })
+  void replace(
+      @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
+      @Option(names = "--plan", description = PLAN) boolean plan,
+      @Option(
+              names = "--wait",
+              paramLabel = "TIME",
+              converter = Durations.class,
+              description = "Fail after this time. Otherwise the command waits until the end.")
+          @Nullable Duration wait) {
+    GetStatusResponse before =
+        root.call(ClusterServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance());
+    if (plan || !ReplacementProgress.hasSuccessor(before, node)) {
+      SetNodeStateResponse reply = request(plan, node, NodeState.NODE_STATE_REPLACING);
+      root.printLine(reply, "node " + node + " is to be replaced" + Quorate.onlyPlanned(plan));
+    }
+    if (!plan) {
+      Notes notes = new Notes();
+      GetStatusResponse after =
+          await(wait, status -> notes.show(ReplacementProgress.findObstacle(status, node)));
+      root.printNote(ReplacementProgress.describeEnd(after, node));
+    }
+  }
+
+  /** Prints what a command waits for when that changes, and figures at most every two seconds. */
+  private final class Notes {
+    private String last = "";
+    private long nextNanos = System.nanoTime();
+
+    @Nullable String show(@Nullable String note) {
+      if (note != null && !note.equals(last) && System.nanoTime() - nextNanos >= 0) {
+        root.printNote(Table.printable(note));
+        last = note;
+        nextNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(2);
+      }
+      return note;
+    }
+  }
+
   /** Null if the node can be stopped, and all shards and the catalog have a majority then. */
   private static @Nullable String whyNotToStop(GetStatusResponse status, int number) {
     for (Node node : status.getNodesList()) {
@@ -169,10 +218,13 @@ final class NodeCommand extends CommandGroup {
   /**
    * Asks for the state of the cluster until nothing is left to wait for.
    *
+   * @param limit null for none
    * @param obstacle what the command waits for; null if it is done
+   * @return the last state
    */
-  private void await(Duration limit, Function<GetStatusResponse, @Nullable String> obstacle) {
-    long end = System.nanoTime() + limit.toNanos();
+  private GetStatusResponse await(
+      @Nullable Duration limit, Function<GetStatusResponse, @Nullable String> obstacle) {
+    long begin = System.nanoTime();
     try (AdminClient client = root.connect()) {
       while (true) {
         GetStatusResponse status =
@@ -180,9 +232,9 @@ final class NodeCommand extends CommandGroup {
                 ClusterServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance());
         String left = obstacle.apply(status);
         if (left == null) {
-          return;
+          return status;
         }
-        if (System.nanoTime() >= end) {
+        if (limit != null && System.nanoTime() - begin >= limit.toNanos()) {
           throw AdminException.failed(left + "; the work goes on: see 'quorate cluster status'");
         }
         Thread.sleep(POLL_MS);
@@ -192,10 +244,14 @@ final class NodeCommand extends CommandGroup {
     }
   }
 
-  private void set(boolean plan, int node, NodeState state, String done) {
+  private SetNodeStateResponse request(boolean plan, int node, NodeState state) {
     SetNodeStateRequest request =
         SetNodeStateRequest.newBuilder().setNode(node).setState(state).setPlan(plan).build();
-    SetNodeStateResponse reply = root.call(ClusterServiceGrpc.getSetNodeStateMethod(), request);
+    return root.call(ClusterServiceGrpc.getSetNodeStateMethod(), request);
+  }
+
+  private void set(boolean plan, int node, NodeState state, String done) {
+    SetNodeStateResponse reply = request(plan, node, state);
     root.print(reply, out -> print(reply, plan, done, out));
   }
 

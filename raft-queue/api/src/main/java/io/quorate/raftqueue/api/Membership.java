@@ -50,7 +50,11 @@ public record Membership(
     /** Has no replica and must not take part any more. Its number is not given again. */
     REMOVED,
     /** Has a copy of every group, but no vote, no leadership and no clients. From level 2 on. */
-    STANDBY
+    STANDBY,
+    /** As {@link #DRAINING}, until a new server takes its place. From level 4 on. */
+    REPLACING,
+    /** A new server has its number, and leads nothing until it has the data. From level 4 on. */
+    FILLING
   }
 
   /**
@@ -99,7 +103,10 @@ public record Membership(
 
     /** Whether it should have replicas. */
     public boolean isMember() {
-      return state == State.ACTIVE || state == State.DRAINING;
+      return switch (state) {
+        case ACTIVE, DRAINING, REPLACING, FILLING -> true;
+        case LEAVING, REMOVED, STANDBY -> false;
+      };
     }
   }
 
@@ -114,6 +121,13 @@ public record Membership(
   public Membership with(Node node) {
     SortedMap<Integer, Node> changed = new TreeMap<>(nodes);
     changed.put(node.id(), node);
+    return new Membership(version + 1, level, changed, shards, founding, clusterId);
+  }
+
+  /** The next version, in which a node leaves and a new one takes its place. */
+  public Membership withSuccessor(Node leaving, Node successor) {
+    SortedMap<Integer, Node> changed = with(successor).nodes;
+    changed.put(leaving.id(), leaving.withState(State.LEAVING));
     return new Membership(version + 1, level, changed, shards, founding, clusterId);
   }
 

@@ -197,7 +197,7 @@ public final class QueueBalancer {
       }
     }
     for (ClusterStatus.Node node : nodes) {
-      if (node.state() == Membership.State.DRAINING || node.state() == Membership.State.LEAVING) {
+      if (node.state() != Membership.State.ACTIVE && node.state() != Membership.State.STANDBY) {
         return "node %d is drained or leaving".formatted(node.id());
       }
     }

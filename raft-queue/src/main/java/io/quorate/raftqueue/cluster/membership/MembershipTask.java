@@ -315,6 +315,12 @@ public final class MembershipTask {
     if (!current.founding().isEmpty() && voters.keySet().containsAll(current.founding())) {
       return current.founded();
     }
+    for (Membership.Node node : current.present()) {
+      if (node.state() == State.FILLING && hasAllData(current, node.id())) {
+        LOG.info("node {} has all its data, and its replacement is complete", node.id());
+        return current.with(node.withState(State.ACTIVE));
+      }
+    }
     Set<Integer> lost = lost();
     Membership voted = voterPlanner(lost).next(current);
     if (voted != null || !current.founding().isEmpty() || isCatalogChanging(current)) {
@@ -333,8 +339,14 @@ public final class MembershipTask {
       return current.with(leaving);
     }
     Membership next = moves.next(replicaPlanner(current, lost));
-    restingVersion = next == null && moves.areDone() ? current.version() : -1;
+    boolean isFilling = current.present().stream().anyMatch(node -> node.state() == State.FILLING);
+    restingVersion = next == null && moves.areDone() && !isFilling ? current.version() : -1;
     return next;
+  }
+
+  private boolean hasAllData(Membership current, int node) {
+    return status.hasData(node, RaftGroup.CATALOG)
+        && current.shardsOf(node).stream().allMatch(shard -> status.hasData(node, shard));
   }
 
   /** A node that joins gets the catalog before its shards. No shard waits for a standby. */

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.membership;
 
+import java.util.Comparator;
 import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
 import io.quorate.raftqueue.api.CatalogChange.PutMembership;
@@ -74,30 +75,39 @@ public final class NodeAdmission {
               "node %d was removed: expected an empty data directory".formatted(known.id()))
           : CompletableFuture.completedFuture(reply(known.id(), current));
     }
-    int number = request.getNode() == 0 ? nextNumber() : request.getNode();
-    if (current.nodes().containsKey(number) || lostNodes.contains(number)) {
+    Membership.Node replaced = findReplaced(current, request);
+    int number =
+        request.getNode() != 0
+            ? request.getNode()
+            : replaced != null && isAt(replaced, request.getHost(), request.getRaftPort())
+                ? replaced.id()
+                : nextNumber();
+    boolean keepsNumber = replaced != null && replaced.id() == number;
+    if (!keepsNumber && (current.nodes().containsKey(number) || lostNodes.contains(number))) {
       return RefusedException.future(
           Reason.PRECONDITION_FAILED,
-          "node.id %d belongs to another node, or did: expected a new number, or none"
+          ("node.id %d belongs to another node, or did: expected a new number, or none. To give a"
+                  + " new server the number of a member, first run 'quorate node replace %1$d'")
               .formatted(number));
+    }
+    // These refusals are not final: the node asks again, and joins as soon as the cause has ended.
+    if (keepsNumber && status.isReachable(number)) {
+      return RefusedException.future(
+          Reason.UNAVAILABLE,
+          "node %d still runs: stop it, and this node takes its place".formatted(number));
     }
     Membership.Node occupant =
         findOtherAt(current, number, request.getHost(), request.getRaftPort());
     if (occupant != null) {
-      // Not final: the node asks again, and joins as soon as the member is removed or has moved.
       return RefusedException.future(Reason.UNAVAILABLE, explainOccupied(occupant));
     }
-    Membership next =
-        current.with(
-            new Membership.Node(
-                number,
-                request.getHost(),
-                request.getRaftPort(),
-                request.getZone(),
-                request.getDirectory(),
-                request.getStandby() ? State.STANDBY : State.ACTIVE,
-                !request.getStandby() && VoterPlanner.hasAllVoters(current)));
-    LOG.info("node {} joins at {}:{}", number, request.getHost(), request.getRaftPort());
+    Membership next = admit(current, request, number, replaced);
+    LOG.info(
+        "node {} joins at {}:{}{}",
+        number,
+        request.getHost(),
+        request.getRaftPort(),
+        replaced == null ? "" : ", in the place of the former node " + replaced.id());
     return catalog
         .changeCatalog(new PutMembership(next))
         .handle(
@@ -109,6 +119,43 @@ public final class NodeAdmission {
               }
               return reply(number, next);
             });
+  }
+
+  /**
+   * Returns the node whose place a new one takes; null if it is a further node. Of the nodes that
+   * wait for a successor, the one with its number comes first, and then the one with its address.
+   */
+  private static Membership.@Nullable Node findReplaced(Membership current, JoinRequest request) {
+    return current.nodes().values().stream()
+        .filter(node -> node.state() == State.REPLACING && !request.getStandby())
+        .max(
+            Comparator.comparing((Membership.Node node) -> node.id() == request.getNode())
+                .thenComparing(node -> isAt(node, request.getHost(), request.getRaftPort())))
+        .orElse(null);
+  }
+
+  /** Returns the membership with a new node, which may take the place or the number of another. */
+  private static Membership admit(
+      Membership current, JoinRequest request, int number, Membership.@Nullable Node replaced) {
+    Membership.Node added =
+        new Membership.Node(
+            number,
+            request.getHost(),
+            request.getRaftPort(),
+            request.getZone(),
+            request.getDirectory(),
+            request.getStandby() ? State.STANDBY : State.ACTIVE,
+            !request.getStandby() && VoterPlanner.hasAllVoters(current));
+    if (replaced == null) {
+      return current.with(added);
+    }
+    return replaced.id() == number
+        ? current.with(added.withState(State.FILLING).withVote(!replaced.isListener()))
+        : current.withSuccessor(replaced, added);
+  }
+
+  private static boolean isAt(Membership.Node node, String host, int port) {
+    return node.host().equalsIgnoreCase(host) && node.raftPort() == port;
   }
 
   /** A catalog that went back may not know a lost node, whose number is refused all the same. */
@@ -127,7 +174,7 @@ public final class NodeAdmission {
       Membership current, int self, String host, int port) {
     return current.present().stream()
         .filter(node -> node.id() != self)
-        .filter(node -> node.host().equalsIgnoreCase(host) && node.raftPort() == port)
+        .filter(node -> isAt(node, host, port))
         .findFirst()
         .orElse(null);
   }
@@ -141,8 +188,8 @@ public final class NodeAdmission {
       advice = "That node is running, so give the new node another cluster.address";
     } else {
       advice =
-          ("If that node has lost its data, run 'quorate node remove %d', and the new node can join"
-                  + " afterwards. Otherwise start that node with its data directory")
+          ("If that node has lost its data, run 'quorate node replace %d', and the new node takes"
+                  + " its place. Otherwise start that node with its data directory")
               .formatted(member.id());
     }
     return "the address %s:%d belongs to node %d. %s"

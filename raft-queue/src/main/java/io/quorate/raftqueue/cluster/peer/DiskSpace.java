@@ -24,6 +24,11 @@ public final class DiskSpace {
     return free.getOrDefault(node, 0L);
   }
 
+  /** The bytes of the messages of a shard; 0 if it had no leader yet. */
+  public long bytesOf(int shard) {
+    return shards.getOrDefault(shard, 0L);
+  }
+
   /** The bytes of the messages of each shard, without shards that had no leader yet. */
   public Map<Integer, Long> shards() {
     return Map.copyOf(shards);

@@ -83,6 +83,11 @@ public interface ClusterStatus {
     return true;
   }
 
+  /** The bytes of the messages of a shard, as its leader has last reported them. */
+  default long shardBytes(int shard) {
+    return 0;
+  }
+
   /** Log entries that a replica may be behind and still counts as up to date. */
   long MAX_LAG_ENTRIES = 1_000;
 
