@@ -101,12 +101,16 @@ final class DataContents {
 
   /** Old replicas count too: the migration checks them. */
   private boolean hasReplica(String cluster) throws IOException {
-    Path groups = directory.resolve(CLUSTER).resolve(RAFT);
+    // A replica that is being moved has a prefix before its name.
+    List<String> names =
+        list(directory.resolve(CLUSTER).resolve(RAFT)).stream()
+            .filter(Files::isDirectory)
+            .map(path -> path.getFileName().toString())
+            .toList();
     return !list(directory.resolve(StoreMigration.STORE).resolve(RAFT)).isEmpty()
-        || (Files.isDirectory(groups)
-            && IntStream.range(RaftGroup.CATALOG, ClusterSettings.MAX_SHARDS)
-                .mapToObj(group -> groups.resolve(GroupFounder.directoryName(cluster, group)))
-                .anyMatch(Files::isDirectory));
+        || IntStream.range(RaftGroup.CATALOG, ClusterSettings.MAX_SHARDS)
+            .mapToObj(group -> GroupFounder.directoryName(cluster, group))
+            .anyMatch(group -> names.stream().anyMatch(name -> name.endsWith(group)));
   }
 
   private List<String> findUnknown() throws IOException {

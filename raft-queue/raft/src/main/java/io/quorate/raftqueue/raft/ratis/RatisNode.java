@@ -107,6 +107,7 @@ public final class RatisNode implements RaftNode {
       throws IOException {
     RatisLibrary.prepare();
     Files.createDirectories(config.dataDirectory());
+    ReplicaFiles.finishMoves(config.dataDirectory());
     for (Path path : DurableFiles.list(config.dataDirectory())) {
       if (path.getFileName().toString().startsWith(REMOVED_PREFIX)) {
         DurableFiles.delete(path);
@@ -269,7 +270,7 @@ public final class RatisNode implements RaftNode {
   }
 
   /** Moves the files of a replica that does not run. Its term and its vote stay. */
-  public void moveFiles(int id, Path target) throws IOException {
+  public synchronized void moveFiles(int id, Path target) throws IOException {
     files(id).moveTo(target);
   }
 

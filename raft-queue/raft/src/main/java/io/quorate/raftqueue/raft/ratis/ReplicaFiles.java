@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 /** The files of a replica that is not started. Not thread-safe. */
 final class ReplicaFiles {
 
+  /** Prefix of the directory that has the vote of a replica while that replica is being moved. */
+  static final String SUCCESSOR_PREFIX = "vote-";
+
   private final Path directory;
   private final Path log;
 
@@ -212,14 +215,40 @@ final class ReplicaFiles {
    * node becomes a member again, it must not vote twice in a term.
    */
   void moveTo(Path target) throws IOException {
-    Path vote = Path.of("current", VoteFiles.VOTE);
+    Path parent = Objects.requireNonNull(directory.getParent());
+    Path successor = directory.resolveSibling(SUCCESSOR_PREFIX + directory.getFileName());
     DurableFiles.delete(target);
-    Files.move(directory, target, StandardCopyOption.ATOMIC_MOVE);
-    if (Files.exists(target.resolve(vote))) {
-      Files.createDirectories(log);
-      Files.copy(target.resolve(vote), directory.resolve(vote));
-      DurableFiles.forceTree(directory);
+    DurableFiles.delete(successor);
+    new VoteFiles(log).restore();
+    if (Files.exists(log.resolve(VoteFiles.VOTE))) {
+      Path nextLog = Files.createDirectories(successor.resolve(log.getFileName()));
+      Files.copy(log.resolve(VoteFiles.VOTE), nextLog.resolve(VoteFiles.VOTE));
+      DurableFiles.forceTree(successor);
+      DurableFiles.forceDirectory(parent);
     }
-    DurableFiles.forceDirectory(Objects.requireNonNull(directory.getParent()));
+    Files.move(directory, target, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.forceDirectory(parent);
+    finishMoves(parent);
+  }
+
+  /**
+   * Gives each replica that was moved away the directory with its vote. If a crash came before the
+   * move, the replica still has its own. Call before any replica starts.
+   *
+   * @param parent has the directories of all groups
+   */
+  static void finishMoves(Path parent) throws IOException {
+    for (Path successor : DurableFiles.list(parent)) {
+      String name = successor.getFileName().toString();
+      if (name.startsWith(SUCCESSOR_PREFIX)) {
+        Path directory = parent.resolve(name.substring(SUCCESSOR_PREFIX.length()));
+        if (Files.exists(directory)) {
+          DurableFiles.delete(successor);
+        } else {
+          Files.move(successor, directory, StandardCopyOption.ATOMIC_MOVE);
+        }
+        DurableFiles.forceDirectory(parent);
+      }
+    }
   }
 }

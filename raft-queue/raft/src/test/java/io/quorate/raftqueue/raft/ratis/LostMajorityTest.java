@@ -3,6 +3,8 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredReplica;
 import io.quorate.raftqueue.raft.ratis.storage.CutMark;
@@ -149,6 +151,33 @@ class LostMajorityTest {
     }
   }
 
+  /** The process dies when the directory with the vote is ready, before or after the move. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCrashInTheMoveOfAReplicaKeepsItsVote(boolean hasMoved) throws Exception {
+    try (TestCluster cluster = TestCluster.steady(directory)) {
+      propose(cluster, 5);
+      int voter = cluster.leader();
+      Path replica = cluster.directory(voter);
+      cluster.close();
+      Path vote = Path.of("current", VoteFiles.VOTE);
+      String before = Files.readString(replica.resolve(vote));
+      Path next = replica.resolveSibling(ReplicaFiles.SUCCESSOR_PREFIX + replica.getFileName());
+      Files.createDirectories(next.resolve("current"));
+      Files.writeString(next.resolve(vote), hasMoved ? before : "term=");
+      if (hasMoved) {
+        Files.move(replica, replica.resolveSibling("removed-" + replica.getFileName()));
+      }
+
+      try (RatisNode node = RatisNode.create(cluster.config(voter), List.of(), Map.of())) {
+        assertThat(node.isStored(TestCluster.GROUP)).isEqualTo(!hasMoved);
+      }
+
+      assertThat(replica.resolve(vote)).hasContent(before);
+      assertThat(next).doesNotExist();
+    }
+  }
+
   @Test
   void aReplicaThatIsSetAsideIsMadeAnew() throws Exception {
     try (TestCluster cluster = TestCluster.steady(directory)) {
@@ -157,7 +186,11 @@ class LostMajorityTest {
       int stale = cluster.follower();
       cluster.stop(stale);
       try (RatisNode node = RatisNode.create(cluster.config(stale), List.of(), Map.of())) {
-        assertThat(node.setAside(TestCluster.GROUP).resolve("current")).isNotEmptyDirectory();
+        Path aside = node.setAside(TestCluster.GROUP);
+        Path vote = Path.of("current", VoteFiles.VOTE);
+        assertThat(aside.resolve("current")).isNotEmptyDirectory();
+        assertThat(aside.resolveSibling(GroupFounder.directoryName(cluster.config(stale).cluster(), TestCluster.GROUP)).resolve(vote))
+            .hasSameTextualContentAs(aside.resolve(vote));
         assertThat(node.isStored(TestCluster.GROUP)).isFalse();
       }
       TestCluster.Member anew = cluster.start(stale);
